@@ -1,4 +1,4 @@
-"""`AsyncEmulator`, for scripts: runs devices with random delays of messages."""
+"""`AsyncEmulator`, for scripts: runs devices in a network with random message delays."""
 
 from collections.abc import Callable
 from typing import Any
@@ -29,8 +29,8 @@ class AsyncEmulator(Simulation):
         timing: Callable[[Any], EventTiming] | None = None,
         **options: Any,
     ) -> None:
-        def usual(run: Simulation) -> EventTiming:
+        def default_timing(run: Simulation) -> EventTiming:
             return EventTiming(run, latency)
 
         self.detects_deadlock = timing is None
-        super().__init__(number_of_devices, kind, timing=timing or usual, **options)
+        super().__init__(number_of_devices, kind, timing=timing or default_timing, **options)

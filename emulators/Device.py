@@ -8,10 +8,15 @@ from types import CodeType, FunctionType
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Failure, NotInitialised, make_warning
-from emulators.base.source_locations import location_of_function
+from emulators.base.source_locations import is_method_code, location_of_function
 from emulators.base.usage_error import closest_match
 from emulators.inspection.legacy_syntax import CallableFlag, CallableInt, class_uses_calls
 from emulators.Medium import Medium, callable_medium
+
+_OPTIONAL_METHODS = ("print_result", "before_round", "after_round", "appearance")
+_MISSPELLING_CUTOFF = 0.85
+"""How similar a method's name must be to an expected one to count as a misspelling, from 0 to 1."""
+_LINGER_LIMIT_SECONDS = 1e9
 
 
 class Device:
@@ -44,7 +49,7 @@ class Device:
         "__dict__": "Attributes that a subclass adds.",
         "__weakref__": "",
     }
-    _calls = False
+    _calls = False  # whether the class uses the legacy syntax, as in `self.index()`
     stable: Sequence[str] = ()
     """The names of the attributes that survive a crash, as if they were stored on a disk.
 
@@ -84,19 +89,22 @@ class Device:
             medium._in_seconds = True
 
     def __init_subclass__(cls, **options: Any) -> None:
+        """Make `index` and `number_of_devices` callable if the class uses the legacy syntax."""
         super().__init_subclass__(**options)
         cls._calls = class_uses_calls(cls)
         if cls._calls:
-            for name, getter in _CALLABLE.items():
-                if getattr(cls, name) is getattr(Device, name):
-                    setattr(cls, name, getter)
+            for name, legacy_property in _LEGACY_PROPERTIES.items():
+                is_overridden = getattr(cls, name) is not getattr(Device, name)
+                if not is_overridden:
+                    setattr(cls, name, legacy_property)
 
     def run(self) -> None:
         """Override this with the device's program. It is called once, and the device terminates
         when the method returns.
         """
         error: Any = NotImplementedError(f"{type(self).__name__} has no method run(self)")
-        error.method, error.hint = _meant_as_run(type(self))
+        # The failure report points to `method`, and shows `hint` as what to try.
+        error.method, error.hint = _find_intended_run(type(self))
         raise error
 
     def print_result(self) -> None:
@@ -104,7 +112,7 @@ class Device:
         in index order.
         """
 
-    if TYPE_CHECKING:  # in a run these are other names of the slots, see below
+    if TYPE_CHECKING:  # at run time, these are aliases of the slots; see `_SLOT_BY_PUBLIC_NAME`
 
         @property
         def index(self) -> int:
@@ -156,29 +164,50 @@ class Device:
         """Override this to do something at the end of each synchronous round."""
 
 
-_PUBLIC = {"index": "_id", "number_of_devices": "_number_of_devices", "medium": "_medium"}
-for _name, _slot in _PUBLIC.items():
+_SLOT_BY_PUBLIC_NAME = {
+    "index": "_id",
+    "number_of_devices": "_number_of_devices",
+    "medium": "_medium",
+}
+# These are aliases of slots rather than properties, because every message reads them, and reading
+# a slot needs no call.
+for _name, _slot in _SLOT_BY_PUBLIC_NAME.items():
     setattr(Device, _name, vars(Device)[_slot])
-"""Slots and not properties: every message reads them, and reading a slot needs no call."""
+
+_SET_BY_INIT = {*_SLOT_BY_PUBLIC_NAME, *_SLOT_BY_PUBLIC_NAME.values(), "_finished", "_has_work"}
+"""The attributes that a device lacks if its class does not call ``super().__init__``."""
+
+_LEGACY_PROPERTIES = {
+    "index": property(lambda self: CallableInt(self._id)),
+    "number_of_devices": property(lambda self: CallableInt(self._number_of_devices)),
+}
+"""For classes in the legacy syntax: numbers that can also be called, as in ``self.index()``."""
 
 
 def serves(device: object) -> bool:
-    """Return whether the class of a device says that it need not end."""
+    """Return whether the class of a device declares it a server, which need not terminate."""
     return getattr(type(device), "serves", False) is True
 
 
 def lingers(server: object) -> float:
-    """Return the seconds for which a server goes on when only servers are left."""
+    """Return for how many seconds a server keeps running once only servers are left.
+
+    This is the `lingers` attribute of its class, or the default if that is not a valid duration.
+    """
     seconds = getattr(type(server), "lingers", None)
-    is_duration = isinstance(seconds, (int, float)) and 0 <= seconds < 1e9
-    return seconds if is_duration else Device.lingers  # type: ignore[return-value]
+    if isinstance(seconds, (int, float)) and 0 <= seconds < _LINGER_LIMIT_SECONDS:
+        return seconds
+    return Device.lingers
+
+
+# -- hints for common mistakes in a device class
 
 
 def explain_missing_init(error: BaseException) -> BaseException:
-    """Return an error, or a clearer one if a class forgot to call ``super().__init__``."""
+    """Return a clearer exception if a missing ``super().__init__`` caused it, or else `error`."""
     if not isinstance(error, AttributeError) or not isinstance(error.obj, Device):
         return error
-    if error.name not in {*_PUBLIC, *_PUBLIC.values(), "_finished", "_has_work"}:
+    if error.name not in _SET_BY_INIT:
         return error
     return NotInitialised(
         f"{type(error.obj).__name__}.__init__ does not call super().__init__(…)",
@@ -186,53 +215,64 @@ def explain_missing_init(error: BaseException) -> BaseException:
     ).with_traceback(error.__traceback__)
 
 
-def _meant_as_run(kind: type[Device]) -> tuple[object, str]:
-    """Return the function that a class without `run` has in its place, and a hint."""
-    methods = _methods(kind)
+def _find_intended_run(cls: type[Device]) -> tuple[object, str]:
+    """Find what the author of a class without `run` meant as that method.
+
+    Look for a `run` that is indented too much or too little, and then for a misspelled name. Return
+    the function or code object with a hint, or the constructor and no hint if nothing is found.
+    """
+    methods = _user_defined_methods(cls)
     for name, method in methods.items():
-        for inner in method.__code__.co_consts:
-            if isinstance(inner, CodeType) and inner.co_name == "run":
-                return inner, f"indent def run less: it is inside {name}"
-        outer = method.__globals__.get("run")
-        if isinstance(outer, FunctionType) and outer.__code__.co_varnames[:1] == ("self",):
-            return outer, "indent def run: it is outside the class"
-    near = closest_match("run", methods, 0.85)
-    return methods.get(near, kind.__init__), f"there is {near}: write def run(self)" * bool(near)
+        for constant in method.__code__.co_consts:  # these include the code of nested functions
+            if isinstance(constant, CodeType) and constant.co_name == "run":
+                return constant, f"indent def run less: it is inside {name}"
+        global_run = method.__globals__.get("run")
+        if isinstance(global_run, FunctionType) and is_method_code(global_run.__code__):
+            return global_run, "indent def run: it is outside the class"
+    similar_name = closest_match("run", methods, _MISSPELLING_CUTOFF)
+    if similar_name:
+        return methods[similar_name], f"there is {similar_name}: write def run(self)"
+    return cls.__init__, ""
 
 
-def _methods(kind: type[Device]) -> dict[str, FunctionType]:
-    """Return the methods of a class, without those of the framework."""
-    own = (base for base in reversed(kind.__mro__) if base not in WorkerDevice.__mro__)
-    members = (member for base in own for member in vars(base).items())
-    return {name: value for name, value in members if isinstance(value, FunctionType)}
+def _user_defined_methods(cls: type[Device]) -> dict[str, FunctionType]:
+    """Return the methods of a class by name, except those of `Device` and `WorkerDevice`."""
+    methods: dict[str, FunctionType] = {}
+    for base in reversed(cls.__mro__):  # base classes first, so that overrides win
+        if base not in WorkerDevice.__mro__:
+            members = vars(base).items()
+            methods |= {name: value for name, value in members if isinstance(value, FunctionType)}
+    return methods
 
 
 def misspelt_methods(classes: Iterable[type[Device]]) -> Iterator[Failure]:
-    """Return a warning for each method that is called like ``print_result``, but not quite."""
-    for cls in dict.fromkeys(classes):
+    """Yield a warning for each unused method that looks like a misspelled optional method.
+
+    An example is ``print_results`` in a class that does not define ``print_result``.
+    """
+    for cls in dict.fromkeys(classes):  # each class once, in order
         for name, method in vars(cls).items():
-            meant = _optional_method_like(name)
-            if not meant or name in _OPTIONAL or getattr(cls, meant) is not getattr(Device, meant):
+            intended = _similar_optional_method(name)
+            if not intended or name in _OPTIONAL_METHODS:
                 continue
-            methods = _methods(cls)
-            if name in methods and all(
-                name not in user.__code__.co_names for user in methods.values()
-            ):
-                problem = f"{cls.__name__}.{name} is never called: did you mean {meant}?"
+            defines_intended = getattr(cls, intended) is not getattr(Device, intended)
+            if not defines_intended and _is_unused_method(cls, name):
+                problem = f"{cls.__name__}.{name} is never called: did you mean {intended}?"
                 yield make_warning(problem, location_of_function(method))
 
 
-@cache  # after each of many runs
-def _optional_method_like(name: str) -> str:
-    return closest_match(name, _OPTIONAL, 0.85)
+def _is_unused_method(cls: type[Device], name: str) -> bool:
+    """Return whether `name` is a method of the class that none of its methods mentions."""
+    methods = _user_defined_methods(cls)
+    if name not in methods:
+        return False
+    return not any(name in method.__code__.co_names for method in methods.values())
 
 
-_OPTIONAL = ("print_result", "before_round", "after_round", "appearance")
-_CALLABLE = {
-    "index": property(lambda self: CallableInt(self._id)),
-    "number_of_devices": property(lambda self: CallableInt(self._number_of_devices)),
-}
-"""For files of the older syntax: numbers that can also be called, as in ``self.index()``."""
+@cache  # it is called after every run, and a command may make many
+def _similar_optional_method(name: str) -> str:
+    """Return the optional method of `Device` whose name resembles `name`, or an empty string."""
+    return closest_match(name, _OPTIONAL_METHODS, _MISSPELLING_CUTOFF)
 
 
 class WorkerDevice(Device):
@@ -257,8 +297,9 @@ class WorkerDevice(Device):
         """
         if not self._has_work and self._medium._emulator.finds_work():
             self.ask_to_work()
-        has_work: Any = self._has_work
-        return CallableFlag(has_work) if self._calls else has_work  # type: ignore[return-value]
+        if self._calls:  # the legacy syntax is `self.has_work()`
+            return CallableFlag(self._has_work)  # type: ignore[return-value]
+        return self._has_work
 
     def do_work(self) -> None:
         """Enter the critical section, work there for 1 to 4 rounds, and leave it."""
@@ -292,5 +333,8 @@ class WorkerDevice(Device):
 
 
 def __mro_entries__(bases: tuple[Any, ...]) -> tuple[type, ...]:
-    """Make ``class Mine(Device)`` work after ``from emulators import Device``, too."""
+    """Let this module stand in for its class `Device` in a list of base classes.
+
+    ``from emulators import Device`` imports the module, and ``class Mine(Device)`` should work.
+    """
     return (Device,)

@@ -1,4 +1,4 @@
-"""`EmulatorStub`: interface of all emulators, and the emulator that is active in this thread."""
+"""`EmulatorStub`, the interface of all emulators, and access to the one that is active."""
 
 from __future__ import annotations
 
@@ -14,38 +14,46 @@ if TYPE_CHECKING:
 
 def active_emulator() -> EmulatorStub | None:
     """Return the emulator that runs devices in the calling thread, or None."""
-    emulator: EmulatorStub | None = thread_state.active[1]
+    emulator: EmulatorStub | None
+    _, emulator, _ = thread_state.active
     return emulator
 
 
 def set_active_emulator(emulator: EmulatorStub | None) -> EmulatorStub | None:
-    """Set the active emulator of the calling thread, and return the one before."""
-    before: EmulatorStub | None
-    scheduler, before, devices = thread_state.active
-    thread_state.active = scheduler, emulator, devices
-    return before
+    """Set the active emulator of the calling thread, and return the previous one."""
+    previous: EmulatorStub | None
+    scheduler, previous, devices = thread_state.active
+    thread_state.active = (scheduler, emulator, devices)
+    return previous
 
 
 class EmulatorStub:
-    """Interface of an emulator, which runs devices and delivers their messages.
+    """The interface of an emulator, which runs devices and delivers their messages.
 
     `SyncEmulator`, `AsyncEmulator` and `SteppingEmulator` implement it. Scripts call the first
-    methods. The `Medium` of a device calls the others, with the `index` of the device.
+    group of methods. The `Medium` of a device calls the others, passing the device's `index`.
     """
 
     first_release = False
-    """Whether a recording of the first release is repeated that needs the rules of that release:
-    the text of a message has no fields, liars change only `value`, no round passes while a device
-    sleeps, and a run in steps rounds timeouts down and keeps its way to wait over a swap. Two
-    faults are repeated, too: a false polling error after a swap, and a message that two threads
-    receive under a schedule."""
+    """Whether a recording is being replayed that needs the rules of the first release:
+
+    - The text of a message shows no fields.
+    - Byzantine devices change only the field `value`.
+    - No round passes while a device sleeps.
+    - A stepped run rounds timeouts down, and a device keeps its way of waiting across a swap.
+    - Two bugs are reproduced: a false polling error after a swap, and a message that two threads
+      receive under a schedule.
+    """
     second_release = False
-    """Whether a recording of the second release is repeated that holds a fault of that release: a
-    KeyError when a device asks for the critical section, enters it and sends at one time."""
+    """Whether a recording is being replayed that contains a bug of the second release: a KeyError
+    when a device requests the critical section, enters it and sends, all at the same time."""
     third_release = False
-    """Whether a recording is repeated that needs the rules of the first three releases: a device
-    that a person crashes loses no message, servers linger equally long on every network, and in
-    steps a timeout on a fast clock lasts until the next round."""
+    """Whether a recording is being replayed that needs the rules of the first three releases:
+
+    - A device that the user crashes loses no messages.
+    - Servers linger equally long on every network.
+    - In a stepped run, a timeout on a fast clock lasts until the next round.
+    """
     scheduler: Scheduler | None = None
     """The scheduler that runs the tasks of the devices."""
 
@@ -76,7 +84,7 @@ class EmulatorStub:
         raise NotImplementedError
 
     def queue(self, index: int, message: MessageStub) -> None:
-        """Send a message of device `index`."""
+        """Send a message from device `index`."""
         raise NotImplementedError
 
     def dequeue(self, index: int) -> MessageStub | None:
@@ -84,23 +92,23 @@ class EmulatorStub:
         raise NotImplementedError
 
     def dequeue_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
-        """Return a message at device `index` that one of `sources` has sent, or None."""
+        """Return a message that has arrived at device `index` from one of `sources`, or None."""
         raise NotImplementedError
 
     def await_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
-        """Wait for a message to device `index` that one of `sources` has sent."""
+        """Wait until a message from one of `sources` arrives at device `index`, and return it."""
         raise NotImplementedError
 
     def done(self, index: int) -> None:
-        """Wait until the next round of device `index` begins."""
+        """End the round of device `index`, and wait until its next round begins."""
         raise NotImplementedError
 
     def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
-        """Wait for a message, for at most `timeout` rounds or virtual seconds."""
+        """Wait for a message and return it, or None after `timeout` rounds or virtual seconds."""
         raise NotImplementedError
 
     def is_byzantine(self) -> bool:
-        """Return whether a scenario makes the running device byzantine."""
+        """Return whether a scenario makes the running device Byzantine."""
         return False
 
     def now(self) -> float:
@@ -112,7 +120,7 @@ class EmulatorStub:
         raise NotImplementedError
 
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
-        """Call `callback` as device `index` after `delay` rounds or virtual seconds."""
+        """Call `callback` on behalf of device `index` after `delay` rounds or virtual seconds."""
         raise NotImplementedError
 
     def cancel_timer(self, callback: Callable[[], Any]) -> None:
@@ -120,28 +128,28 @@ class EmulatorStub:
 
     @property
     def in_rounds(self) -> bool:
-        """Whether the run is synchronous now."""
+        """Whether the run currently proceeds in synchronous rounds."""
         return False
 
     def log(self, index: int, text: str, name: str = "") -> None:
-        """Log a line of text, to the log file called `name` if there is one."""
+        """Log a line of text for device `index`. `name` selects a log file other than its own."""
         raise NotImplementedError
 
-    # -- for `WorkerDevice` and the modules beside this one
+    # -- for `WorkerDevice` and the modules `operations` and `todo`
 
     def draw(self, count: int) -> int:
         """Return a random number from 0 to `count` - 1."""
         raise NotImplementedError
 
     def finds_work(self) -> bool:
-        """Return whether an idle device that looks for work now gets some."""
+        """Decide by a coin flip whether an idle device that looks for work gets some."""
         return self.draw(2) == 1
 
     def ask(self, index: int) -> None:
         """Record that device `index` wants to enter the critical section."""
 
     def enter(self, index: int) -> None:
-        """Record that device `index` enters the critical section; raises if it is occupied."""
+        """Record that device `index` enters the critical section. Raises if it is occupied."""
         raise NotImplementedError
 
     def leave(self, index: int) -> None:
@@ -149,7 +157,10 @@ class EmulatorStub:
         raise NotImplementedError
 
     def note(self, index: int, kind: str, subject: Any) -> None:
-        """Record an event of device `index`: ``invoke``, ``respond`` or ``cut``."""
+        """Record an event of device `index`, with `subject` as its data.
+
+        `kind` is ``invoke``, ``respond``, ``refuse`` or ``cut``.
+        """
         raise NotImplementedError
 
     def todo(self, text: str, file: str, line: int) -> None:
@@ -159,7 +170,7 @@ class EmulatorStub:
     # -- for properties
 
     def device_at(self, index: int) -> object | None:
-        """Return the device with an index, or None if it does not run here."""
+        """Return the device with this index, or None if it does not run here."""
         return None
 
     def report_call(self, name: str, value: Any) -> None:

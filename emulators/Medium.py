@@ -26,7 +26,8 @@ class Timer:
     """
 
     def __init__(self, medium: Medium, function: Callable[[], Any]) -> None:
-        self._medium, self._function = medium, function
+        self._medium = medium
+        self._function = function
         self.is_running = False
         """Whether the timer has been started, and has neither fired nor been canceled since."""
 
@@ -36,10 +37,10 @@ class Timer:
         """
         self.cancel()
         medium = self._medium
-        # The run tells a student what is wrong with a function that is none.
+        # Something that is not callable is passed on as it is, so that the emulator reports it.
         function: Any = self._function
-        ring = self._ring if callable(function) else function
-        medium._emulator.set_timer(medium._id, medium._of_network(delay), ring)
+        callback = self._ring if callable(function) else function
+        medium._emulator.set_timer(medium._id, medium._of_network(delay), callback)
         self.is_running = True
 
     def cancel(self) -> None:
@@ -50,6 +51,7 @@ class Timer:
 
     @calls_program
     def _ring(self) -> None:
+        """Fire the timer. It counts as stopped first, so that the function can restart it."""
         self.is_running = False
         self._function()
 
@@ -77,15 +79,16 @@ class Medium:
     of network.
     """
 
-    _in_seconds = False
-    _clock: DriftingClock | None = None
-    _roles: tuple[type, ...] = ()
+    _in_seconds = False  # whether the device's class sets `time_unit = "seconds"`
+    _clock: DriftingClock | None = None  # the device's clock, if it deviates from the true time
+    _roles: tuple[type, ...] = ()  # in a `System`, the class of each device
 
     def __init__(self, index: int, emulator: EmulatorStub) -> None:
         self._id = index
         self._emulator = emulator
 
     def __reduce_ex__(self, protocol: Any) -> Any:
+        """Refuse to be pickled or copied, as happens if a message refers to a medium."""
         raise TypeError("a medium belongs to its device and cannot be sent or copied")
 
     def send(self, message: MessageStub) -> None:
@@ -106,7 +109,7 @@ class Medium:
 
     def receive_all(self) -> list[Any]:
         """Return a list of all messages that have arrived, which may be empty. Does not wait."""
-        messages = []
+        messages = []  # the visualization reads this local variable by name
         while (message := self._emulator.dequeue(self._id)) is not None:
             messages.append(message)
         return messages
@@ -133,23 +136,29 @@ class Medium:
             raise StudentError(
                 f"ids_of takes a class, not {describe_type(role)}", "as in ids_of(Server)"
             )
-        return [index for index, kind in enumerate(self._roles) if issubclass(kind, role)]
+        return [index for index, cls in enumerate(self._roles) if issubclass(cls, role)]
 
     @property
     def now(self) -> float:
         """The number of the current round (sync), or the virtual time in seconds (async)."""
         now = self._emulator.now()
         if self._in_seconds and self._emulator.in_rounds:
-            now = max(0, now - 1) / _ROUNDS_PER_SECOND
-            return now if self._clock is None else self._clock.at(now)
+            seconds = max(0, now - 1) / _ROUNDS_PER_SECOND  # round 1 starts at 0 seconds
+            return seconds if self._clock is None else self._clock.at(seconds)
         return now
 
     def _of_network(self, duration: float) -> float:
-        """Return a duration of the device in the unit of the network: rounds or seconds."""
+        """Convert a duration from the device's unit to the network's.
+
+        They differ only if the device counts in seconds and the network in rounds.
+        """
         if self._in_seconds and self._emulator.in_rounds:
-            rate = 1 if self._clock is None else 1 + self._clock.drift
-            rounds = duration / rate * _ROUNDS_PER_SECOND
-            return round(rounds, 5) or rounds  # 0.3 s are 3 rounds, and a tiny rest is not none
+            clock_rate = 1 if self._clock is None else 1 + self._clock.drift
+            rounds = duration / clock_rate * _ROUNDS_PER_SECOND
+            # Remove floating-point noise, so that 0.3 seconds are exactly 3 rounds, but never
+            # round a tiny duration down to zero.
+            rounded = round(rounds, 5)
+            return rounded if rounded != 0 else rounds
         return duration
 
     @property
@@ -217,25 +226,25 @@ class Medium:
 
 
 class CallMedium(Medium):
-    """Medium for files of the older syntax: ``self.medium()``, ``medium.ids()``."""
+    """A medium that also supports the legacy syntax ``self.medium()`` and ``medium.ids()``."""
 
     _returns_itself = True
 
     def __call__(self) -> CallMedium:
-        """Return the medium itself."""
+        """Return the medium itself, so that ``self.medium()`` means ``self.medium``."""
         return self
 
     @property
     def ids(self) -> list[int]:
-        """Indices of all devices, with this one; can also be called."""
+        """The indices of all devices, including this one, as a list that can also be called."""
         return CallableList(self._emulator.ids)
 
 
 def callable_medium(medium: Any) -> Any:
-    """Return a medium for files of the older syntax that shares all attributes of `medium`.
+    """Return a view of a `Medium` that supports the legacy syntax.
 
-    So it is connected and disconnected together with it. Objects of other classes are returned as
-    they are.
+    The view shares all attributes with `medium`, so both are connected and disconnected together.
+    An object of any other class is returned as it is.
     """
     if type(medium) is not Medium:
         return medium

@@ -17,14 +17,16 @@ from emulators.inspection.generated_messages import (
 )
 from emulators.kernel.thread_state import is_replaying_first_release
 
-_LONGEST = 60
+_MAX_VALUE_LENGTH = 60
+_ANGLE_BRACKET_REPR = r"<(?:\w+\.)*(\w+)(?: object at 0x\w+|: .*?)>"
+"""Matches ``<module.Node object at 0x7f>`` and ``<Color.RED: 1>``, capturing the last name."""
 
 if TYPE_CHECKING:
     from dataclasses import dataclass
 
     @dataclass(eq=False)
     class _Addressed:
-        """What a type checker has to know: these two come before the fields of a dataclass."""
+        """Tells type checkers that these two arguments precede the fields of a dataclass."""
 
         source: Any
         """The index of the device that sent the message."""
@@ -68,11 +70,12 @@ class MessageStub(_Addressed):
     _destination: Any
 
     def __init_subclass__(cls, **options: Any) -> None:
+        """Prepare a subclass for a constructor that `dataclass`, attrs or pydantic generates."""
         super().__init_subclass__(**options)
         if may_get_generated_init(cls):
             prepare_for_generated_init(cls, MessageStub)
         elif cls.__init__ is MessageStub.__init__:
-            # its own one: a dataclass without fields keeps that
+            # Copy the inherited constructor into the class, so a dataclass without fields keeps it.
             cls.__init__ = MessageStub.__init__  # type: ignore[method-assign]
 
     def __init__(self, sender: int | None, destination: int | None) -> None:
@@ -100,26 +103,45 @@ class MessageStub(_Addressed):
             self.__dict__["_destination"] = destination
 
     def __str__(self) -> str:
-        declared = (names for names in map(declared_slots, type(self).__mro__) if names is not None)
-        attributes = {name: name for name in vars(self)} | next(declared, {})  # as in recordings
-        fields = [
-            f"{name.lstrip('_')}={_short(getattr(self, attribute, None))}"
-            for name, attribute in attributes.items()
-            if name.lstrip("_") not in (*ADDRESS_FIELDS, "sender")
-            and not name.startswith("__pydantic")
-        ]
+        """Return a text such as ``Vote 1 -> 0: candidate='Ada'``."""
+        fields = _format_fields(self)
         route = f"{type(self).__name__} {self._source} -> {self._destination}"
         if not fields or is_replaying_first_release():
             return route
         return f"{route}: {', '.join(fields)}"
 
 
-def _short(value: Any) -> str:
-    """Return a value of a message as a short text, which is the same in every run."""
-    text = re.sub(r"<(?:\w+\.)*(\w+)(?: object at 0x\w+|: .*?)>", r"\1", repr(value))
-    return text if len(text) <= _LONGEST else f"{text[:_LONGEST]}…"
+def _format_fields(message: MessageStub) -> list[str]:
+    """Return ``name=value`` for each attribute of a message, except its addresses."""
+    attribute_by_name = {name: name for name in vars(message)}
+    for cls in type(message).__mro__:
+        slots = declared_slots(cls)
+        if slots is not None:
+            attribute_by_name.update(slots)
+            break  # as in recordings, only the nearest class that declares slots counts
+
+    fields = []
+    for name, attribute in attribute_by_name.items():
+        label = name.lstrip("_")
+        if label in ADDRESS_FIELDS or label == "sender" or name.startswith("__pydantic"):
+            continue
+        value = getattr(message, attribute, None)
+        fields.append(f"{label}={_format_value(value)}")
+    return fields
+
+
+def _format_value(value: Any) -> str:
+    """Return a short `repr` without memory addresses, so that it is the same in every run."""
+    text = re.sub(_ANGLE_BRACKET_REPR, r"\1", repr(value))
+    if len(text) > _MAX_VALUE_LENGTH:
+        return f"{text[:_MAX_VALUE_LENGTH]}…"
+    return text
 
 
 def __mro_entries__(bases: tuple[Any, ...]) -> tuple[type, ...]:
-    """Make ``class Vote(MessageStub)`` work after ``from emulators import MessageStub``, too."""
+    """Let this module stand in for its class `MessageStub` in a list of base classes.
+
+    ``from emulators import MessageStub`` imports the module, and ``class Vote(MessageStub)`` should
+    work.
+    """
     return (MessageStub,)

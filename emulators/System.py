@@ -1,4 +1,4 @@
-"""Base class `System`: an algorithm whose devices have different roles, as clients and servers."""
+"""Base class `System`: an algorithm whose devices have roles, such as client and server."""
 
 from __future__ import annotations
 
@@ -31,42 +31,64 @@ class System:
     """
 
     def __new__(cls, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Return the device with an index."""
-        if problem := cls.misfit(number_of_devices):
+        """Create the device with this index, as an instance of the class that its role names."""
+        problem = cls.misfit(number_of_devices)
+        if problem:
             raise StudentError(f"{cls.__name__} {problem}; this run has {number_of_devices}")
-        medium._roles = classes = cls.classes(number_of_devices)
-        return classes[index](index, number_of_devices, medium)
+        classes = cls.classes(number_of_devices)
+        medium._roles = classes
+        device_class = classes[index]
+        return device_class(index, number_of_devices, medium)
 
     @classmethod
     def classes(cls, number_of_devices: int) -> tuple[type[Device], ...]:
-        """Return the class of each device, for a number that fits."""
-        rest = number_of_devices - sum(count for count in cls.roles.values() if count is not ...)
-        counts = {role: rest if count is ... else count for role, count in cls.roles.items()}
-        return tuple(role for role, count in counts.items() for _ in range(count))
+        """Return the class of each device by index. The number of devices must fit the roles."""
+        assigned = sum(count for count in cls.roles.values() if count is not ...)
+        remaining = number_of_devices - assigned
+        classes: list[type[Device]] = []
+        for role, declared_count in cls.roles.items():
+            count = remaining if declared_count is ... else declared_count
+            classes.extend([role] * count)
+        return tuple(classes)
 
     @classmethod
     def misfit(cls, number_of_devices: int) -> str:
-        """Return in words why the roles do not fit a number of devices, or an empty text."""
-        roles: Any = cls.roles
-        if not roles or not isinstance(roles, Mapping) or not all(map(_is_role, roles.items())):
+        """Return why the roles are invalid or do not fit a number of devices, or an empty string.
+
+        The text continues a sentence that starts with the name of the class.
+        """
+        if not _are_valid_roles(cls.roles):
             return f"needs device classes and how many there are of each, as in {_EXAMPLE}"
-        open_roles = sum(count is ... for count in roles.values())
-        if open_roles > 1:
+        open_roles = [role for role, count in cls.roles.items() if count is ...]
+        if len(open_roles) > 1:
             return f"can give the remaining devices to only one role, as in {_EXAMPLE}"
-        least = {role: 1 if count is ... else count for role, count in roles.items()}
-        needed = sum(least.values())
+
+        min_counts = {role: 1 if count is ... else count for role, count in cls.roles.items()}
+        needed = sum(min_counts.values())
         if number_of_devices == needed or (open_roles and number_of_devices > needed):
             return ""
-        parts = ", ".join(f"{count} × {role.__name__}" for role, count in least.items() if count)
-        return f"needs {'at least ' * open_roles}{needed} devices ({parts})"
+        breakdown = ", ".join(
+            f"{count} × {role.__name__}" for role, count in min_counts.items() if count > 0
+        )
+        amount = f"at least {needed}" if open_roles else str(needed)
+        return f"needs {amount} devices ({breakdown})"
 
 
-def _is_role(row: tuple[object, object]) -> bool:
-    role, count = row
-    is_count = count is ... or (isinstance(count, int) and count >= 0)
-    return isinstance(role, type) and issubclass(role, Device) and is_count
+def _are_valid_roles(roles: object) -> bool:
+    """Return whether `roles` is a non-empty mapping from device classes to counts or ``...``."""
+    if not roles or not isinstance(roles, Mapping):
+        return False
+    for role, count in roles.items():
+        is_device_class = isinstance(role, type) and issubclass(role, Device)
+        is_count = count is ... or (isinstance(count, int) and count >= 0)
+        if not is_device_class or not is_count:
+            return False
+    return True
 
 
 def __mro_entries__(bases: tuple[Any, ...]) -> tuple[type, ...]:
-    """Make ``class Store(System)`` work after ``from emulators import System``, too."""
+    """Let this module stand in for its class `System` in a list of base classes.
+
+    ``from emulators import System`` imports the module, and ``class Store(System)`` should work.
+    """
     return (System,)

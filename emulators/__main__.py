@@ -1,7 +1,7 @@
-"""Entry point of `exercise-runner`, of `python -m emulators` and of exercise_runner.py.
+"""The entry point of `exercise-runner`, `python -m emulators` and exercise_runner.py.
 
-The packages that a run needs are installed first, if they are missing. Everything else is in
-emulators/cli/main.py.
+It prepares the process, which includes installing missing packages, and then hands over to
+emulators/cli/main.py. Old versions of Python must be able to parse this file.
 """
 
 import _signal  # `signal` itself takes a while to import
@@ -10,31 +10,36 @@ import sys
 from emulators.bootstrap.dependencies import ensure, library_first
 from emulators.bootstrap.hashing import fix_hashes
 
-_WITHOUT_PACKAGES = {"--list", "--help", "-h", "--version"}
+_INFORMATION_FLAGS = {"--list", "--help", "-h", "--version"}
+"""Without a subcommand, these flags only print something, and need no packages."""
 
 
 def main(arguments=None):  # type: (list[str] | None) -> int
-    """Run the command that was typed, or the one in `arguments`; return its exit status."""
-    given = sys.argv[1:] if arguments is None else arguments
-    if arguments is None:
+    """Run the command that was typed, or the one in `arguments`, and return its exit status."""
+    # A caller that passes arguments keeps its process: no restart, and its path and signals stay.
+    owns_process = arguments is None
+    words = sys.argv[1:] if arguments is None else arguments
+    if owns_process:
         library_first()
-    is_command = bool(given) and not given[0].startswith("-")
-    runs = is_command or _WITHOUT_PACKAGES.isdisjoint(given)
-    ensure("run" if runs else "")
-    if runs and given and arguments is None:
-        fix_hashes()
-    if arguments is None and _signal.getsignal(_signal.SIGINT) is _signal.default_int_handler:
-        _signal.signal(_signal.SIGINT, _signal.SIG_DFL)  # until Ctrl-C can be answered
-    from emulators.cli.main import main as run
 
-    return run(arguments)
+    has_subcommand = bool(words) and not words[0].startswith("-")
+    needs_packages = has_subcommand or _INFORMATION_FLAGS.isdisjoint(words)
+    ensure("run" if needs_packages else "")
+    if owns_process and needs_packages and words:
+        fix_hashes()
+
+    if owns_process and _signal.getsignal(_signal.SIGINT) is _signal.default_int_handler:
+        # Until the command line installs its handler, Ctrl-C ends the process without a traceback.
+        _signal.signal(_signal.SIGINT, _signal.SIG_DFL)
+    from emulators.cli.main import main as run_command_line
+
+    return run_command_line(arguments)
 
 
 def run_file(path):  # type: (str) -> int
-    """Run the algorithm of an exercise file that was started by itself; return the status."""
+    """Run the algorithm of an exercise file that was started directly. Return the exit status."""
     ensure("run")
     from emulators.bootstrap.file_locations import command
-    from emulators.bootstrap.hashing import fix_hashes
     from emulators.cli.options.suggestions import suggestion
 
     fix_hashes()

@@ -12,7 +12,7 @@ from emulators.Device import Device
 
 
 class Invocation(NamedTuple):
-    """Call of an operation: its name, its argument, and the `key` of the object."""
+    """A call of an operation: its name, its argument, and the `key` of the object."""
 
     name: str
     argument: Any = None
@@ -20,25 +20,29 @@ class Invocation(NamedTuple):
 
     @property
     def is_step(self) -> bool:
-        """Whether the call is a step of a run."""
+        """Whether the call counts as a step of its own when the user steps through a run."""
         return not isinstance(self, _WithinStep)
 
     @property
     def is_quiet(self) -> bool:
-        """Whether the sentences of a run leave the call out."""
+        """Whether the description of a run leaves the call out."""
         return isinstance(self, _Quiet)
 
     def __str__(self) -> str:
-        return " ".join(
-            str(part) for part in (self.name, self.key, self.argument) if part is not None
-        )
+        parts = (self.name, self.key, self.argument)
+        return " ".join(str(part) for part in parts if part is not None)
 
     def within_step(self) -> Invocation:
-        """Return the same call as one that is no step of its own."""
+        """Return the same call, marked as part of another step rather than a step of its own."""
         return _WithinStep(*self)
 
 
 class _WithinStep(Invocation):
+    """An invocation that is not a step of its own.
+
+    The mark is a subclass rather than a field, so the tuple still equals the plain invocation.
+    """
+
     __slots__ = ()
 
     def __repr__(self) -> str:
@@ -46,9 +50,12 @@ class _WithinStep(Invocation):
 
 
 class _Quiet(_WithinStep):
+    """An invocation that is neither a step nor mentioned in the description of a run."""
+
     __slots__ = ()
 
     def within_step(self) -> Invocation:
+        """Return the call unchanged, so that it stays quiet."""
         return self
 
 
@@ -70,8 +77,8 @@ def invoke(
     checked, but it does not count as a step and is not described. This is useful for a read that
     only monitors a value.
     """
-    call = (_Quiet if quiet else Invocation)(name, argument, key)
-    client._medium._emulator.note(client._id, "invoke", call)
+    invocation_class = _Quiet if quiet else Invocation
+    client._medium._emulator.note(client._id, "invoke", invocation_class(name, argument, key))
 
 
 def respond(client: Device, result: Any = None) -> None:
@@ -90,4 +97,5 @@ def refuse(client: Device, reason: object = None) -> None:
     It corresponds to `:fail` in Jepsen. If any result shows an effect of the operation,
     linearizability is violated.
     """
-    client._medium._emulator.note(client._id, "refuse", None if reason is None else str(reason))
+    reason_text = None if reason is None else str(reason)
+    client._medium._emulator.note(client._id, "refuse", reason_text)

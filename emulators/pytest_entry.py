@@ -9,9 +9,9 @@ from __future__ import annotations
 
 import pytest
 
-from emulators.bootstrap.required_packages import ALL_PACKAGES, missing_requirements
+from emulators.bootstrap.required_packages import missing_requirements, requirement_for
 
-_OLDEST_PYTEST = (8, 3)
+_MIN_PYTEST_VERSION = (8, 3)
 
 
 def register(plugins: pytest.PytestPluginManager) -> None:
@@ -20,11 +20,14 @@ def register(plugins: pytest.PytestPluginManager) -> None:
     Call it in the `conftest.py` of a course, with pytest's plugin manager. If a required package is
     missing, the error message explains how to install it.
     """
-    is_old = getattr(pytest, "version_tuple", ()) < _OLDEST_PYTEST
-    if needed := [*missing_requirements("run"), *[ALL_PACKAGES["pytest"][0]] * is_old]:
+    missing = missing_requirements("run")
+    pytest_version = getattr(pytest, "version_tuple", ())  # an old pytest lacks this attribute
+    if pytest_version < _MIN_PYTEST_VERSION:
+        missing.append(requirement_for("pytest"))
+    if missing:
         from emulators.bootstrap.virtualenv import advice_for_pytest
 
-        raise pytest.UsageError(advice_for_pytest(needed))
+        raise pytest.UsageError(advice_for_pytest(missing))
     from emulators.grading import pytest_plugin
 
     pytest_plugin.pytest_addoption(plugins)

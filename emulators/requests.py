@@ -47,20 +47,30 @@ def request(
     _check_message("request", message)
     if type(timeout) not in (int, float) or timeout <= 0:
         raise StudentError(f"the timeout of a request is {timeout!r}", "give a number above 0")
-    servers = [message.destination] if to is None else [*to]
+    servers = [message.destination] if to is None else list(to)
     if not servers:
         raise StudentError("a request has no recipients", "name at least one device in to=[…]")
-    first = servers.index(message.destination) if message.destination in servers else 0
-    number = vars(client)[LAST_REQUEST] = vars(client).get(LAST_REQUEST, 0) + 1
-    vars(message)["request_id"] = number
-    turn = 0
-    while attempts is None or (attempts := attempts - 1) >= 0:
-        message.destination = servers[(first + turn) % len(servers)]
+    first_server = servers.index(message.destination) if message.destination in servers else 0
+    _assign_request_id(client, message)
+
+    turn = 0  # how many servers have been asked in the current pass through the list
+    while True:
+        if attempts is not None:
+            attempts = attempts - 1
+            if attempts < 0:
+                return None
+        message.destination = servers[(first_server + turn) % len(servers)]
         turn = (turn + 1) % len(servers)
-        answer = _attempt(client._medium, message, timeout, accepts, others, is_last=not turn)
+        answer = _attempt(client._medium, message, timeout, accepts, others, is_last=turn == 0)
         if answer is not None:
             return answer
-    return None
+
+
+def _assign_request_id(client: Device, message: MessageStub) -> None:
+    """Give a message the client's next request number."""
+    request_id = vars(client).get(LAST_REQUEST, 0) + 1
+    vars(client)[LAST_REQUEST] = request_id
+    vars(message)["request_id"] = request_id  # unlike an assignment, this works if it is frozen
 
 
 @calls_program
@@ -72,19 +82,23 @@ def _attempt(
     others: Callable[[Any], object] | None,
     is_last: bool,
 ) -> Any:
-    """Send a request once; return its answer, or None. A refusal ends all but the last attempt."""
+    """Send a request once, and return an acceptable reply, or None if none arrives in time.
+
+    `accepts` and `others` are as in `request`. If the server that was asked sends an unacceptable
+    reply, give up at once, unless it `is_last` in the list of servers.
+    """
     medium.send(message)
-    end = medium.now + timeout
+    deadline = medium.now + timeout
     while (answer := medium.wait_for_message(timeout)) is not None:
-        answered = vars(answer).get("reply_to")
-        if answered is None:
-            _pass_on(answer, others)
-        elif answered == message.request_id:
+        reply_to = vars(answer).get("reply_to")
+        if reply_to is None:
+            _handle_other_message(answer, others)
+        elif reply_to == message.request_id:  # replies to earlier requests are dropped
             if accepts is None or accepts(answer):
                 return answer
             if answer.source == message.destination and not is_last:
-                break
-        timeout = max(0.0, end - medium.now)
+                return None
+        timeout = max(0.0, deadline - medium.now)
     return None
 
 
@@ -95,13 +109,13 @@ def reply(server: Device, message: MessageStub | int, answer: MessageStub) -> No
     and pass that instead of the message.
     """
     _check_message("reply", answer)
-    number = message if isinstance(message, int) else getattr(message, "request_id", None)
-    if number is None:
+    request_id = message if isinstance(message, int) else getattr(message, "request_id", None)
+    if request_id is None:
         raise StudentError(
             f"reply got {describe_type(message)} that is not a request",
             "write reply(self, message, answer), for a message that was sent with request(…)",
         )
-    vars(answer)["reply_to"] = number
+    vars(answer)["reply_to"] = request_id
     server._medium.send(answer)
 
 
@@ -110,16 +124,18 @@ def uses_request(device: Device) -> bool:
     return LAST_REQUEST in vars(device)
 
 
-def _check_message(function: str, message: object) -> None:
+def _check_message(function_name: str, message: object) -> None:
+    """Raise `StudentError` if what was passed to the named function is not a message."""
     if not isinstance(message, MessageStub):
         raise StudentError(
-            f"{function} sends a message, not {describe_type(message)}",
+            f"{function_name} sends a message, not {describe_type(message)}",
             "give it an object of a class that extends MessageStub",
         )
 
 
 @calls_program
-def _pass_on(message: MessageStub, others: Callable[[Any], object] | None) -> None:
+def _handle_other_message(message: MessageStub, others: Callable[[Any], object] | None) -> None:
+    """Pass a message that is not a reply to the handler `others`, or fail if there is none."""
     if others is None:
         raise StudentError(
             f"while waiting for a reply, the device received {message}, which is not a reply",

@@ -1,1 +1,14 @@
-"""What all layers share: errors and whom they blame, limits of input, and writing files."""
+"""Foundations that all layers share: errors, input limits and file handling.
+
+Start reading at `errors`.
+
+- `errors`: the exceptions for mistakes in student code, and the `Failure` report.
+- `source_locations`: who owns a source file, and which line a report should point to.
+- `blame`: whether an exception is the fault of the framework or of the program.
+- `usage_error` and `input_limits`: invalid or oversized input from the user.
+- `cannot_tell`: the exception for a check that reaches no verdict.
+- `files` and `file_cache`: atomic writes, temporary folders, and cached facts about files.
+- `phrases` and `spreadsheet_cells`: formatting text for people and for spreadsheets.
+- `positions`: positional arguments for keyword-only dataclass fields.
+- `former_names`: where the modules and names of earlier releases are today.
+"""

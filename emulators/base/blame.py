@@ -1,7 +1,7 @@
-"""Blame for an exception: whether the framework is at fault, or the program that it runs.
+"""Decides whether an exception is the fault of the framework or of the program that it runs.
 
-The traceback decides. The program is at fault for what its own code raises, for a rule that it
-breaks, and for an argument that cannot be used. Whatever else the engine raises is ours.
+The traceback decides. The program is at fault if its own code raises, if it breaks a rule, or if it
+passes an unusable argument. Any other exception inside the engine is a bug in the framework.
 """
 
 from __future__ import annotations
@@ -28,38 +28,51 @@ REPORT_BUG_HINT = "please report it, with the command that you ran"
 OLD_RELEASE_BUG_HINT = (
     "make a new run: the release that made this recording was at fault, not your program"
 )
-"""Hint of an exception that is raised only because a recording holds it."""
+"""The hint of an exception that a replay raises only because the recording contains it."""
+_OBSERVER_BUG = "a bug in the observer"
 
-_PROGRAMS = ("monitor/", "scenarios/byzantine.py")
-"""Parts of the framework that run as devices, as a student's code does."""
-_CHECKS_ITS_CALLERS = (
-    *("Device.py", "inspection/legacy_syntax.py", "Medium.py", "MessageStub.py", "operations.py"),
-    *("requests.py", "todo.py", "grading/batch/access_rules.py", "bootstrap/", "stand_ins/"),
+# The following paths are relative to the folder `emulators`.
+_PROGRAM_PATHS = ("monitor/", "scenarios/byzantine.py")
+"""Parts of the framework that run as devices, like a student's code."""
+_VALIDATING_PATHS = (
+    "Device.py",
+    "Medium.py",
+    "MessageStub.py",
+    "operations.py",
+    "requests.py",
+    "todo.py",
+    "bootstrap/",
+    "grading/batch/access_rules.py",
+    "inspection/legacy_syntax.py",
+    "stand_ins/",
 )
-"""Parts that raise Python's own exceptions on purpose, when a program does something wrong."""
-_ENTRANCES = ("Device.py", "Medium.py", "simulation/port.py")
-"""Parts that a device calls with arguments that are checked, there or in `_FITS`."""
+"""Parts that deliberately raise Python's own exceptions when a program does something wrong."""
+_ENTRY_POINT_PATHS = ("Device.py", "Medium.py", "simulation/port.py")
+"""Parts that a device calls, and whose arguments are checked there or by `_ARGUMENT_CHECKS`."""
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 _callers_of_programs: set[CodeType] = set()
-_OF_OBSERVER = "a bug in the observer"
+"""The code objects of the functions that are decorated with `calls_program`."""
 
 
 class FrameworkFault(Exception):
-    """Raised where a result cannot be used, because the framework has failed in a run."""
+    """Raised when a result is unusable because the framework or an observer failed in a run."""
 
     def __init__(self, failure: Failure) -> None:
-        super().__init__(failure.problem + (f", at {failure.place}" if failure.place else ""))
+        message = failure.problem
+        if failure.place is not None:
+            message += f", at {failure.place}"
+        super().__init__(message)
         self.failure = failure
 
     @property
     def is_in_observer(self) -> bool:
         """Whether the fault is in an observer from outside the framework."""
-        return self.failure.problem.startswith(_OF_OBSERVER)
+        return self.failure.problem.startswith(_OBSERVER_BUG)
 
 
 def calls_program(function: _Function) -> _Function:
-    """Decorator: the function only calls a program's code, so that what it raises is not ours."""
+    """Mark a function that only calls a program's code, so the program is blamed for its errors."""
     _callers_of_programs.add(function.__code__)
     return function
 
@@ -70,42 +83,48 @@ def is_caller_of_program(code: CodeType) -> bool:
 
 
 def is_framework_fault(error: BaseException) -> bool:
-    """Return whether an exception in the task of a device is a fault of the framework."""
-    if _is_of_any_program(error):
+    """Return whether an exception in the task of a device is a bug in the framework."""
+    if _is_never_framework_fault(error):
         return False
-    frames = _frames_after_program(error)
-    if not frames or frames[-1].f_code in _callers_of_programs:
+    frames = _engine_frames_after_program(error)
+    if not frames:
         return False
-    if _part(frames[-1]).startswith(_CHECKS_ITS_CALLERS):
+    raising_frame = frames[-1]
+    if raising_frame.f_code in _callers_of_programs:
         return False
-    return not (_may_be_of_argument(error) and _has_unchecked_argument(frames))
+    if _framework_path(raising_frame).startswith(_VALIDATING_PATHS):
+        return False
+    is_argument_to_blame = _looks_like_argument_error(error) and _may_have_bad_argument(frames)
+    return not is_argument_to_blame
 
 
 def observer_failure(
     method: Callable[..., Any], error: Exception, when: str = ""
 ) -> Failure | None:
-    """Return the report of an exception in a method of an observer; None if a device caused it."""
-    kind = type(getattr(method, "__self__", method))
-    if _is_of_any_program(error):
+    """Return the report of an exception that a method of an observer has raised.
+
+    Return None if a device has caused the exception. `when` is the time of the run, in words.
+    """
+    observer_class = type(getattr(method, "__self__", method))
+    if _is_never_framework_fault(error):
         return None
-    if kind.__module__.startswith("emulators."):
+    if observer_class.__module__.startswith("emulators."):
         return framework_failure(error, when)
-    problem = f"{_OF_OBSERVER} {kind.__name__}, not in a device: {describe(error)}"
+    problem = f"{_OBSERVER_BUG} {observer_class.__name__}, not in a device: {describe(error)}"
     return Failure(None, when, problem, location_of_error(error), ours=True, error=error)
 
 
 def framework_failure(error: BaseException, when: str = "") -> Failure:
-    """Return the report of an exception of the framework, with the line that has raised it."""
+    """Return the report of a bug in the framework, pointing to the framework's innermost line."""
     if isinstance(error, FrameworkFault):
         return error.failure
-    place = None
-    for frame, line in walk_tb(error.__traceback__):
+    location = None
+    for frame, line_number in walk_tb(error.__traceback__):
         code = frame.f_code
         if is_framework_file(code.co_filename):
-            place = SourceLocation(display_path(code.co_filename), line, code.co_name)
-    return Failure(
-        None, when, f"{FRAMEWORK_BUG}: {describe(error)}", place, hint=REPORT_BUG_HINT, ours=True
-    )
+            location = SourceLocation(display_path(code.co_filename), line_number, code.co_name)
+    problem = f"{FRAMEWORK_BUG}: {describe(error)}"
+    return Failure(None, when, problem, location, hint=REPORT_BUG_HINT, ours=True)
 
 
 def raise_if_framework_fault(failures: Iterable[Failure]) -> None:
@@ -115,54 +134,68 @@ def raise_if_framework_fault(failures: Iterable[Failure]) -> None:
             raise FrameworkFault(failure)
 
 
-def _is_of_any_program(error: BaseException) -> bool:
-    """Return whether an exception is never ours: a full stack can show in any function."""
-    kinds = (StudentError, UsageError, RecursionError, MemoryError)
-    is_repeated = getattr(error, "hint", "") == OLD_RELEASE_BUG_HINT
-    return not isinstance(error, Exception) or isinstance(error, kinds) or is_repeated
+def _is_never_framework_fault(error: BaseException) -> bool:
+    """Return whether the exception clears the framework, wherever it was raised."""
+    if not isinstance(error, Exception):
+        return True
+    # A program that exhausts the stack or the memory can make any function fail.
+    if isinstance(error, (StudentError, UsageError, RecursionError, MemoryError)):
+        return True
+    return getattr(error, "hint", "") == OLD_RELEASE_BUG_HINT
 
 
-def _part(frame: FrameType) -> str:
-    """Return the path of a frame's file within the framework."""
+def _framework_path(frame: FrameType) -> str:
+    """Return the path of a frame's file relative to the folder `emulators`, with slashes."""
     return os.path.relpath(frame.f_code.co_filename, PACKAGE_DIR).replace(os.sep, "/")
 
 
-def _frames_after_program(error: BaseException) -> list[FrameType]:
-    """Return the frames of the framework between the program's last line and an exception."""
+def _engine_frames_after_program(error: BaseException) -> list[FrameType]:
+    """Return the engine's frames between the program's last line and the point of the exception.
+
+    Library frames are skipped. Code of a lecture, and code without a file, count as the program's.
+    """
     frames: list[FrameType] = []
     for frame, _ in walk_tb(error.__traceback__):
         file = frame.f_code.co_filename
-        if is_engine_file(file) and not _part(frame).startswith(_PROGRAMS):
+        if is_engine_file(file) and not _framework_path(frame).startswith(_PROGRAM_PATHS):
             frames.append(frame)
         elif is_framework_file(file) or not is_library_file(file) or file.startswith("<"):
-            frames.clear()
+            frames.clear()  # a frame of the program: only what comes after it matters
     return frames
 
 
-def _may_be_of_argument(error: BaseException) -> bool:
+def _looks_like_argument_error(error: BaseException) -> bool:
+    """Return whether the exception is of a type that an unusable argument typically causes."""
     if isinstance(error, AttributeError):
-        return not type(error.obj).__module__.startswith("emulators.")
+        is_framework_object = type(error.obj).__module__.startswith("emulators.")
+        return not is_framework_object
     return isinstance(error, (TypeError, ValueError, OverflowError))
 
 
 def _is_duration(value: object) -> bool:
+    """Return whether a value is a finite number."""
     return isinstance(value, (int, float)) and abs(value) < inf
 
 
-_FITS: dict[str, Callable[[Any], bool]] = {
+_ARGUMENT_CHECKS: dict[str, Callable[[Any], bool]] = {
     "sources": lambda value: isinstance(value, Collection) and not isinstance(value, str),
     "timeout": lambda value: value is None or _is_duration(value),
     "delay": _is_duration,
     "name": lambda value: isinstance(value, str),
 }
-"""What the arguments of a medium must be. Nobody looks before it goes wrong: that costs time."""
+"""For each parameter of a medium's methods, a test for a valid argument.
+
+To keep the calls fast, these tests run only after something has gone wrong.
+"""
 
 
-def _has_unchecked_argument(frames: list[FrameType]) -> bool:
-    """Return whether the program has passed a value that may be the cause of an exception."""
-    entrances = [frame for frame in frames if _part(frame) in _ENTRANCES]
-    return not entrances or any(
-        name in frame.f_locals and not fits(frame.f_locals[name])
-        for frame in entrances
-        for name, fits in _FITS.items()
-    )
+def _may_have_bad_argument(frames: list[FrameType]) -> bool:
+    """Return whether the program may have passed an unusable argument to these engine frames."""
+    entry_frames = [frame for frame in frames if _framework_path(frame) in _ENTRY_POINT_PATHS]
+    if not entry_frames:
+        return True  # it called something whose arguments we cannot check
+    for frame in entry_frames:
+        for name, is_valid in _ARGUMENT_CHECKS.items():
+            if name in frame.f_locals and not is_valid(frame.f_locals[name]):
+                return True
+    return False

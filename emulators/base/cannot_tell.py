@@ -1,4 +1,4 @@
-"""Exceptions by which a judgement says that it has no answer, rather than a wrong one."""
+"""Exceptions with which a check says that it has no verdict, rather than giving a wrong one."""
 
 
 class CannotTell(Exception):

@@ -1,4 +1,8 @@
-"""Errors in student code, described for students: what happened, in which line, and what to try."""
+"""Errors in student code, and their reports: what happened, in which line, and what to try.
+
+The framework raises a `StudentError` when a program breaks one of its rules. Whatever goes wrong in
+a run ends up as a `Failure`, which formats the report that the student reads.
+"""
 
 from __future__ import annotations
 
@@ -26,12 +30,13 @@ from emulators.bootstrap.file_locations import (
 )
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
 
-_PORT = re.compile(r"\b\w*Port\.(?=(send|receive|wait_for_next_round)\()")
-"""How Python names the methods of a medium during a run."""
+_PORT_METHOD_PREFIX = re.compile(r"\b\w*Port\.(?=(send|receive|wait_for_next_round)\()")
+"""During a run, these methods of a medium are really those of a port, and Python's error messages
+say so. Students know only `Medium`."""
 
 
 DEADLOCK_PROBLEM = "all devices wait forever (deadlock)"
-"""The problem of a run in which nothing can happen any more, as recordings have it."""
+"""The `problem` of a deadlocked run. Recordings store this exact text."""
 
 
 class StudentError(RuntimeError):
@@ -48,7 +53,7 @@ class StudentError(RuntimeError):
 
 
 class Refusal(StudentError):
-    """Raised by a function of Python that a run cannot have; it counts even if it is caught."""
+    """Raised by a Python function that is not allowed in a run. It counts even if it is caught."""
 
 
 class NotInitialised(StudentError):
@@ -60,9 +65,7 @@ class MutualExclusionViolated(StudentError):
 
 
 class PollingError(StudentError):
-    """Raised if a device calls `receive` again and again in one round, without waiting for the
-    next.
-    """
+    """Raised if a device keeps calling `receive` in one round instead of waiting for the next."""
 
 
 class Unresponsive(BaseException):
@@ -83,17 +86,20 @@ class Unresponsive(BaseException):
 def location_of_error(
     error: BaseException, is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
-    """Return the line of the student's code in which an exception was raised."""
+    """Return the line of the student's code that has caused an exception.
+
+    `is_given` recognizes provided code, which is reported only if the student's is not involved.
+    """
     if isinstance(error, StudentError) and error.place is not None:
         return error.place
     if isinstance(error, SyntaxError) and error.filename and not is_library_file(error.filename):
         return SourceLocation(display_path(error.filename), error.lineno or 0, "the file")
-    return first_student_location(
-        reversed(list(_lines_of_traceback(error.__traceback__))), is_given
-    )
+    outermost_first = list(_walk_traceback(error.__traceback__))
+    return first_student_location(reversed(outermost_first), is_given)
 
 
-def _lines_of_traceback(traceback: TracebackType | None) -> Iterable[CodeLine]:
+def _walk_traceback(traceback: TracebackType | None) -> Iterable[CodeLine]:
+    """Yield the code and line number of each entry of a traceback, the outermost first."""
     while traceback is not None:
         yield traceback.tb_frame.f_code, traceback.tb_lineno
         traceback = traceback.tb_next
@@ -129,23 +135,24 @@ class Failure:
     ours: bool = False
     """Whether the framework or an observer is at fault, rather than a device."""
     raised_in: str = ""
-    """The function that has raised an exception; `place` may be the student's call of it."""
+    """The function that raised the exception. `place` may be the student's call of it."""
     tolerated: bool = True
-    """Whether grading overlooks it if it is not `fatal`, as it does a message to no device."""
+    """Whether grading ignores the failure if it is not `fatal`, such as a message to no device."""
     error: Exception | None = field(default=None, compare=False, repr=False)
-    """The exception of an observer from outside the framework."""
+    """The exception, if it was raised by an observer from outside the framework."""
 
     @property
     def headline(self) -> str:
-        """First line of the report: which device failed, when and why."""
+        """The first line of the report: which device failed, when and why."""
         if self.summary:
             return self.summary
-        who = "The run" if self.device is None else f"Device {self.device}"
-        return f"{who} failed {self.when}".rstrip() + f": {self.problem}"
+        subject = "The run" if self.device is None else f"Device {self.device}"
+        opening = f"{subject} failed {self.when}".rstrip()  # `when` may be empty
+        return f"{opening}: {self.problem}"
 
     @property
     def location_lines(self) -> list[str]:
-        """The indented lines of the report that say where it happened."""
+        """The indented lines of the report that say where it happened, followed by the details."""
         lines = []
         if self.place is not None:
             lines.append(f"  at {self.place}")
@@ -168,26 +175,42 @@ class Failure:
 
 
 def make_warning(problem: str, place: SourceLocation | None, hint: str = "") -> Failure:
-    """Return the report of something that looks like a mistake, and makes no run fail."""
-    return Failure(None, "", problem, place, hint=hint, fatal=False, summary=f"Warning: {problem}")
+    """Return a report of something that looks like a mistake, but does not make the run fail."""
+    return Failure(
+        device=None,
+        when="",
+        problem=problem,
+        place=place,
+        hint=hint,
+        fatal=False,
+        summary=f"Warning: {problem}",
+    )
 
 
 def format_grouped_failures(failures: Iterable[Failure]) -> list[str]:
-    """Return the reports of failures; devices that failed in the same line share one.
-
-    It is the same mistake with another key or number.
-    """
+    """Return one report per mistake, which lists the other devices that failed in the same way."""
     groups: dict[tuple[str, SourceLocation | None], list[Failure]] = {}
     for failure in failures:
-        kind = re.sub(r"\d+", "", failure.problem.partition(":")[0])
-        what = kind if failure.place is not None else failure.problem
-        groups.setdefault((what, failure.place), []).append(failure)
+        groups.setdefault(_grouping_key(failure), []).append(failure)
+
     reports = []
     for first, *others in groups.values():
-        indices = [other.device for other in others if other.device is not None]
-        same = devices(indices) if indices else ""
-        reports.append(f"{first}\n  the same in {same}" if same else first.text)
+        other_devices = [other.device for other in others if other.device is not None]
+        if other_devices:
+            reports.append(f"{first.text}\n  the same in {devices(other_devices)}")
+        else:
+            reports.append(first.text)
     return reports
+
+
+def _grouping_key(failure: Failure) -> tuple[str, SourceLocation | None]:
+    """Return a key that is equal for failures that stem from the same mistake."""
+    if failure.place is None:
+        return failure.problem, None
+    # In the same line, "KeyError: 1" and "KeyError: 2" are one mistake, so the details after the
+    # colon and all numbers are ignored.
+    category, _, _ = failure.problem.partition(":")
+    return re.sub(r"\d+", "", category), failure.place
 
 
 def describe(error: BaseException) -> str:
@@ -198,16 +221,22 @@ def describe(error: BaseException) -> str:
         return str(error)
     name = type(error).__name__
     try:
-        text = _PORT.sub("Medium.", " ".join(str(error).split()))
-    except Exception as other:
-        text = f"(and its __str__ raises {type(other).__name__})"
+        one_line = " ".join(str(error).split())
+    except Exception as str_error:
+        return f"{name}: (and its __str__ raises {type(str_error).__name__})"
+    text = _PORT_METHOD_PREFIX.sub("Medium.", one_line)
     return f"{name}: {text}" if text else name
 
 
 def explain_missing_package(error: BaseException) -> str:
-    """Return in words which package cannot be imported, and how to install it, or an empty text."""
-    name = (getattr(error, "name", "") or "").partition(".")[0]
-    if not isinstance(error, ModuleNotFoundError) or name in ("", "emulators"):
+    """Explain which package an exception says is missing, and how to install it.
+
+    Return an empty string if the exception is about something else.
+    """
+    if not isinstance(error, ModuleNotFoundError) or not error.name:
+        return ""
+    name, _, _ = error.name.partition(".")
+    if name in ("", "emulators"):
         return ""
     if IN_BROWSER and name in AUTO_INSTALLED_PACKAGES:
         return (
@@ -221,29 +250,34 @@ def explain_missing_package(error: BaseException) -> str:
         )
     from emulators.bootstrap.virtualenv import format_pip_command, relative_to_cwd
 
+    environment = relative_to_cwd(Path(sys.prefix))
     return (
-        f"there is no package {name!r} in {relative_to_cwd(Path(sys.prefix))}, where this runs. try: "
+        f"there is no package {name!r} in {environment}, where this runs. try: "
         f"{format_pip_command(name)} (or, if it is a file of yours, put it next to this one)"
     )
 
 
 def find_file_shadowing_stdlib(error: BaseException) -> str:
-    """Return the student's file that hides a module of Python, if that has caused an exception.
+    """Return the student's file that has caused an exception by shadowing a standard module.
 
-    With a file ``random.py`` in the folder, ``import random`` gets that file.
+    For example, with a file ``random.py`` in the folder, ``import random`` gets that file. Return
+    an empty string if the exception has another cause.
     """
+    if not isinstance(error, (AttributeError, ImportError)):
+        return ""
+    # An ImportError has the module's `path`, and an AttributeError has the module itself as `obj`.
     module = getattr(error, "obj", None)
     file = getattr(error, "path", None) or getattr(module, "__file__", None)
-    if not isinstance(error, (AttributeError, ImportError)) or not isinstance(file, str):
+    if not isinstance(file, str) or Path(file).stem not in sys.stdlib_module_names:
         return ""
-    hides = Path(file).stem in sys.stdlib_module_names
-    is_student_file = not is_library_file(file) and not is_framework_file(file)
-    return display_path(file) if hides and is_student_file else ""
+    if is_library_file(file) or is_framework_file(file):
+        return ""
+    return display_path(file)
 
 
 def safe_str(value: object) -> str:
     """Return ``str(value)`` on one line, or a description of the exception that it raises."""
     try:
-        return " ".join(str(value).split("\n"))
+        return str(value).replace("\n", " ")
     except Exception as error:
         return f"<{type(value).__name__}: its __str__ raises {describe(error)}>"

@@ -1,7 +1,7 @@
-"""Remembered answers about a program's files, for many runs that follow each other.
+"""Caches facts about a program's files during a series of runs.
 
-Each run asks where its files are and what they declare, which takes longer than a short run.
-Outside such a series nothing is kept, because somebody may edit or move a file at any time.
+Each run asks where its files are and what they declare, which takes longer than a short run itself.
+Outside such a series nothing is cached, because somebody may edit or move a file at any time.
 """
 
 from __future__ import annotations
@@ -13,44 +13,48 @@ from functools import wraps
 from typing import Any, ParamSpec, TypeVar
 
 _Arguments = ParamSpec("_Arguments")
-_Answer = TypeVar("_Answer")
+_Result = TypeVar("_Result")
 
 
-class _Kept(threading.local):
-    """The `answers` by function and arguments; None while nothing is kept."""
+class _ThreadCache(threading.local):
+    results: dict[tuple[object, ...], Any] | None = None
+    """The results by function and arguments, or None while caching is off."""
 
-    answers: dict[tuple[object, ...], Any] | None = None
 
-
-_kept = _Kept()
+_cache = _ThreadCache()
 
 
 @contextmanager
 def assume_files_unchanged() -> Iterator[None]:
-    """Context manager: in this thread, each `cached_while_files_unchanged` function answers a question only once."""
-    before, _kept.answers = _kept.answers, {}
+    """Within this context and thread, turn on `cached_while_files_unchanged`, starting empty."""
+    outer_results = _cache.results
+    _cache.results = {}
     try:
         yield
     finally:
-        _kept.answers = before
+        _cache.results = outer_results
 
 
 def cached_while_files_unchanged(
-    function: Callable[_Arguments, _Answer],
-) -> Callable[_Arguments, _Answer]:
-    """Decorator: within `assume_files_unchanged`, answers are kept. Nobody may change them."""
+    function: Callable[_Arguments, _Result],
+) -> Callable[_Arguments, _Result]:
+    """Decorate a function so that its results are cached within `assume_files_unchanged`.
+
+    Callers share the results, and must not modify them. Calls with keywords are not cached.
+    """
 
     @wraps(function)
-    def asking(*arguments: _Arguments.args, **named: _Arguments.kwargs) -> _Answer:
-        answers: dict[tuple[object, ...], _Answer] | None = _kept.answers
-        if answers is None or named:
-            return function(*arguments, **named)
-        question = function, *arguments
+    def call_with_cache(*args: _Arguments.args, **kwargs: _Arguments.kwargs) -> _Result:
+        results: dict[tuple[object, ...], _Result] | None = _cache.results
+        if results is None or kwargs:
+            return function(*args, **kwargs)
+        key = (function, *args)
         try:
-            return answers[question]
+            return results[key]
         except KeyError:
-            pass
-        answer = answers[question] = function(*arguments, **named)
-        return answer
+            pass  # call the function outside the handler, or its errors would chain to this one
+        result = function(*args, **kwargs)
+        results[key] = result
+        return result
 
-    return asking
+    return call_with_cache

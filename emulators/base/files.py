@@ -1,5 +1,7 @@
-"""Files that the framework writes: each replaces the old one only when it is whole, and temporary
-ones go away however the process ends.
+"""Safe ways to write files.
+
+A new file replaces the old one only once it is complete, and a temporary folder is removed however
+the process ends.
 """
 
 from __future__ import annotations
@@ -11,90 +13,121 @@ import stat
 import sys
 from collections.abc import Iterator
 from pathlib import Path
-from typing import BinaryIO
+from typing import TYPE_CHECKING, BinaryIO
+
+if TYPE_CHECKING:
+    import subprocess
+
+_MAX_PARTIAL_NAME_LENGTH = 50
+"""How much of a file's name goes into the name of its partial file, which adds a suffix."""
 
 
 class AtomicWriter:
-    """New content of a file: written beside the old one, and put in its place by `commit`.
+    """A context manager that writes a file's new content beside it, and swaps it in on `commit`.
 
-    Left without `commit`, it is removed and the old file stays. What is no ordinary file, such as
-    a pipe, is written directly; so is a new file that is `useful_in_part`, and an old one whose
-    folder takes no other. Raises `OSError`.
+    Write to the binary stream `file`. If the context is left without `commit`, the partial file is
+    removed and the old file stays. Raises `OSError`.
+
+    These are written directly instead:
+
+    - anything that is not an ordinary file, such as a pipe
+    - a file that does not exist yet, if it is `useful_in_part`
+    - an existing file in a folder where no other file can be created
     """
 
     def __init__(self, path: Path, useful_in_part: bool = False) -> None:
         self.path = path
-        self._target = target = Path(os.path.realpath(path))
-        self._partial: Path | None = None
+        self._target = Path(os.path.realpath(path))
         if path.is_file() and not os.access(path, os.W_OK):
+            # Renaming would succeed in replacing a read-only file.
             raise PermissionError(errno.EACCES, os.strerror(errno.EACCES), str(path))
-        is_replaced = target.is_file() and os.access(target.parent, os.W_OK) and not _is_open(path)
-        if is_replaced or not (useful_in_part or path.exists()):
-            self._partial = target.with_name(f"{target.name[:50]}.{os.getpid()}.partial")
+
+        replaces_file = (
+            self._target.is_file()
+            and os.access(self._target.parent, os.W_OK)
+            and not _names_open_stream(path)
+        )
+        self._partial: Path | None = None
+        if replaces_file or (not useful_in_part and not path.exists()):
+            short_name = self._target.name[:_MAX_PARTIAL_NAME_LENGTH]
+            self._partial = self._target.with_name(f"{short_name}.{os.getpid()}.partial")
+
         try:
             self.file: BinaryIO = (self._partial or path).open("wb")
         except OSError as error:
-            error.filename = str(path)
+            error.filename = str(path)  # the user does not know the partial file
             raise
-        if is_replaced and self._partial is not None:
-            with contextlib.suppress(OSError):  # a file system without permissions
-                os.chmod(self._partial, stat.S_IMODE(os.stat(target).st_mode))
+        if replaces_file and self._partial is not None:
+            _copy_permissions(self._target, self._partial)
 
     def commit(self) -> None:
-        """Close the file, and let it take the place of the old one."""
+        """Close the new file, and move it into the place of the old one."""
         self.file.close()
         if self._partial is not None:
             self._partial.replace(self._target)
             self._partial = None
 
-    def __enter__(self) -> AtomicWriter:  # noqa: PYI034  (Self is younger than Python 3.10)
+    def __enter__(self) -> AtomicWriter:  # noqa: PYI034  (Python 3.10 has no typing.Self)
         return self
 
-    def __exit__(self, *problem: object) -> None:
-        with contextlib.suppress(OSError):  # whoever writes has told that the disk is full
+    def __exit__(self, *exc_info: object) -> None:
+        """Close the file, and remove it if it is a partial file that was not committed."""
+        with contextlib.suppress(OSError):  # if the disk is full, writing has already reported it
             self.file.close()
         if self._partial is not None:
             with contextlib.suppress(OSError):
                 self._partial.unlink()
 
 
-def _is_open(path: Path) -> bool:
-    """Return whether a path names a stream of this process, which may lead into a file."""
+def _names_open_stream(path: Path) -> bool:
+    """Return whether a path is like /dev/stdout, which may be redirected to an ordinary file."""
     return os.path.abspath(path).startswith(("/dev/std", "/dev/fd/", "/proc/"))
 
 
+def _copy_permissions(source: Path, destination: Path) -> None:
+    with contextlib.suppress(OSError):  # not every file system has permissions
+        os.chmod(destination, stat.S_IMODE(os.stat(source).st_mode))
+
+
 def write_atomically(path: Path, content: bytes) -> None:
-    """Write a file, or else leave the old one as it is. Raises `OSError`."""
-    with AtomicWriter(path) as replacement:
-        replacement.file.write(content)
-        replacement.commit()
+    """Write a whole file, or raise `OSError` and leave the old one as it is."""
+    with AtomicWriter(path) as writer:
+        writer.file.write(content)
+        writer.commit()
 
 
-_CLEANER = "import sys; sys.stdin.read(); import shutil; shutil.rmtree(sys.argv[1], True)"
-"""Waits until its input is closed, which the system does when a process is killed."""
+_CLEANER_CODE = "import sys; sys.stdin.read(); import shutil; shutil.rmtree(sys.argv[1], True)"
+"""A program that removes a folder when its input is closed, as happens if its parent is killed."""
 
 
 @contextlib.contextmanager
 def temporary_folder(prefix: str = "run-") -> Iterator[Path]:
-    """Context manager: make a folder, and remove it at the end, also if this process is killed."""
-    import subprocess
+    """Provide a temporary folder that is removed afterward, even if this process is killed."""
     import tempfile
 
-    # On Windows the program in a virtual environment starts another, which would open a console.
-    python = vars(sys)["_base_executable"] if os.name == "nt" else sys.executable
-    with contextlib.ExitStack() as stack:
-        cleaners = stack.enter_context(contextlib.ExitStack())
-        made = tempfile.TemporaryDirectory(prefix=prefix, ignore_cleanup_errors=True)
-        folder = Path(stack.enter_context(made)).resolve()
+    # The cleaner is stopped last, so that it still steps in if we are killed during the removal.
+    with (
+        contextlib.ExitStack() as cleaner_stack,
+        tempfile.TemporaryDirectory(prefix=prefix, ignore_cleanup_errors=True) as name,
+    ):
+        folder = Path(name).resolve()
         with contextlib.suppress(OSError):  # a browser has no processes
-            cleaner = subprocess.Popen(
-                [python, "-I", "-S", "-c", _CLEANER, folder],
-                stdin=subprocess.PIPE,
-                stdout=subprocess.DEVNULL,
-                stderr=subprocess.DEVNULL,
-                start_new_session=True,
-                creationflags=getattr(subprocess, "DETACHED_PROCESS", 0),
-            )
-            cleaners.enter_context(cleaner)
-            cleaners.callback(cleaner.kill)
+            cleaner = cleaner_stack.enter_context(_start_cleaner(folder))
+            cleaner_stack.callback(cleaner.kill)
         yield folder
+
+
+def _start_cleaner(folder: Path) -> subprocess.Popen[bytes]:
+    """Start a detached process that removes `folder` when this process dies."""
+    import subprocess
+
+    # On Windows, the Python of a virtual environment starts another, which would open a console.
+    python = vars(sys)["_base_executable"] if os.name == "nt" else sys.executable
+    return subprocess.Popen(
+        [python, "-I", "-S", "-c", _CLEANER_CODE, folder],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        start_new_session=True,
+        creationflags=getattr(subprocess, "DETACHED_PROCESS", 0),
+    )

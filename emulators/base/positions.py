@@ -1,27 +1,44 @@
-"""Arguments by position, for fields of a dataclass that are declared as keywords."""
+"""Lets a dataclass accept some of its keyword-only fields as positional arguments."""
 
 from __future__ import annotations
 
 import inspect
+from collections.abc import Callable
 from typing import Any
 
 
 def allow_positional_fields(kind: Any, names: str) -> None:
-    """Let the constructor of a dataclass take some keyword-only fields by position, too.
+    """Let the constructor of the dataclass `kind` take some keyword-only fields by position too.
 
-    A dataclass puts inherited fields first. This keeps an order in which they come in between.
+    `names` lists these fields, separated by spaces. They follow the existing positional
+    parameters. A dataclass always puts inherited fields first, whereas this allows an order with
+    them in between the fields of the subclass.
     """
-    construct = kind.__init__
-    code = construct.__code__
-    order = (*code.co_varnames[1 : code.co_argcount], *names.split())
+    original_init = kind.__init__
+    code = original_init.__code__
+    already_positional = code.co_varnames[1 : code.co_argcount]  # without `self`
+    positional_names = (*already_positional, *names.split())
 
-    def with_positions(self: object, *values: object, **named: object) -> None:
-        if len(values) > len(order):
-            raise TypeError(f"{kind.__name__}() takes at most {len(order)} positional arguments")
-        construct(self, **dict(zip(order, values, strict=False)), **named)
+    def init(self: object, *args: object, **kwargs: object) -> None:
+        if len(args) > len(positional_names):
+            raise TypeError(
+                f"{kind.__name__}() takes at most {len(positional_names)} positional arguments"
+            )
+        args_by_name = dict(zip(positional_names, args, strict=False))
+        original_init(self, **args_by_name, **kwargs)
 
-    known = dict(inspect.signature(construct).parameters)
-    first = [known.pop(name) for name in ("self", *order)]
-    by_position = (given.replace(kind=given.POSITIONAL_OR_KEYWORD) for given in first)
-    vars(with_positions)["__signature__"] = inspect.Signature([*by_position, *known.values()])
-    kind.__init__ = with_positions
+    signature = _signature_with_positional(original_init, ("self", *positional_names))
+    init.__signature__ = signature  # type: ignore[attr-defined]
+    kind.__init__ = init
+
+
+def _signature_with_positional(
+    function: Callable[..., Any], names: tuple[str, ...]
+) -> inspect.Signature:
+    """Return the signature of a function with the named parameters first, and made positional."""
+    remaining = dict(inspect.signature(function).parameters)
+    positional = []
+    for name in names:
+        parameter = remaining.pop(name)
+        positional.append(parameter.replace(kind=inspect.Parameter.POSITIONAL_OR_KEYWORD))
+    return inspect.Signature([*positional, *remaining.values()])

@@ -1,4 +1,9 @@
-"""Finds the line of the student's code that a message should point to."""
+"""Finds the line of the student's code that an error message should point to.
+
+A call stack mixes code of the framework, of libraries and of the program. The functions
+`is_*_file` tell them apart by path. Within the program, *provided* code is what is unchanged from
+the exercise's template. The functions `location_of_*` prefer a line that the student has written.
+"""
 
 from __future__ import annotations
 
@@ -17,15 +22,24 @@ from emulators.bootstrap.file_locations import (
     SCRIPT_BY_TEMP_FILE,
 )
 
-_OWN = PACKAGE_DIR + os.sep
-_LIBRARY = os.path.dirname(os.path.abspath(linecache.__file__)) + os.sep
-"""The folder of the standard library; in a browser it is an archive."""
-_SITE = ("site-packages", "dist-packages")
+_FRAMEWORK_PREFIX = PACKAGE_DIR + os.sep
+_DEVICE_RUNNER_PREFIXES = (
+    f"{_FRAMEWORK_PREFIX}simulation{os.sep}",
+    f"{_FRAMEWORK_PREFIX}kernel{os.sep}",
+)
+_STDLIB_PREFIX = os.path.dirname(os.path.abspath(linecache.__file__)) + os.sep
+"""The folder of the standard library. In a browser, it is an archive."""
+_SITE_FOLDER_NAMES = ("site-packages", "dist-packages")
+
+ProvidedCodeTest = Callable[[CodeType], bool]
+"""A function that returns whether some code is unchanged from the exercise's template."""
+CodeLine = tuple[CodeType, int]
+"""A code object and a line number in it."""
 
 
 @dataclass(frozen=True)
 class SourceLocation:
-    """Line of source code; the path is relative if the file is below the working directory."""
+    """A line of source code. The path is relative if the file is below the working directory."""
 
     file: str
     line: int
@@ -33,7 +47,7 @@ class SourceLocation:
 
     @property
     def source(self) -> str:
-        """Text of the line; empty if the file cannot be read."""
+        """The text of the line, or an empty string if the file cannot be read."""
         return linecache.getline(os.path.abspath(self.file), self.line).strip()
 
     def __str__(self) -> str:
@@ -41,101 +55,110 @@ class SourceLocation:
 
 
 def display_path(file: str) -> str:
-    """Return a path for messages, relative if it is below the working directory."""
-    path = os.path.abspath(SCRIPT_BY_TEMP_FILE.get(file, file))
+    """Return a path as messages show it: relative if it is below the working directory.
+
+    A temporary copy of a script's classes is shown under the name of the script.
+    """
+    absolute = os.path.abspath(SCRIPT_BY_TEMP_FILE.get(file, file))
     try:
-        relative = os.path.relpath(path)
-    except ValueError:  # another drive on Windows
-        relative = path
-    shown = path if relative.startswith(os.pardir) else relative
-    return shown.replace(os.sep, "/")
+        relative = os.path.relpath(absolute)
+    except ValueError:  # it is on another drive, on Windows
+        relative = absolute
+    path = absolute if relative.startswith(os.pardir) else relative
+    return path.replace(os.sep, "/")
+
+
+# -- who owns a file
 
 
 @cached_while_files_unchanged
 def is_framework_file(file: str) -> bool:
     """Return whether a source file belongs to this framework, or to a lecture's declaration."""
-    return os.path.abspath(file).startswith((_OWN, *declaration_folders()))
+    return os.path.abspath(file).startswith((_FRAMEWORK_PREFIX, *declaration_folders()))
 
 
 def is_engine_file(file: str) -> bool:
-    """Return whether a source file belongs to this framework, and to no course."""
-    return is_framework_file(file) and not os.path.abspath(file).startswith(
-        (BUNDLED_COURSE_DIR + os.sep, *declaration_folders())
-    )
+    """Return whether a source file belongs to the framework itself, and not to any course."""
+    if not is_framework_file(file):
+        return False
+    course_prefixes = (BUNDLED_COURSE_DIR + os.sep, *declaration_folders())
+    return not os.path.abspath(file).startswith(course_prefixes)
+
+
+def is_device_runner_file(file: str) -> bool:
+    """Return whether a file belongs to the code that runs devices, where their call stacks end."""
+    return os.path.abspath(file).startswith(_DEVICE_RUNNER_PREFIXES)
 
 
 def is_library_file(file: str) -> bool:
-    """Return whether a source file belongs to Python or an installed package."""
-    return file.startswith(("<", _LIBRARY)) or any(part in file for part in _SITE)
+    """Return whether a source file belongs to Python or to an installed package."""
+    if file.startswith(("<", _STDLIB_PREFIX)):  # "<" as in "<frozen os>" or "<string>"
+        return True
+    return any(folder in file for folder in _SITE_FOLDER_NAMES)
 
 
 def is_program_file(file: str) -> bool:
     """Return whether a source file belongs to a program, not to this framework or to a library."""
-    is_cell = file.startswith("<ipython-input-")
-    return is_cell or not (is_framework_file(file) or is_library_file(file))
+    if file.startswith("<ipython-input-"):  # a notebook cell
+        return True
+    return not is_framework_file(file) and not is_library_file(file)
 
 
-ProvidedCodeTest = Callable[[CodeType], bool]
-"""Tells whether code is given: as the template of the exercise has it."""
-CodeLine = tuple[CodeType, int]
+# -- which line to report
 
 
 def never_provided(code: CodeType) -> bool:
-    """Return False: without a template all code is the student's own."""
+    """Return False. This is the `ProvidedCodeTest` for a program that has no template."""
     return False
 
 
 def first_student_location(
     lines: Iterable[CodeLine], is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
-    """Return the first of some lines that the student has written.
+    """Return the first line of a call stack, innermost first, that the student has written.
 
-    Without one it is the first in given code, else the first outside the framework.
+    If there is none, fall back to the first line of provided code, which `is_given` recognizes,
+    and then to the first line of a library. Lines of the framework are never returned.
     """
-    given = library = None
-    for code, number in lines:
+    first_provided = None
+    first_in_library = None
+    for code, line_number in lines:
         file = code.co_filename
         if is_framework_file(file):
-            if given is not None and is_device_runner_file(file):
-                break
+            if first_provided is not None and is_device_runner_file(file):
+                break  # the remaining frames are not the device's
             continue
-        place = SourceLocation(display_path(file), number, code.co_name)
+        location = SourceLocation(display_path(file), line_number, code.co_name)
         if is_library_file(file):
-            library = library or place
+            first_in_library = first_in_library or location
         elif is_given(code):
-            given = given or place
+            first_provided = first_provided or location
         else:
-            return place
-    return given or library
-
-
-def is_device_runner_file(file: str) -> bool:
-    """Return whether a file is one from which devices are run: their call stacks end there."""
-    return os.path.abspath(file).startswith((f"{_OWN}simulation{os.sep}", f"{_OWN}kernel{os.sep}"))
+            return location
+    return first_provided or first_in_library
 
 
 def location_of_function(function: object) -> SourceLocation | None:
-    """Return the first line of a function, or of its code, in the student's files."""
+    """Return the first line of a function or code object, or None if it is the framework's."""
     code = getattr(function, "__code__", function)
-    return (
-        first_student_location([(code, code.co_firstlineno)])
-        if isinstance(code, CodeType)
-        else None
-    )
+    if not isinstance(code, CodeType):
+        return None
+    return first_student_location([(code, code.co_firstlineno)])
 
 
 def location_of_frame(
     frame: FrameType | None, is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
-    """Return the line of the student's code that a running function has reached."""
-    return first_student_location(_lines_of_frame(frame), is_given)
+    """Return the innermost line of the student's code in a frame or among its callers."""
+    return first_student_location(_walk_stack(frame), is_given)
 
 
 def location_of_frames(
     frames: Iterable[FrameType], is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
-    """Return the line of the student's code at which a function with these frames is suspended."""
-    return first_student_location(((frame.f_code, frame.f_lineno) for frame in frames), is_given)
+    """Return the line of the student's code at which a task with these frames is suspended."""
+    lines = ((frame.f_code, frame.f_lineno) for frame in frames)
+    return first_student_location(lines, is_given)
 
 
 def location_of_method(
@@ -145,18 +168,29 @@ def location_of_method(
 
     A method is any function whose first parameter is `self`. Without one, any function counts.
     """
-    lines = [line for line in _lines_of_frame(frame) if not is_library_file(line[0].co_filename)]
-    methods = (line for line in lines if line[0].co_varnames[:1] == ("self",))
-    return first_student_location(methods, is_given) or first_student_location(lines, is_given)
+    lines = [
+        (code, line_number)
+        for code, line_number in _walk_stack(frame)
+        if not is_library_file(code.co_filename)
+    ]
+    method_lines = [(code, line_number) for code, line_number in lines if is_method_code(code)]
+    return first_student_location(method_lines, is_given) or first_student_location(lines, is_given)
+
+
+def is_method_code(code: CodeType) -> bool:
+    """Return whether the first parameter of a function is called `self`."""
+    return code.co_varnames[:1] == ("self",)
 
 
 def caller_locations(frame: FrameType | None, most: int = 3) -> list[SourceLocation]:
-    """Return from which lines of the student's code the line was reached that a frame is in."""
-    lines = (first_student_location([line]) for line in _lines_of_frame(frame))
-    return list(islice((line for line in lines if line is not None), 1, most + 1))
+    """Return up to `most` calls that have led to the innermost line outside the framework."""
+    candidates = (first_student_location([line]) for line in _walk_stack(frame))
+    locations = (location for location in candidates if location is not None)
+    return list(islice(locations, 1, most + 1))  # the first one is the line itself, not a caller
 
 
-def _lines_of_frame(frame: FrameType | None) -> Iterator[CodeLine]:
-    while frame is not None:  # one by one: there may be millions
+def _walk_stack(frame: FrameType | None) -> Iterator[CodeLine]:
+    """Yield the current line of a frame and of each caller, lazily, as there may be millions."""
+    while frame is not None:
         yield frame.f_code, frame.f_lineno
         frame = frame.f_back

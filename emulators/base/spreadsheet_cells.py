@@ -1,11 +1,15 @@
-"""Cells for spreadsheets: the text of users stays text."""
+"""Escaping for spreadsheet cells, so that text from users is never run as a formula."""
 
 from __future__ import annotations
 
 from emulators.base.phrases import replace_unprintable
 
+_FORMULA_PREFIXES = ("=", "+", "-", "@", "\t", "\r")
+
 
 def escape_formula(text: str) -> str:
-    """Return a text, changed if a spreadsheet could take it for a formula."""
+    """Make a text printable, and prefix an apostrophe if a spreadsheet might evaluate it."""
     text = replace_unprintable(text)
-    return f"'{text}" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else text
+    if text.startswith(_FORMULA_PREFIXES):
+        return f"'{text}"
+    return text

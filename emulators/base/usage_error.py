@@ -1,10 +1,11 @@
-"""User input: errors in options and files, and the text of files.
+"""Errors and warnings about the user's options and files, and basic handling of text files.
 
-This is apart from `emulators/base/errors.py` so that the command line starts fast.
+This module is separate from `errors`, and imports little, so that the command line starts fast.
 """
 
 from __future__ import annotations
 
+import codecs
 import os
 import sys
 from collections.abc import Iterable
@@ -25,20 +26,27 @@ class UsageError(Exception):
 
 
 class UnknownArgument(UsageError):
-    """Error for an option that a command does not have, and another one may."""
+    """Raised for an option that this command does not have, although another command may.
+
+    The message is `problem` followed by `advice`. `meant` is the option that the user probably
+    meant, if there is one.
+    """
 
     def __init__(self, option: str, problem: str, advice: str, meant: str = "") -> None:
         super().__init__(problem + advice)
-        self.option, self.problem, self.advice, self.suggestion = option, problem, advice, meant
+        self.option = option
+        self.problem = problem
+        self.advice = advice
+        self.suggestion = meant
 
 
 def warn(text: str) -> None:
-    """Say that an input has no effect, or another one than its user expects."""
+    """Print a warning that an input has no effect, or not the one that the user expects."""
     print(f"Warning: {text}", file=sys.stderr)
 
 
 def write_text(path: Path, text: str, encoding: str = "utf-8") -> None:
-    """Write a text file whole, and create its folders. Raises `UsageError` if that fails."""
+    """Write a text file atomically, creating its folders. Raises `UsageError` if that fails."""
     from emulators.base.files import write_atomically
 
     try:
@@ -50,16 +58,16 @@ def write_text(path: Path, text: str, encoding: str = "utf-8") -> None:
 
 def decode_text(content: bytes) -> str:
     """Decode the bytes of a text file: UTF-8, or UTF-16 as PowerShell writes it."""
-    is_utf16 = content.startswith((b"\xff\xfe", b"\xfe\xff"))
+    is_utf16 = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
     return content.decode("utf-16" if is_utf16 else "utf-8-sig")
 
 
 def missing_folder_error(folder: object) -> UsageError:
     """Return a `UsageError` for a folder of exercise files that does not exist."""
-    hint = (
-        f"; to put the exercises into the current folder: {command()} new" if IS_INSTALLED else ""
-    )
-    return UsageError(f"there is no folder {folder}{hint}")
+    message = f"there is no folder {folder}"
+    if IS_INSTALLED:
+        message += f"; to put the exercises into the current folder: {command()} new"
+    return UsageError(message)
 
 
 def closest_match(name: str, names: Iterable[str], cutoff: float = 0.6) -> str:
@@ -69,6 +77,11 @@ def closest_match(name: str, names: Iterable[str], cutoff: float = 0.6) -> str:
     """
     import difflib
 
-    by_lower = {known.lower().lstrip("-_"): known for known in names}
-    matches = difflib.get_close_matches(name.lower().lstrip("-_"), by_lower, n=1, cutoff=cutoff)
-    return by_lower[matches[0]] if matches else ""
+    name_by_key = {_spelling_key(candidate): candidate for candidate in names}
+    matches = difflib.get_close_matches(_spelling_key(name), name_by_key, n=1, cutoff=cutoff)
+    return name_by_key[matches[0]] if matches else ""
+
+
+def _spelling_key(name: str) -> str:
+    """Return a name in lower case, without leading dashes and underscores."""
+    return name.lower().lstrip("-_")

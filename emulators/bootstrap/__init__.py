@@ -1,1 +1,12 @@
-"""First start of the framework; only Python's standard library is used here."""
+"""What the framework needs before any package is installed. It uses only the standard library.
+
+Start reading at `dependencies`, which is the first step of every command.
+
+- `dependencies`: checks the Python version, and has missing packages installed.
+- `required_packages`: the table of these packages.
+- `virtualenv` and `install_problems`: creating `.venv`, running pip, and explaining failures.
+- `hashing` and `restart`: restarting Python with fixed hashes, or inside `.venv`.
+- `file_locations` and `course_folders`: where the framework and the course are.
+- `status_line` and `progress`: showing on the terminal what a slow command is doing.
+- `version`: the version number.
+"""

@@ -1,6 +1,7 @@
-"""Folder of the course that a process works with: the one of ``--course``, or the one it is in.
+"""Finds the course that this process works with.
 
-A course has its own files first, and those that come with the framework where it has none.
+That is the folder named by ``--course``, or else the course in which the process was started. A
+course's own files take precedence, and the files provided with the framework fill the gaps.
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ SUITES_FOLDER = os.path.join("tests", "lectures")
 
 
 def list_folder(folder: str) -> list[str]:
-    """Return the names in a folder in their order; none if it cannot be read."""
+    """Return the sorted names in a folder, or an empty list if it cannot be read."""
     try:
         return sorted(os.listdir(folder))
     except OSError:
@@ -28,89 +29,107 @@ def list_folder(folder: str) -> list[str]:
 
 
 def template_lecture_number(name: str) -> int | None:
-    """Return the lecture that a file such as ``exerciseN.py`` is for, or None."""
-    digits = name[len("exercise") : -len(".py")]
-    fits = digits.isdecimal() and name == f"exercise{int(digits)}.py"
-    return int(digits) if fits else None
+    """Return N for a file called ``exerciseN.py``, or None for any other name."""
+    digits = name.removeprefix("exercise").removesuffix(".py")
+    if not digits.isdecimal():
+        return None
+    number = int(digits)
+    # Rebuilding the name rejects a missing prefix or suffix, and leading zeros.
+    return number if name == f"exercise{number}.py" else None
 
 
 def declaration_lecture_number(name: str) -> int | None:
-    """Return the lecture that ``lectureN.py`` or a folder ``lectureN_topic`` declares, or None."""
+    """Return N for a name like ``lectureN.py`` or ``lectureN_topic``, or None for any other."""
     stem = name.removesuffix(".py")
-    digits = stem.removeprefix("lecture").partition("_")[0]
-    fits = stem.startswith("lecture") and stem.isidentifier() and digits.isdecimal()
-    return int(digits) if fits else None
+    if not stem.startswith("lecture") or not stem.isidentifier():
+        return None
+    digits, _, _ = stem.removeprefix("lecture").partition("_")
+    return int(digits) if digits.isdecimal() else None
 
 
 def declarations_in(folder: str) -> list[tuple[int, str]]:
-    """Return the declarations of a course: the number of each lecture, and its file."""
-    found = []
-    for name in list_folder(os.path.join(folder, LECTURES_FOLDER)):
+    """Return the number and the declaring file of each lecture in the folder of a course."""
+    lectures_folder = os.path.join(folder, LECTURES_FOLDER)
+    declarations = []
+    for name in list_folder(lectures_folder):
         number = declaration_lecture_number(name)
-        inside = () if name.endswith(".py") else ("__init__.py",)
-        file = os.path.join(folder, LECTURES_FOLDER, name, *inside)
+        file = os.path.join(lectures_folder, name)
+        if not name.endswith(".py"):
+            file = os.path.join(file, "__init__.py")
         if number is not None and os.path.isfile(file):
-            found.append((number, file))
-    return found
+            declarations.append((number, file))
+    return declarations
 
 
 def defines_lectures(folder: str) -> bool:
-    """Return whether a folder has more of a course than a student's copies of our exercises."""
+    """Return whether a folder is a course of its own, not just a student's copy of the exercises.
+
+    A course has settings, a lecture declaration, a test suite, or an additional exercise.
+    """
     if os.path.isfile(os.path.join(folder, COURSE_SETTINGS_FILE)) or declarations_in(folder):
         return True
-    if any(
-        name.startswith("test_lecture") for name in list_folder(os.path.join(folder, SUITES_FOLDER))
-    ):
+    suites = list_folder(os.path.join(folder, SUITES_FOLDER))
+    if any(name.startswith("test_lecture") for name in suites):
         return True
-    own, given = (
-        set(list_folder(os.path.join(home, "exercises"))) for home in (folder, PROVIDED_COURSE_DIR)
-    )
-    return any(template_lecture_number(name) is not None for name in own - given)
+    exercises = set(list_folder(os.path.join(folder, "exercises")))
+    provided = set(list_folder(os.path.join(PROVIDED_COURSE_DIR, "exercises")))
+    return any(template_lecture_number(name) is not None for name in exercises - provided)
 
 
-def _surrounding_course() -> str:
-    """Return the course that the current folder belongs to, or else the project's folder."""
+def _find_default_course() -> str:
+    """Return the current folder if it is a course, or else the project folder."""
     if IS_INSTALLED and os.path.isdir(os.path.join(PROJECT_DIR, "exercises")):
         return PROJECT_DIR
     try:
         folder = os.getcwd()
-    except OSError:  # it was removed
+    except OSError:  # the current folder was removed
         return PROJECT_DIR
-    is_checkout = os.path.isdir(os.path.join(folder, "emulators"))  # which has its own commands
-    return folder if not is_checkout and defines_lectures(folder) else PROJECT_DIR
+    # A checkout of the framework has its own commands, so it is not a course for this one.
+    is_checkout = os.path.isdir(os.path.join(folder, "emulators"))
+    if not is_checkout and defines_lectures(folder):
+        return folder
+    return PROJECT_DIR
 
 
-_SURROUNDING = _surrounding_course()
-_named = ""
-_homes: tuple[str, ...] = ()
+_DEFAULT_COURSE = _find_default_course()
+_chosen_course = ""
+_course_roots: tuple[str, ...] = ()
 _declaration_folders: tuple[str, ...] = ()
 
 
 def choose_course(folder: str) -> str:
-    """Work with the course in a folder, also in processes that this one starts.
+    """Select the course in `folder`, for this process and for the processes that it starts.
 
-    An empty text means the course around the current folder. Returns what was chosen before.
+    An empty string selects the default course. Return the previous choice, so that the caller can
+    restore it.
     """
-    global _named, _homes, _declaration_folders
-    before, _named = _named, folder and os.path.abspath(folder)
-    own = _named or _SURROUNDING
-    is_given = os.path.realpath(own) == os.path.realpath(PROVIDED_COURSE_DIR)
-    _homes = (PROVIDED_COURSE_DIR,) if is_given else (own, PROVIDED_COURSE_DIR)
-    _declaration_folders = tuple(os.path.join(home, LECTURES_FOLDER, "") for home in _homes)
-    if _named:
-        os.environ[COURSE_VARIABLE] = _named
+    global _chosen_course, _course_roots, _declaration_folders
+    previous_choice = _chosen_course
+    if folder:
+        _chosen_course = os.path.abspath(folder)
+        os.environ[COURSE_VARIABLE] = _chosen_course
     else:
+        _chosen_course = ""
         os.environ.pop(COURSE_VARIABLE, None)
-    return before
+
+    course = _chosen_course or _DEFAULT_COURSE
+    if os.path.realpath(course) == os.path.realpath(PROVIDED_COURSE_DIR):
+        _course_roots = (PROVIDED_COURSE_DIR,)
+    else:
+        _course_roots = (course, PROVIDED_COURSE_DIR)
+    _declaration_folders = tuple(
+        os.path.join(root, LECTURES_FOLDER) + os.sep for root in _course_roots
+    )
+    return previous_choice
 
 
 def course_roots() -> tuple[str, ...]:
-    """Return the folders with the files of the course: its own, then that of the framework."""
-    return _homes
+    """Return the folders to search for course files: the course's own, then the provided one."""
+    return _course_roots
 
 
 def declaration_folders() -> tuple[str, ...]:
-    """Return the folders `lectures` of the course, each with a separator at its end."""
+    """Return the `lectures` folder of each course root, with a trailing path separator."""
     return _declaration_folders
 
 

@@ -1,8 +1,10 @@
-"""First step of every command: installs the packages that are missing, or says how to get them.
+"""The first step of every command: installs missing packages, or says how to get them.
 
-A plain run needs the packages of the group `run`. `ensure()` sees to them before anything else is
-imported. Every other package is installed when it is first imported. How: virtualenv.py.
-The file keeps to what Python 3.6 can read, so that an old Python gets a sentence, not a traceback.
+`ensure()` installs the packages that a plain run needs, before anything else is imported. Other
+packages are installed when they are first imported. virtualenv.py does the actual installing.
+
+This file uses only syntax that Python 3.6 can parse, so that an old Python prints an explanation
+instead of a traceback.
 """
 
 import os
@@ -20,9 +22,14 @@ from emulators.bootstrap.required_packages import (
     is_installed,
     missing_requirements,
     print_to_stderr,
+    requirement_for,
 )
 
-_NOT_FOUND = (
+_EXIT_SETUP_FAILED = 2
+_EXIT_INTERRUPTED = 130
+_MAX_MINOR_VERSION = 20
+"""The search for a newer Python on the path starts at ``python3.20``."""
+_INSTALLED_ELSEWHERE = (
     "Installed, but not found by %s: a setting of pip, such as prefix or root, sends packages "
     "elsewhere. `pip config debug` shows it; remove it, then type the same command again"
 )
@@ -42,42 +49,62 @@ def ensure(group: str = "run") -> None:
         install_group(group, restarted)
     except SetupError as error:
         print_to_stderr(str(error))
-        sys.exit(2)
+        sys.exit(_EXIT_SETUP_FAILED)
     except KeyboardInterrupt:
         print_to_stderr("Interrupted; the same command installs the rest.")
-        sys.exit(130)
+        sys.exit(_EXIT_INTERRUPTED)
     if InstallOnImport not in sys.meta_path:
         sys.meta_path.insert(0, InstallOnImport)
 
 
 def install_group(group: str, restarted: bool = False) -> None:
-    """Install the packages of a group that are missing. Raises `SetupError`."""
-    needed = _missing(group)
-    if needed:
-        from emulators.bootstrap.virtualenv import install_packages
+    """Install the missing packages of a group. Raises `SetupError`.
 
-        install_packages(needed, GROUP_PURPOSES.get(group, ""), restarted)
-        if not OPTIONAL_REQUIREMENTS.issuperset(_missing(group)):
-            raise SetupError(_NOT_FOUND % sys.executable)
+    `restarted` says that the command was already restarted in `.venv`, and must not restart again.
+    """
+    requirements = _missing_in_group(group)
+    if not requirements:
+        return
+    from emulators.bootstrap.virtualenv import install_packages
+
+    install_packages(requirements, GROUP_PURPOSES.get(group, ""), restarted)
+    still_missing = set(_missing_in_group(group)) - OPTIONAL_REQUIREMENTS
+    if still_missing:
+        raise SetupError(_INSTALLED_ELSEWHERE % sys.executable)
 
 
 def _check_version(version: "tuple[int, int]") -> None:
-    if version < MIN_PYTHON_VERSION:
-        import shutil
+    """Raise `SetupError` if this Python is too old, with the command to type instead."""
+    if version >= MIN_PYTHON_VERSION:
+        return
+    required = "%d.%d" % MIN_PYTHON_VERSION
+    actual = "%d.%d" % version
+    python = _find_supported_python()
+    if python:
+        advice = "type"
+    else:
+        advice = "install a newer one, then type in a new terminal"
+        python = "python" if os.name == "nt" else "python3"
+    command = " ".join([python, *sys.argv])
+    raise SetupError(
+        f"This needs Python {required} or newer, but this is {actual}; {advice}: {command}"
+    )
 
-        needs = "This needs Python %d.%d or newer, but this is %d.%d" % (
-            *MIN_PYTHON_VERSION,
-            *version,
-        )
-        newer = ["python3.%d" % minor for minor in range(20, MIN_PYTHON_VERSION[1] - 1, -1)]
-        found = [name for name in newer if shutil.which(name)]
-        advice = "type: " if found else "install a newer one, then type in a new terminal: "
-        usual = "python" if os.name == "nt" else "python3"
-        command = " ".join([found[0] if found else usual, *sys.argv])
-        raise SetupError("%s; %s%s" % (needs, advice, command))
+
+def _find_supported_python() -> str:
+    """Return the name of the newest supported Python on the path, or an empty string."""
+    import shutil
+
+    _, min_minor = MIN_PYTHON_VERSION
+    for minor in reversed(range(min_minor, _MAX_MINOR_VERSION + 1)):
+        name = f"python3.{minor}"
+        if shutil.which(name):
+            return name
+    return ""
 
 
-def _missing(group: str) -> "list[str]":
+def _missing_in_group(group: str) -> "list[str]":
+    """Return the missing requirements of a package group, or of the special group "test"."""
     if group != "test":
         return missing_requirements(group)
     from emulators.bootstrap.virtualenv import missing_for_tests
@@ -85,24 +112,28 @@ def _missing(group: str) -> "list[str]":
     return missing_for_tests()
 
 
-_failed = set()  # type: set[str]
+_failed_modules = set()  # type: set[str]
+"""The modules whose installation has failed, and is not tried again in this process."""
 
 
 class InstallOnImport:
-    """Import hook that installs an optional package when it is first imported."""
+    """An import hook that installs an optional package when it is first imported."""
 
     @staticmethod
     def find_spec(name, path=None, target=None):  # type: ignore[no-untyped-def]
-        """Install the package if it is missing and return its import spec, or None for others."""
-        if name not in AUTO_INSTALLED_PACKAGES or name in _failed:
+        """Install one of the framework's packages if it is missing, and return its import spec.
+
+        Return None for any other module, which leaves it to Python's own finders.
+        """
+        if name not in AUTO_INSTALLED_PACKAGES or name in _failed_modules:
             return None
         if not is_installed(name):
             from emulators.bootstrap.virtualenv import install_packages
 
             try:
-                install_packages([AUTO_INSTALLED_PACKAGES[name][0]])
+                install_packages([requirement_for(name)])
             except SetupError as error:
-                _failed.add(name)
+                _failed_modules.add(name)
                 print_to_stderr(str(error))
         return find_installed_spec(name)
 
@@ -111,25 +142,29 @@ CHILD_PREAMBLE = (
     "import sys; sys.path[0] = sys.argv.pop(); "
     "from emulators.bootstrap.dependencies import library_first; library_first(); "
 )
-"""Begins the code of `python -c CODE FOLDER`, for a process of the framework."""
+"""The start of CODE in `python -c CODE FOLDER`, which lets a child process import the framework."""
 
 
 def child_main_code(module: str) -> str:
-    """Return the code for `python -c CODE FOLDER` that calls `main` of a module.
+    """Return the CODE for `python -c CODE FOLDER` that calls the `main` function of a module.
 
-    The garbage collector is off during the imports, and skips their objects afterwards.
+    The garbage collector is off during the imports, and skips their objects afterward.
     """
-    loading = f"import gc; gc.disable(); {CHILD_PREAMBLE} from {module} import main; gc.freeze()"
-    return f"{loading}; gc.enable(); sys.exit(main())"
+    imports = f"import gc; gc.disable(); {CHILD_PREAMBLE} from {module} import main; gc.freeze()"
+    return f"{imports}; gc.enable(); sys.exit(main())"
 
 
 def library_first() -> None:
     """Reorder `sys.path` so that files of the project do not hide Python's own modules.
 
-    It takes the place of the first entry of `sys.path`, the folder of the script that was started,
-    and comes right before the packages.
+    The first entry, the folder of the script that was started, is dropped. The project folder is
+    inserted after the standard library, right before the installed packages.
     """
     paths = sys.path[1:]
-    packages = [path for path in paths if path.endswith(("site-packages", "dist-packages"))]
-    paths.insert(paths.index(packages[0]) if packages else len(paths), PROJECT_DIR)
+    position = len(paths)
+    for index, path in enumerate(paths):
+        if path.endswith(("site-packages", "dist-packages")):
+            position = index
+            break
+    paths.insert(position, PROJECT_DIR)
     sys.path[:] = paths

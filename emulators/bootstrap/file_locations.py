@@ -1,8 +1,10 @@
-"""Folders of the framework and of the course files, in a checkout or as an installed package.
+"""Where the framework and the course files are, and how to call the program from there.
 
-A checkout has the exercises beside `emulators`. An installed framework carries them inside, in
-`course`; `exercise-runner new` copies what a student works on into a folder of the student's own.
-Only `os` and `sys` are imported at once: files of the student may still hide other modules.
+In a checkout, the exercises are beside `emulators`. An installed framework bundles them in
+`course/files`, and `exercise-runner new` copies what a student works on into the student's folder.
+
+Only `os` and `sys` are imported at the top, because a student's files may still shadow other
+modules at this point.
 """
 
 import os
@@ -15,98 +17,123 @@ if TYPE_CHECKING:
 PACKAGE_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 """The folder `emulators`."""
 BUNDLED_COURSE_DIR = os.path.join(PACKAGE_DIR, "course", "files")
-"""The course files that an installed framework carries; a checkout has no such folder."""
+"""The course files that come with an installed framework. A checkout has no such folder."""
 IS_INSTALLED = os.path.isdir(BUNDLED_COURSE_DIR)
 PROVIDED_COURSE_DIR = BUNDLED_COURSE_DIR if IS_INSTALLED else os.path.dirname(PACKAGE_DIR)
-"""The folder with the given `exercises`, `lectures`, `tests/lectures` and their data."""
+"""The folder with the provided `exercises`, `lectures`, `tests/lectures` and their data."""
 COURSE_VARIABLE = "TEACHING_FRAMEWORK_COURSE"
 """The environment variable that names a course, as ``--course`` does."""
 JOB_VARIABLE = "TEACHING_FRAMEWORK_JOB"
 """The environment variable with the folder of a job that the start window gives to a process."""
 RUNNER_SCRIPT = "exercise_runner.py"
 PROGRAM_NAME = "exercise-runner" if IS_INSTALLED else RUNNER_SCRIPT
-"""The name of the program, for its usage and in front of its errors."""
+"""The name of the program in usage texts and error messages."""
 IN_BROWSER = sys.platform == "emscripten"
-"""Whether this is the web site: it has no terminal and no window, and nothing can be installed."""
+"""Whether this is the website, which has no terminal or window and cannot install packages."""
 TIME_LIMIT_FACTOR = 10 if IN_BROWSER else 1
-"""The factor on limits of processor time: a browser is slower, and counts real time instead."""
+"""Scales limits on processor time. A browser is slower, and measures real time instead."""
 
 
 def find_project_dir() -> str:
     """Return the folder that contains `exercises`: the checkout, or a student's folder.
 
-    That is the folder of the script that was started, else the nearest above the current one.
-    Processes that the framework starts have it as the first entry of `sys.path`.
+    For an installed framework, try the folder of the script that was started, then the current
+    folder and its ancestors. If none has `exercises`, return the current folder.
     """
     if not IS_INSTALLED:
         return PROVIDED_COURSE_DIR
-    here = os.getcwd()
-    folders = [*sys.path[:1], here]
-    while folders[-1] != os.path.dirname(folders[-1]):
-        folders.append(os.path.dirname(folders[-1]))
-    found = (one for one in folders if os.path.isdir(os.path.join(one, "exercises")))
-    return os.path.abspath(next(found, here))
+    current_folder = os.getcwd()
+    # In a process that the framework has started, `sys.path[0]` is the parent's project folder.
+    for folder in [*sys.path[:1], *_folder_and_ancestors(current_folder)]:
+        if os.path.isdir(os.path.join(folder, "exercises")):
+            return os.path.abspath(folder)
+    return current_folder
+
+
+def _folder_and_ancestors(folder: str) -> "list[str]":
+    """Return an absolute folder, its parent, and so on up to the root."""
+    folders = [folder]
+    while os.path.dirname(folder) != folder:
+        folder = os.path.dirname(folder)
+        folders.append(folder)
+    return folders
 
 
 PROJECT_DIR = find_project_dir()
-"""That folder, as it was when this process began."""
-if IS_INSTALLED and BUNDLED_COURSE_DIR not in sys.path:
-    sys.path.append(
-        BUNDLED_COURSE_DIR
-    )  # the data of a lecture can be imported without a copy of it, too
+"""The folder that contains `exercises`, as found when this process started."""
 
+# The data of a lecture must be importable even if the student has no copy of it.
+if IS_INSTALLED and BUNDLED_COURSE_DIR not in sys.path:
+    sys.path.append(BUNDLED_COURSE_DIR)
 
 SCRIPT_BY_TEMP_FILE: "dict[str, str]" = {}
-"""By the path of a temporary file with classes of a script: that script, which messages name."""
+"""Maps each temporary file with a script's classes to that script, which messages name instead."""
 IMPORT_PATHS_GLOBAL = "__folders__"
-"""In such a temporary file: the variable that says where its script has found its own modules."""
+"""The variable in such a temporary file that lists where the script has found its own modules."""
+
+
+# -- command lines for hints
 
 
 def command(*arguments: object) -> str:
     """Return the command line that calls this program with arguments, to print it in a hint."""
-    course = os.environ.get(COURSE_VARIABLE)
-    if course and any(str(word).startswith("--") and word != "--help" for word in arguments):
-        first = 0 if str(arguments[0]).startswith("-") else 1
-        arguments = (*arguments[:first], "--course", _nearby(course), *arguments[first:])
-    if IN_BROWSER:  # its line for commands takes what follows the name of the program
-        return format_command_line(arguments)
+    words = _add_course_option(list(arguments))
+    if IN_BROWSER:  # the website's command box takes only what follows the program's name
+        return format_command_line(words)
     if IS_INSTALLED:
-        return format_command_line([PROGRAM_NAME, *arguments])
-    script = (
-        RUNNER_SCRIPT
-        if os.path.exists(RUNNER_SCRIPT)
-        else os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)
-    )
-    return format_command_line(["python" if os.name == "nt" else "python3", script, *arguments])
+        return format_command_line([PROGRAM_NAME, *words])
+    python = "python" if os.name == "nt" else "python3"
+    if os.path.exists(RUNNER_SCRIPT):
+        script = RUNNER_SCRIPT
+    else:
+        script = os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)
+    return format_command_line([python, script, *words])
 
 
-def _nearby(folder: str) -> str:
-    """Return the path of a folder from the current one, if it lies inside."""
-    return folder.removeprefix(os.path.join(os.getcwd(), ""))
+def _add_course_option(arguments: "list[object]") -> "list[object]":
+    """Insert ``--course`` if a course was chosen and the arguments have options besides --help."""
+    course = os.environ.get(COURSE_VARIABLE)
+    has_options = any(str(word).startswith("--") and word != "--help" for word in arguments)
+    if not course or not has_options:
+        return arguments
+    course_option = ["--course", _strip_current_folder(course)]
+    if str(arguments[0]).startswith("-"):
+        return [*course_option, *arguments]
+    subcommand, *options = arguments
+    return [subcommand, *course_option, *options]
 
 
-_PLAIN = r"[\w./\\:=+-]+"
-"""What neither cmd nor PowerShell changes; a comma, for one, makes a list in PowerShell."""
+def _strip_current_folder(path: str) -> str:
+    """Make an absolute path relative if it lies inside the current folder."""
+    return path.removeprefix(os.path.join(os.getcwd(), ""))
+
+
+_SAFE_ON_WINDOWS = r"[\w./\\:=+-]+"
+"""A word that neither cmd nor PowerShell changes. A comma, for one, makes a list in PowerShell."""
 
 
 def format_command_line(words: "Iterable[object]", windows: bool = os.name == "nt") -> str:
-    """Join the words of a command, each quoted where necessary."""
+    """Join the words of a command, quoting each where the shell requires it."""
     import shlex
 
-    quote = _quoted_on_windows if windows else shlex.quote
+    quote = _quote_for_windows if windows else shlex.quote
     return " ".join(quote(str(word)) for word in words)
 
 
-def _quoted_on_windows(word: str) -> str:
-    """Quote a word for the command line of Windows."""
+def _quote_for_windows(word: str) -> str:
+    """Quote a word for the Windows command line, unless it is safe as it is."""
     import re
 
-    if re.fullmatch(_PLAIN, word):
+    if re.fullmatch(_SAFE_ON_WINDOWS, word):
         return word
-    escaped = re.sub(r'(\\*)("|$)', lambda found: found[1] * 2 + found[2].replace('"', r"\""), word)
+    # Backslashes are special only before a quote, which includes the closing one. Double them
+    # there, and then escape the quotes themselves.
+    escaped = re.sub(r'(\\+)(?="|$)', r"\1\1", word)
+    escaped = escaped.replace('"', r"\"")
     return f'"{escaped}"'
 
 
 def chain_commands(*commands: str, windows: bool = os.name == "nt") -> str:
-    """Join commands into one text that says to run them in this order."""
-    return ", then ".join(commands) if windows else " && ".join(commands)
+    """Join commands into one text that tells the user to run them in this order."""
+    separator = ", then " if windows else " && "
+    return separator.join(commands)

@@ -1,16 +1,16 @@
-"""Fixed hashes of texts, so that sets of texts have the same order in every process.
+"""Fixes the hashes of strings, so that sets of strings have the same order in every process.
 
-Python draws the hashes anew in each process; a program that walks over a set of names would then
-do something else each time. A run restarts Python once, before anything is imported, with hashes
-that are fixed, and with UTF-8 as the encoding of text files. Not here: `hash()` as exercise files
-call it, which is in stand_ins/built_ins.py.
+Python randomizes these hashes in each process, so a program that iterates over a set of names would
+behave differently each time. A command therefore restarts Python once, before it imports anything,
+with a fixed hash seed and with UTF-8 as the encoding of text files. The `hash()` function that
+exercise files call is a separate matter, see stand_ins/built_ins.py.
 """
 
 import os
 import sys
 
 KEEP_HASHES_VARIABLE = "TEACHING_FRAMEWORK_HASHES"
-"""The variable that, when set, keeps the hashes as they are."""
+"""If this environment variable is set, the hashes stay as they are."""
 
 
 def fix_hashes() -> None:
@@ -20,22 +20,24 @@ def fix_hashes() -> None:
     always gives the same run. Call it right after `ensure`. It does nothing in a notebook, at the
     interactive prompt, or under a debugger.
     """
-    fixed = not sys.flags.hash_randomization
-    if hasattr(sys, "ps1") or "ipykernel" in sys.modules:  # a restart would lose the input
+    if not sys.flags.hash_randomization or os.environ.get(KEEP_HASHES_VARIABLE):
         return
-    if (
-        fixed
-        or os.environ.get(KEEP_HASHES_VARIABLE)
-        or sys.gettrace() is not None
-        or "pdb" in sys.modules
-    ):
+    is_interactive = hasattr(sys, "ps1") or "ipykernel" in sys.modules
+    is_debugged = sys.gettrace() is not None or "pdb" in sys.modules
+    if is_interactive or is_debugged:  # a restart would lose the input or the debugger
         return
-    if sys.flags.ignore_environment:
+    if sys.flags.ignore_environment:  # the new process would ignore PYTHONHASHSEED
         print(
             "python -E and -I: sets of strings have a different order in each run", file=sys.stderr
         )
         return
+    _restart_with_fixed_hashes()
+
+
+def _restart_with_fixed_hashes() -> None:
+    """Replace this process with the same command under a fixed hash seed. Does not return."""
     command = [sys.executable, *sys.orig_argv[1:]]
+    # The user may override the encoding, but not the hash seed.
     environment = {"PYTHONUTF8": "1", **os.environ, "PYTHONHASHSEED": "0"}
     if sys.stdout is not None:
         sys.stdout.flush()
@@ -45,5 +47,6 @@ def fix_hashes() -> None:
         restart(command, environment)
     import signal
 
-    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})  # until main() answers Ctrl-C again
+    # Hold back Ctrl-C until `main` in the new process is ready to handle it.
+    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     os.execve(command[0], command, environment)

@@ -1,11 +1,10 @@
-"""Obstacles to a first start, in words: the real cause, and the way out.
+"""Explains why packages cannot be installed or loaded, and what the user can do about it.
 
-Only the standard library is used here, as nothing else may be installed yet.
+This module uses only the standard library, because nothing else may be installed yet.
 """
 
 from __future__ import annotations
 
-import contextlib
 import os
 import re
 import sys
@@ -14,32 +13,40 @@ import tempfile
 from pathlib import Path
 
 from emulators.bootstrap.file_locations import chain_commands, format_command_line
-from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES, PACKAGE_GROUPS
+from emulators.bootstrap.required_packages import (
+    AUTO_INSTALLED_PACKAGES,
+    PACKAGE_GROUPS,
+    requirement_for,
+)
 
 PYTHON_IN_VENV = "Scripts/python.exe" if os.name == "nt" else "bin/python"
-_CERTIFICATE = re.compile(r"CERTIFICATE_VERIFY_FAILED|invalid peer certificate")
+
+# Patterns in the output of pip and uv.
+_BAD_CERTIFICATE = re.compile(r"CERTIFICATE_VERIFY_FAILED|invalid peer certificate")
 _NO_CONNECTION = re.compile(r"connection broken|dns error|error sending request")
 _NO_VERSION = re.compile(r"Could not find a version that|no wheels with a matching")
-_NOT_BUILT = re.compile(r"Failed (building wheel|to build)|to build wheel|build dependencies")
+_BUILD_FAILED = re.compile(r"Failed (building wheel|to build)|to build wheel|build dependencies")
 
 
 def is_index_unreachable(output: str) -> bool:
-    """Return whether pip has failed for a reason that no other package would escape."""
-    is_empty = "from versions: none" in output and not _NO_VERSION.search(output)
-    return is_empty or bool(_CERTIFICATE.search(output) or _NO_CONNECTION.search(output))
+    """Return whether pip's output shows a failure that would hit every other package too."""
+    if _BAD_CERTIFICATE.search(output) or _NO_CONNECTION.search(output):
+        return True
+    return "from versions: none" in output and not _NO_VERSION.search(output)
 
 
 def explain_pip_failure(output: str) -> str:
-    """Return the cause of a failure of pip with the way out, or an empty text if it is unknown."""
-    system = "Python {}.{} on {}".format(*sys.version_info[:2], sysconfig.get_platform())
-    if _CERTIFICATE.search(output):
+    """Return the cause of a pip failure and its remedy, or an empty string if it is unknown."""
+    major, minor = sys.version_info[:2]
+    system = f"Python {major}.{minor} on {sysconfig.get_platform()}"
+    if _BAD_CERTIFICATE.search(output):
         return (
             "the certificate of the package index is unknown here. Ask your administrator for "
             "the file with your network's certificate, and set the variable PIP_CERT to its path."
         )
     if is_index_unreachable(output):
         return "no connection to the package index."
-    if _NOT_BUILT.search(output):
+    if _BUILD_FAILED.search(output):
         return (
             f"there is no wheel for {system}, and it cannot be compiled here. Use a different "
             "version of Python, or install a C compiler and Python's header files."
@@ -53,7 +60,7 @@ def explain_pip_failure(output: str) -> str:
 
 
 def explain_unusable_folder(folder: Path) -> str:
-    """Return why no environment can work in a folder, or an empty text."""
+    """Return why a virtual environment cannot work in a folder, or an empty string if it can."""
     if os.pathsep in str(folder):
         name = "colon" if os.pathsep == ":" else "semicolon"
         return (
@@ -68,50 +75,64 @@ def explain_unusable_folder(folder: Path) -> str:
 
 
 def _is_noexec(path: Path) -> bool:
-    with contextlib.suppress(OSError, AttributeError):  # only Linux tells
+    """Return whether a path is on a file system that is mounted without permission to execute."""
+    try:
         return bool(os.statvfs(path).f_flag & os.ST_NOEXEC)
-    return False
+    except (OSError, AttributeError):  # only Linux reports this flag
+        return False
 
 
 def suggest_venv_elsewhere() -> str:
-    """Return the commands that make an environment outside the project, and run this one there."""
-    places = (Path.home(), Path(tempfile.gettempdir()))
-    home = (
-        next((one for one in places if not explain_unusable_folder(one)), places[0])
-        / "venv-teaching"
-    )
-    python = home / PYTHON_IN_VENV
-    packages = PACKAGE_GROUPS["run"][: 3 if sys.version_info < (3, 11) else 2]
-    base = getattr(sys, "_base_executable", sys.executable)
+    """Return advice on how to create an environment outside the project and run this in it."""
+    venv = _find_folder_for_venv() / "venv-teaching"
+    python = venv / PYTHON_IN_VENV
+    packages = list(PACKAGE_GROUPS["run"])
+    if sys.version_info >= (3, 11):
+        packages.remove("tomli")
+    base_python = getattr(sys, "_base_executable", sys.executable)
     steps = chain_commands(
-        format_command_line([base, "-m", "venv", home]),
+        format_command_line([base_python, "-m", "venv", venv]),
         format_command_line([python, "-m", "pip", "install", *packages]),
         format_command_line([python, *sys.orig_argv[1:]]),
     )
     return f"to create an environment elsewhere, type: {steps}"
 
 
+def _find_folder_for_venv() -> Path:
+    """Return the home folder, or the temporary folder if only that can hold an environment."""
+    for folder in (Path.home(), Path(tempfile.gettempdir())):
+        if not explain_unusable_folder(folder):
+            return folder
+    return Path.home()
+
+
 def explain_unloadable_package(error: BaseException) -> str:
-    """Return why an installed package of ours cannot be imported; for other errors nothing."""
+    """Explain why one of the framework's packages is installed but cannot be imported.
+
+    Return an empty string if the exception is about something else.
+    """
     if not isinstance(error, ImportError):
         return ""
-    places = [(error.name or "").partition(".")[0], *Path(error.path or "").parts]
-    name = next((place for place in places if place in AUTO_INSTALLED_PACKAGES), "")
+    name = _find_failing_package(error)
     if not name:
         return ""
     if error.path and _is_noexec(Path(error.path)):
-        where = "it is on a disk that does not allow running programs (noexec)"
-        return f"{name} cannot be loaded: {where}; {suggest_venv_elsewhere()}"
-    anew = format_command_line(
-        [
-            sys.executable,
-            "-m",
-            "pip",
-            "install",
-            "--force-reinstall",
-            AUTO_INSTALLED_PACKAGES[name][0],
-        ]
-    )
-    is_ours = Path(sys.prefix).name == ".venv"
-    advice = f"delete {sys.prefix} and type the same command again" if is_ours else f"type: {anew}"
+        cause = "it is on a disk that does not allow running programs (noexec)"
+        return f"{name} cannot be loaded: {cause}; {suggest_venv_elsewhere()}"
+    if Path(sys.prefix).name == ".venv":  # the framework creates this one again by itself
+        advice = f"delete {sys.prefix} and type the same command again"
+    else:
+        pip_install = [sys.executable, "-m", "pip", "install"]
+        reinstall = format_command_line([*pip_install, "--force-reinstall", requirement_for(name)])
+        advice = f"type: {reinstall}"
     return f"{name} cannot be loaded ({error}). If it was installed on another system, {advice}"
+
+
+def _find_failing_package(error: ImportError) -> str:
+    """Return which of the framework's packages an import error is about, or an empty string."""
+    top_level_module, _, _ = (error.name or "").partition(".")
+    path_parts = Path(error.path or "").parts
+    for name in (top_level_module, *path_parts):
+        if name in AUTO_INSTALLED_PACKAGES:
+            return name
+    return ""

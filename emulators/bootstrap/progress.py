@@ -1,4 +1,4 @@
-"""Progress of a piece of work, in words for the status line of a terminal."""
+"""Tracks the progress of slow work, and describes it in the status line of the terminal."""
 
 from __future__ import annotations
 
@@ -10,9 +10,11 @@ from typing import TypeVar
 from emulators.bootstrap.status_line import show_status_line
 
 Item = TypeVar("Item")
-_BAR = 12
-"""Characters of a bar."""
-_begun: list[Progress] = []
+_BAR_WIDTH = 12
+_MAX_REMAINING_RATIO = 1e9
+"""Caps the estimate of the remaining time, as a multiple of the elapsed time."""
+_active: list[Progress] = []
+"""The `Progress` objects that have been entered and not left, the innermost last."""
 
 
 class Progress:
@@ -32,19 +34,24 @@ class Progress:
         details: Callable[[], str] = str,
         budget: float | None = None,
     ) -> None:
-        self.title, self.total, self.details, self.n = title, total, details, 0
-        self._unit, self._budget = unit, budget
-        self._began = time.monotonic()
-        self._shown = contextlib.ExitStack()
+        self.title = title
+        self.total = total
+        self.details = details
+        self.n = 0
+        """The number of pieces that are done."""
+        self._unit = unit
+        self._budget = budget
+        self._start_time = time.monotonic()
+        self._cleanup = contextlib.ExitStack()
 
-    def __enter__(self) -> Progress:  # noqa: PYI034  (Self is younger than Python 3.10)
-        self._shown.enter_context(show_status_line(self.__str__))
-        _begun.append(self)
-        self._shown.callback(_begun.remove, self)
+    def __enter__(self) -> Progress:  # noqa: PYI034  (Python 3.10 has no typing.Self)
+        self._cleanup.enter_context(show_status_line(self.__str__))
+        _active.append(self)
+        self._cleanup.callback(_active.remove, self)
         return self
 
-    def __exit__(self, *problem: object) -> None:
-        self._shown.close()
+    def __exit__(self, *exc_info: object) -> None:
+        self._cleanup.close()
 
     def update(self, count: int = 1) -> None:
         """Count pieces of work as done."""
@@ -52,43 +59,74 @@ class Progress:
 
     @property
     def fraction_done(self) -> float | None:
-        """How much of the total or of the budget is used up, from 0 to 1; None without either."""
-        ends = ((self.n, self.total), (time.monotonic() - self._began, self._budget))
-        return max((min(1.0, used / most) for used, most in ends if most), default=None)
+        """The used fraction of the total or of the time budget, whichever is larger.
+
+        It is at most 1, and None if there is neither a total nor a budget.
+        """
+        fractions = []
+        if self.total:
+            fractions.append(self.n / self.total)
+        if self._budget:
+            fractions.append((time.monotonic() - self._start_time) / self._budget)
+        if not fractions:
+            return None
+        return min(1.0, max(fractions))
 
     def __str__(self) -> str:
         return self.describe(with_bar=True)
 
     def describe(self, with_bar: bool = False) -> str:
-        """Return what the work is, how far it is, and how long it has taken."""
-        done, total, elapsed = self.n, self.total, time.monotonic() - self._began
-        count, clock = f"{done:,} {self._unit}" if done else "", _clock(elapsed)
-        if total:
-            bar = "#" * (_BAR * min(done, total) // total)
-            count = f"[{bar:-<{_BAR}}] " * with_bar + f"{done:,} of {total:,} {self._unit}"
+        """Return a line such as ``Grading: 3 of 10 cases (0:06, about 0:15 left)``."""
+        done = self.n  # read once, because another thread is counting
+        timing = self._describe_time(done)
+        parts = [self._describe_count(done, with_bar), self.details()]
+        status = ", ".join(part for part in parts if part)
+        if status:
+            return f"{self.title}: {status} ({timing})"
+        return f"{self.title} ({timing})"
+
+    def _describe_count(self, done: int, with_bar: bool) -> str:
+        """Return a text such as ``3 of 10 cases``, or an empty string if nothing is counted."""
+        total = self.total
+        if not total:
+            return f"{done:,} {self._unit}".strip() if done else ""
+        count = f"{done:,} of {total:,} {self._unit}".strip()
+        if not with_bar:
+            return count
+        filled_width = _BAR_WIDTH * min(done, total) // total
+        bar = ("#" * filled_width).ljust(_BAR_WIDTH, "-")
+        return f"[{bar}] {count}"
+
+    def _describe_time(self, done: int) -> str:
+        """Return the elapsed time, with the budget or an estimate of the remaining time."""
+        total = self.total
+        elapsed = time.monotonic() - self._start_time
+        elapsed_text = _format_duration(elapsed)
         if self._budget is not None and elapsed < self._budget:
-            clock += f" of at most {_clock(self._budget)}"
-        elif total and 0 < done < total and elapsed >= 1:
-            clock += f", about {_clock(elapsed * min(total / done - 1, 1e9) + 1)} left"
-        words = ", ".join(filter(None, (count.strip(), self.details())))
-        return f"{self.title}{': ' if words else ''}{words} ({clock})"
+            return f"{elapsed_text} of at most {_format_duration(self._budget)}"
+        if total and 0 < done < total and elapsed >= 1:
+            remaining = elapsed * min(total / done - 1, _MAX_REMAINING_RATIO)
+            return f"{elapsed_text}, about {_format_duration(remaining + 1)} left"  # rounded up
+        return elapsed_text
 
 
 def current_progress() -> Progress | None:
-    """Return the work that was begun last and still goes on."""
-    return _begun[-1] if _begun else None
+    """Return the innermost active `Progress`, or None if there is none."""
+    return _active[-1] if _active else None
 
 
 def with_progress(title: str, items: Collection[Item], unit: str = "") -> Iterator[Item]:
-    """Return some items, and show how many of them have been dealt with."""
+    """Yield the items, and show in the status line how many of them have been processed."""
     with Progress(title, len(items), unit) as progress:
         for item in items:
             yield item
             progress.update()
 
 
-def _clock(seconds: float) -> str:
-    minutes, rest = divmod(int(seconds), 60)
-    return (
-        f"{minutes // 60}:{minutes % 60:02}:{rest:02}" if minutes >= 60 else f"{minutes}:{rest:02}"
-    )
+def _format_duration(seconds: float) -> str:
+    """Format a duration as ``M:SS``, or as ``H:MM:SS`` from one hour on."""
+    minutes, whole_seconds = divmod(int(seconds), 60)
+    if minutes < 60:
+        return f"{minutes}:{whole_seconds:02}"
+    hours, minutes = divmod(minutes, 60)
+    return f"{hours}:{minutes:02}:{whole_seconds:02}"

@@ -1,6 +1,6 @@
-"""Table of the packages that commands need, and whether each is installed.
+"""The packages that commands need, and tests for whether they are installed.
 
-The file keeps to what Python 3.6 can read, as bootstrap.py does.
+Like dependencies.py, this file uses only syntax that Python 3.6 can parse.
 """
 
 import os
@@ -25,14 +25,17 @@ AUTO_INSTALLED_PACKAGES = {
     "blessed": ("blessed>=1.25", 0, "keys in the terminal"),
     "pynput": ("pynput>=1.7.7", 1, "a presenter remote"),
 }
-"""By module: the package that brings it, its size in MB, and what it is for."""
+"""The packages that are installed when they are first imported.
+
+Each module name maps to the pip requirement, its size in MB, and what it is needed for.
+"""
 ON_REQUEST_PACKAGES = {
     "numpy": ("numpy>=2.1", 17, "growth rates"),
     "scipy": ("scipy>=1.14.1", 35, "growth rates"),
     "matplotlib": ("matplotlib>=3.9.2", 25, "figures"),
     "PIL": ("pillow>=11.0", 7, "animations"),
 }
-"""The same for packages that an import does not install: other packages try whether they exist."""
+"""Packages that an import must not install, because other packages probe whether they exist."""
 ALL_PACKAGES = {**AUTO_INSTALLED_PACKAGES, **ON_REQUEST_PACKAGES}
 PACKAGE_GROUPS = {
     "run": ["greenlet", "msgspec", "tomli"],
@@ -44,34 +47,39 @@ PACKAGE_GROUPS = {
     "animations": ["PIL"],
     "all": list(ALL_PACKAGES),
 }
-"""The modules that are needed together; pyproject.toml has the same groups."""
+"""The modules that are needed together. pyproject.toml has the same groups."""
 GROUP_PURPOSES = {"all": "all commands", "figures": "figures", "test": "the tests"}
-"""What the packages of a group are for, where they are for more than one thing."""
+"""What a group is needed for, if its packages have different purposes."""
 OPTIONAL_REQUIREMENTS = {AUTO_INSTALLED_PACKAGES["pynput"][0]}
-"""What everything else works without; on Linux it has to be compiled."""
-RESTARTED_VARIABLE = (
-    "TEACHING_FRAMEWORK_BOOTSTRAP"  # is set for a command that was started again in .venv
-)
-UNFINISHED_INSTALL_FILE = (
-    "unfinished-packages.txt"  # in an environment: what is being installed there
-)
+"""Requirements whose installation may fail without harm. On Linux, pynput has to be compiled."""
+RESTARTED_VARIABLE = "TEACHING_FRAMEWORK_BOOTSTRAP"
+"""The environment variable that is set for a command that was restarted inside `.venv`."""
+UNFINISHED_INSTALL_FILE = "unfinished-packages.txt"
+"""A file in a Python environment that lists the requirements being installed there."""
 
 
 class SetupError(Exception):
-    """Raised when a package cannot be installed; the text says in one line what to do."""
+    """Raised when a package cannot be installed. The message says in one line what to do."""
+
+
+def requirement_for(module: str) -> str:
+    """Return the pip requirement that provides a module, such as ``pyzmq>=26.2`` for ``zmq``."""
+    requirement, _size, _purpose = ALL_PACKAGES[module]
+    return requirement
 
 
 def missing_requirements(group: str) -> "list[str]":
     """Return the requirements of a group that are not installed, without importing any of them."""
-    names = PACKAGE_GROUPS[group] if group else []
-    return [ALL_PACKAGES[name][0] for name in names if not is_installed(name)]
+    if not group:
+        return []
+    return [requirement_for(module) for module in PACKAGE_GROUPS[group] if not is_installed(module)]
 
 
 def is_installed(module: str) -> bool:
-    """Return whether a package can be imported, or is not needed by this Python."""
-    return (module == "tomli" and sys.version_info >= (3, 11)) or find_installed_spec(
-        module
-    ) is not None
+    """Return whether a package can be imported, or is not needed by this version of Python."""
+    if module == "tomli" and sys.version_info >= (3, 11):  # which has tomllib instead
+        return True
+    return find_installed_spec(module) is not None
 
 
 def find_installed_spec(module: str):  # type: ignore[no-untyped-def]
@@ -79,15 +87,16 @@ def find_installed_spec(module: str):  # type: ignore[no-untyped-def]
     from importlib.machinery import PathFinder
 
     spec = PathFinder.find_spec(module)
-    if spec is None or spec.origin is None:  # a folder left behind has no origin
+    if spec is None or spec.origin is None:  # a leftover folder has no origin
         return None
     try:
         with open(os.path.join(sys.prefix, UNFINISHED_INSTALL_FILE), encoding="utf-8") as file:
-            return None if ALL_PACKAGES[module][0] in file.read().splitlines() else spec
-    except OSError:
+            unfinished_requirements = file.read().splitlines()
+    except OSError:  # no installation is in progress or was interrupted
         return spec
+    return None if requirement_for(module) in unfinished_requirements else spec
 
 
 def print_to_stderr(text: str) -> None:
-    """Print a line to standard error."""
+    """Print a line to standard error, and flush it."""
     print(text, file=sys.stderr, flush=True)

@@ -1,7 +1,8 @@
-"""Restart of this process as another command.
+"""Replaces this process with another command.
 
-Windows cannot replace a process. There this one waits for the command, and takes it along when it
-is killed. Only the standard library is used here, as nothing else may be installed yet.
+Windows cannot replace a process. There, this process starts the command and waits for it, and a job
+object makes sure that the command ends if this process is killed. This module uses only the
+standard library, because nothing else may be installed yet.
 """
 
 from __future__ import annotations
@@ -14,34 +15,49 @@ from typing import NoReturn
 
 from emulators.bootstrap.status_line import hide_status_line
 
-_EXTENDED_LIMITS = 9
-_KILL_ON_CLOSE, _WITHOUT_CHILDREN = 0x2000, 0x1000
+# Constants of the Windows API.
+_JOB_OBJECT_EXTENDED_LIMIT_INFORMATION = 9
+_JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE = 0x2000
+_JOB_OBJECT_LIMIT_SILENT_BREAKAWAY_OK = 0x1000  # the command's own children are not in the job
+_LIMITS_LAYOUT = "16xI2NINII48x4N"
+"""The `struct` format of JOBOBJECT_EXTENDED_LIMIT_INFORMATION: the flags, and ten other fields."""
 
 
 def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
-    """Replace this process by another command; on Windows, run it and exit with its status."""
-    print(end="", flush=True)  # also where there is no standard output
+    """Replace this process with a command. On Windows, run it and exit with its status.
+
+    `environment` is added to the current environment variables.
+    """
+    print(end="", flush=True)  # unlike sys.stdout.flush(), this works if sys.stdout is None
+    full_environment = {**os.environ, **environment}
     with hide_status_line():
         if os.name != "nt":
-            os.execve(command[0], command, {**os.environ, **environment})
-        process = _start_in_job(command, {**os.environ, **environment})
+            os.execve(command[0], command, full_environment)
+        process = _start_in_job(command, full_environment)
         while process.poll() is None:
-            with contextlib.suppress(KeyboardInterrupt):  # the command has got it too
+            with contextlib.suppress(KeyboardInterrupt):  # the command receives Ctrl-C too
                 process.wait()
     sys.exit(process.returncode)
 
 
 def _start_in_job(command: list[str], environment: dict[str, str]) -> subprocess.Popen[bytes]:
-    """Start a process in a job object, which Windows ends when this process is gone."""
+    """Start a process in a Windows job object, which kills it when this process is gone."""
     import ctypes
     import struct
 
-    kernel, handle = vars(ctypes)["WinDLL"]("kernel32"), ctypes.c_void_p
-    kernel.CreateJobObjectW.restype = handle
-    job = handle(kernel.CreateJobObjectW(None, None))
-    layout = "16xI2NINII48x4N"  # JOBOBJECT_EXTENDED_LIMIT_INFORMATION, with its flags first
-    limits = struct.pack(layout, _KILL_ON_CLOSE | _WITHOUT_CHILDREN, *[0] * 10)
-    kernel.SetInformationJobObject(job, _EXTENDED_LIMITS, limits, len(limits))
+    # `WinDLL` and `_handle` exist only on Windows, so vars() hides them from the type checker.
+    kernel32 = vars(ctypes)["WinDLL"]("kernel32")
+    kernel32.CreateJobObjectW.restype = ctypes.c_void_p
+    job = ctypes.c_void_p(kernel32.CreateJobObjectW(None, None))
+
+    flags = _JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE | _JOB_OBJECT_LIMIT_SILENT_BREAKAWAY_OK
+    unused_fields = [0] * 10
+    limits = struct.pack(_LIMITS_LAYOUT, flags, *unused_fields)
+    kernel32.SetInformationJobObject(
+        job, _JOB_OBJECT_EXTENDED_LIMIT_INFORMATION, limits, len(limits)
+    )
+
     process = subprocess.Popen(command, env=environment)
-    kernel.AssignProcessToJobObject(job, handle(vars(process)["_handle"]))
+    process_handle = ctypes.c_void_p(vars(process)["_handle"])
+    kernel32.AssignProcessToJobObject(job, process_handle)
     return process

@@ -1,8 +1,9 @@
-"""Status line: the last line of a terminal, which says what a silent command is doing.
+"""The status line: the last line of a terminal, which says what a silent command is doing.
 
-A thread draws it when nothing has been printed for a second, and whatever is printed removes it
-first. It only reads what the command does, so it changes no run. Only the standard library is used
-here, as it also shows that packages are being installed.
+A background thread draws the line when nothing has been printed for a second. The output streams
+are patched to erase it before they print anything. The thread only reads the state of the command,
+so it cannot change a run. This module uses only the standard library, because it also shows that
+packages are being installed.
 """
 
 from __future__ import annotations
@@ -19,137 +20,166 @@ from typing import Any, TextIO
 
 SILENCE_SECONDS = 1.0
 """Seconds without output after which the line appears."""
-_LOOK = 0.2
-"""Seconds between two drawings."""
-_ERASE = "\r\x1b[K"
+_REDRAW_SECONDS = 0.2
+_ERASE_LINE = "\r\x1b[K"
+_DEFAULT_TERMINAL_WIDTH = 80
+_RIGHT_MARGIN = 3
+"""The columns that stay empty, so that the ``^C`` of an interrupt fits into the line."""
 
 
-class _Line:
-    """Context manager: the status line of a terminal, which shows the last of its `texts`."""
+class _StatusLine:
+    """A context manager that keeps a status line on a terminal."""
 
     def __init__(self, terminal: TextIO) -> None:
-        self.texts: list[Callable[[], str]] = []
-        self.is_free = True
-        """Whether the cursor is in a line without other text."""
+        self.text_sources: list[Callable[[], str]] = []
+        """A stack of functions that return a status. The line shows that of the last one."""
+        self.is_at_line_start = True
+        """Whether the cursor is in a line without other text, where the status may be drawn."""
         self._terminal = terminal
-        self._drawn = ""
-        self._last_output = time.monotonic()
+        self._drawn_text = ""
+        self._last_output_time = time.monotonic()
         self._lock = threading.RLock()
-        self._over = threading.Event()
-        self._undo = contextlib.ExitStack()
+        self._closed = threading.Event()
+        self._cleanup = contextlib.ExitStack()
 
-    def __enter__(self) -> _Line:  # noqa: PYI034  (Self is younger than Python 3.10)
+    def __enter__(self) -> _StatusLine:  # noqa: PYI034  (Python 3.10 has no typing.Self)
+        """Patch the output streams and `input`, and start the thread that draws the line."""
         self.watch(sys.__stdout__)
         self.watch(self._terminal)
-        self._undo.callback(setattr, builtins, "input", builtins.input)
-        builtins.input = hide_status_line()(
-            builtins.input
-        )  # it writes its prompt past `sys.stdout`
-        thread = threading.Thread(target=self._keep_drawn, name="status line", daemon=True)
+
+        # `input` writes its prompt without going through `sys.stdout`.
+        self._cleanup.callback(setattr, builtins, "input", builtins.input)
+        with_hidden_status_line = hide_status_line()  # a context manager is also a decorator
+        builtins.input = with_hidden_status_line(builtins.input)
+
+        thread = threading.Thread(target=self._redraw_loop, name="status line", daemon=True)
         thread.start()
-        self._undo.callback(thread.join)
+        self._cleanup.callback(thread.join)
         return self
 
-    def __exit__(self, *problem: object) -> None:
-        self._over.set()
-        self.make_room()
-        self._undo.close()
+    def __exit__(self, *exc_info: object) -> None:
+        self._closed.set()
+        self.erase()
+        self._cleanup.close()
 
     def watch(self, stream: Any) -> None:
-        """Make room for what a stream prints, unless that goes into a file.
+        """Patch a terminal or pipe so that the status line is erased before it prints anything.
 
-        The stream stays the same object, so it does not matter who has kept it.
+        The stream is patched in place, so this also covers references that others have kept.
         """
         if stream is None or stream.closed:
             return
-        is_terminal, write, flush = stream.isatty(), stream.write, stream.flush
+        is_terminal = stream.isatty()
+        original_write = stream.write
+        original_flush = stream.flush
 
-        def write_instead(text: str) -> Any:
+        def erase_and_write(text: str) -> Any:
             with self._lock:
-                self.make_room()
-                count = write(text)
+                self.erase()
+                count = original_write(text)
                 if text and is_terminal:
-                    self.is_free = text[-1] == "\n"
+                    self.is_at_line_start = text[-1] == "\n"
                 return count
 
-        def flush_instead() -> None:
+        def erase_and_flush() -> None:
             with self._lock:
-                self.make_room()
-                flush()
+                self.erase()
+                original_flush()
 
         if is_terminal:
-            self._replace(stream, "write", write_instead)
-        elif stat.S_ISFIFO(os.fstat(stream.fileno()).st_mode):  # its reader may print it here
-            self._replace(stream, "write", write_instead)
-            self._replace(stream, "flush", flush_instead)
+            self._patch_method(stream, "write", erase_and_write)
+        elif stat.S_ISFIFO(os.fstat(stream.fileno()).st_mode):
+            # The program at the other end of the pipe may print to the same terminal.
+            self._patch_method(stream, "write", erase_and_write)
+            self._patch_method(stream, "flush", erase_and_flush)
 
-    def _replace(self, stream: Any, name: str, method: Callable[..., Any]) -> None:
-        setattr(stream, name, method)
-        self._undo.callback(vars(stream).pop, name, None)
+    def _patch_method(self, stream: Any, name: str, replacement: Callable[..., Any]) -> None:
+        """Shadow a method of a stream with an instance attribute, until this context ends."""
+        setattr(stream, name, replacement)
+        self._cleanup.callback(vars(stream).pop, name, None)
 
-    def make_room(self) -> None:
-        """Remove the line, until there has been silence again."""
+    def erase(self) -> None:
+        """Erase the line. It comes back after the next period of silence."""
         with self._lock:
-            self._last_output = time.monotonic()
+            self._last_output_time = time.monotonic()
             self._draw("")
 
-    def _keep_drawn(self) -> None:
-        while not self._over.wait(_LOOK):
-            with self._lock, contextlib.suppress(OSError, ValueError):  # the terminal is gone
-                is_silent = time.monotonic() - self._last_output >= SILENCE_SECONDS
-                if is_silent and self.is_free and self._is_in_foreground():
-                    width = os.get_terminal_size(self._terminal.fileno()).columns or 80
-                    self._draw(_fitted("".join(text() for text in self.texts[-1:]), width))
+    def _redraw_loop(self) -> None:
+        """Keep the line up to date whenever the command is silent, until the context ends."""
+        while not self._closed.wait(_REDRAW_SECONDS):
+            with self._lock, contextlib.suppress(OSError, ValueError):  # the terminal may be gone
+                is_silent = time.monotonic() - self._last_output_time >= SILENCE_SECONDS
+                if is_silent and self.is_at_line_start and self._is_in_foreground():
+                    self._draw_current_status()
+
+    def _draw_current_status(self) -> None:
+        width = os.get_terminal_size(self._terminal.fileno()).columns or _DEFAULT_TERMINAL_WIDTH
+        try:
+            get_text = self.text_sources[-1]
+        except IndexError:  # testing first would race with the thread that pops the stack
+            self._draw("")
+        else:
+            self._draw(_shorten_to_fit(get_text(), width))
 
     def _is_in_foreground(self) -> bool:
-        """Return whether the terminal is this command's, and not at the prompt of its shell."""
+        """Return whether this command has the terminal, rather than being a background job."""
         if sys.platform != "win32":
             with contextlib.suppress(OSError):  # no shell controls this terminal
                 return os.tcgetpgrp(self._terminal.fileno()) == os.getpgrp()
         return True
 
     def _draw(self, text: str) -> None:
-        if text != self._drawn:
-            self._drawn = text
-            with contextlib.suppress(OSError, ValueError):
-                if self._is_in_foreground():
-                    os.write(self._terminal.fileno(), f"{_ERASE}{text}".encode("ascii", "replace"))
+        """Replace the content of the line, writing to the terminal past the patched stream."""
+        if text == self._drawn_text:
+            return
+        self._drawn_text = text
+        with contextlib.suppress(OSError, ValueError):  # the terminal may be gone
+            if self._is_in_foreground():
+                output = f"{_ERASE_LINE}{text}".encode("ascii", "replace")
+                os.write(self._terminal.fileno(), output)
 
 
-def _fitted(text: str, width: int) -> str:
-    """Return a text that leaves room for ``^C``, and keeps the clock in parentheses at its end."""
-    room = max(0, width - 3)
-    if len(text) > room and " (" in text:
-        clock = text[text.rindex(" (") :]
-        text = f"{text[: max(0, room - len(clock) - 3)]}...{clock}"
-    return text[:room]
+def _shorten_to_fit(text: str, terminal_width: int) -> str:
+    """Shorten a status to fit the terminal, keeping the time in parentheses at its end."""
+    max_length = max(0, terminal_width - _RIGHT_MARGIN)
+    if len(text) > max_length and " (" in text:
+        ending = "..." + text[text.rindex(" (") :]
+        beginning = text[: max(0, max_length - len(ending))]
+        text = beginning + ending
+    return text[:max_length]
 
 
-_line: _Line | None = None
+_line: _StatusLine | None = None
+"""The status line of this process, while there is one."""
 
 
-def _has_terminal() -> bool:
-    """Return whether errors go to a terminal that can erase a line, and a thread can draw one."""
+def _can_show_status_line() -> bool:
+    """Return whether standard error is a terminal that can erase a line, and threads exist."""
+    if sys.platform == "emscripten" or os.environ.get("TERM") == "dumb":
+        return False
     stream = sys.__stderr__
-    is_able = sys.platform != "emscripten" and os.environ.get("TERM") != "dumb"
-    return is_able and stream is not None and stream is sys.stderr and stream.isatty()
+    return stream is not None and stream is sys.stderr and stream.isatty()
 
 
 @contextlib.contextmanager
 def show_status_line(text: Callable[[], str]) -> Iterator[None]:
-    """Context manager: let the line show what `text` returns, which another thread calls."""
+    """Within this context, show the result of `text()` in the status line, if there is a terminal.
+
+    `text` is called from another thread. If contexts are nested, the innermost one is shown.
+    """
     global _line
     if _line is not None:
-        texts = _line.texts
-        depth = len(texts)
-        texts.append(text)
+        sources = _line.text_sources
+        depth = len(sources)
+        sources.append(text)
         try:
             yield
         finally:
-            del texts[depth:]
-    elif _has_terminal():
+            del sources[depth:]
+    elif _can_show_status_line():
         try:
-            with _Line(sys.stderr) as _line, show_status_line(text):
+            # Once the line exists, the recursive call takes the first branch.
+            with _StatusLine(sys.stderr) as _line, show_status_line(text):
                 yield
         finally:
             _line = None
@@ -159,20 +189,21 @@ def show_status_line(text: Callable[[], str]) -> Iterator[None]:
 
 @contextlib.contextmanager
 def hide_status_line() -> Iterator[None]:
-    """Context manager: show no line, because it is the command that waits for a person."""
-    if (line := _line) is None:
+    """Within this context, show no status line, such as while the command waits for the user."""
+    line = _line
+    if line is None:
         yield
         return
-    with show_status_line(str):
-        line.make_room()
+    with show_status_line(lambda: ""):
+        line.erase()
         try:
             yield
         finally:
-            line.make_room()
-            line.is_free = True  # the answer has ended the line of the prompt
+            line.erase()
+            line.is_at_line_start = True  # the user's answer has ended the line of the prompt
 
 
 def watch_stream(stream: TextIO) -> None:
-    """Let the line make room for a stream that takes the place of standard output."""
+    """Have the status line erased before any output to a stream that replaces standard output."""
     if _line is not None:
         _line.watch(stream)

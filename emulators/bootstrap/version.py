@@ -1,3 +1,3 @@
-"""Version of the framework. tests/contract/README.md says when it rises."""
+"""The version of the framework. tests/contract/README.md says when to increase it."""
 
 __version__ = "1.3"

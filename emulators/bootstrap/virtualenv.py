@@ -1,6 +1,8 @@
-"""Virtual environment of the framework: creates `.venv` when it is needed, and installs packages.
+"""Installs packages, and creates the framework's virtual environment `.venv` if that is necessary.
 
-Only the standard library is used here, as nothing else may be installed yet.
+Packages go into the running Python if it accepts them. Otherwise they go into `.venv`, and the
+command is restarted there. A file lock keeps two commands from installing at the same time. This
+module uses only the standard library, because nothing else may be installed yet.
 """
 
 from __future__ import annotations
@@ -37,48 +39,75 @@ from emulators.bootstrap.required_packages import (
     is_installed,
     missing_requirements,
     print_to_stderr,
+    requirement_for,
 )
 from emulators.bootstrap.restart import restart
 
 VENV = Path(FRAMEWORK_ROOT, ".venv")
 VENV_PYTHON = VENV / install_problems.PYTHON_IN_VENV
-_OPTIONS = ("--no-input", "--disable-pip-version-check", "--progress-bar=off", "--retries=2")
+_PIP_OPTIONS = ("--no-input", "--disable-pip-version-check", "--progress-bar=off", "--retries=2")
+_PIP_REDIRECT_VARIABLES = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT")
+"""Environment variables that would make pip install somewhere outside the environment."""
 _NO_INSTALLER = re.compile(r"No module named (pip|ensurepip)|no such option: --python")
-_REDIRECTIONS = ("PIP_TARGET", "PIP_PREFIX", "PIP_ROOT")
-"""Settings with which pip would install into another place than the environment."""
-_LARGE = re.compile(r"Downloading (?:\S*/)?([^-/\s]+)\S* \((\d\d+\.\d MB)\)")
+_LARGE_DOWNLOAD = re.compile(
+    r"Downloading (?:\S*/)?(?P<package>[^-/\s]+)\S* \((?P<size>\d\d+\.\d MB)\)"
+)
+"""The line with which pip announces a download of 10 MB or more."""
+_MAX_ERROR_LENGTH = 200
+_LOCK_OFFSET = 1 << 30
+"""Windows blocks reading of locked bytes, so the lock lies far beyond the end of the file."""
+_LOCK_POLL_SECONDS = 0.1
 
 
 def install_packages(requirements: list[str], purpose: str = "", restarted: bool = False) -> None:
     """Install packages into the running Python, or into `.venv` and restart the command there.
 
-    Raises `SetupError` where one of them cannot be had.
+    `purpose` tells the user what they are for. `restarted` says that the command has already been
+    restarted once. Raises `SetupError` if a package cannot be installed.
     """
-    if _takes_packages():
-        with _alone():
-            importlib.invalidate_caches()
-            modules = {package: name for name, (package, *_) in ALL_PACKAGES.items()}
-            left = [one for one in requirements if not is_installed(modules.get(one, ""))]
-            if left:  # and no other command has installed them meanwhile
-                _install(sys.executable, left, purpose)
-        if sysconfig.get_path("platlib") not in sys.path:  # new, since Python was upgraded
-            site.addsitedir(sysconfig.get_path("platlib"))
-        importlib.invalidate_caches()
+    if _can_install_here():
+        _install_here(requirements, purpose)
     elif IS_INSTALLED or restarted or _is_interactive():
         advice = format_pip_command(*requirements, python=sys.executable)
-        raise SetupError(f"{_names(requirements)} cannot be imported here; type: {advice}")
+        raise SetupError(f"{_list_names(requirements)} cannot be imported here; type: {advice}")
     else:
-        if not _is_usable():
-            _make(requirements, purpose)
+        if not _is_venv_usable():
+            _create_venv(requirements, purpose)
         restart([str(VENV_PYTHON), *sys.orig_argv[1:]], {RESTARTED_VARIABLE: "restarted"})
 
 
-def _takes_packages() -> bool:
-    """Return whether packages can be installed for the Python that is running."""
+def _install_here(requirements: list[str], purpose: str) -> None:
+    """Install packages into the running Python, and make them importable right away."""
+    module_by_requirement = {requirement_for(module): module for module in ALL_PACKAGES}
+    with _install_lock():
+        # Another command may have installed some of them while we waited for the lock.
+        importlib.invalidate_caches()
+        still_missing = [
+            requirement
+            for requirement in requirements
+            if not is_installed(module_by_requirement.get(requirement, ""))
+        ]
+        if still_missing:
+            _install(sys.executable, still_missing, purpose)
+    site_packages = sysconfig.get_path("platlib")
+    if site_packages not in sys.path:  # the folder is new if Python was upgraded
+        site.addsitedir(site_packages)
+    importlib.invalidate_caches()
+
+
+def _can_install_here() -> bool:
+    """Return whether packages should be installed into the running Python."""
     if os.path.realpath(sys.prefix) == os.path.realpath(VENV):
         return True
-    writable = os.access(sysconfig.get_path("purelib"), os.W_OK)
-    return writable and not _is_managed() and (IS_INSTALLED or not missing_requirements("run"))
+    if not _is_environment_writable():
+        return False
+    # A checkout adds packages only to a Python that already has those for a plain run.
+    return IS_INSTALLED or not missing_requirements("run")
+
+
+def _is_environment_writable() -> bool:
+    """Return whether pip is able and allowed to install into the running Python."""
+    return os.access(sysconfig.get_path("purelib"), os.W_OK) and not _is_managed()
 
 
 def _is_managed() -> bool:
@@ -92,123 +121,183 @@ def _is_interactive() -> bool:
     return hasattr(sys, "ps1") or "ipykernel" in sys.modules or sys.argv[0] in ("", "-")
 
 
-def _is_usable() -> bool:
-    """Return whether `.venv` has a Python that starts, and is new enough.
+# -- the virtual environment
 
-    One that has come in a zip file, or whose Python is gone, has not.
+
+def _is_venv_usable() -> bool:
+    """Return whether `.venv` has a Python that starts and is new enough.
+
+    This fails for an environment that came in a zip file, or whose base Python is gone.
     """
     try:
-        lines = (VENV / "pyvenv.cfg").read_text("utf-8", "replace").splitlines()
-        settings = {
-            line.partition("=")[0].strip(): line.partition("=")[2].strip() for line in lines
-        }
-        version = settings.get("version") or settings.get("version_info", "")
-        is_old = (0,) < tuple(map(int, re.findall(r"\d+", version)[:2])) < MIN_PYTHON_VERSION
-        if (
-            is_old
-            or not os.path.isdir(settings.get("home", ""))
-            or not os.access(VENV_PYTHON, os.X_OK)
-        ):
+        config = _read_venv_config()
+        if _is_too_old(config.get("version") or config.get("version_info", "")):
+            return False
+        if not os.path.isdir(config.get("home", "")) or not os.access(VENV_PYTHON, os.X_OK):
             return False
         if VENV_PYTHON.is_symlink() or os.name == "nt":
             return True
-        return (
-            subprocess.run([VENV_PYTHON, "-c", ""], capture_output=True, check=False).returncode
-            == 0
-        )
+        trial = subprocess.run([VENV_PYTHON, "-c", ""], capture_output=True, check=False)
     except OSError:
         return False
+    return trial.returncode == 0
 
 
-def _make(requirements: list[str], purpose: str) -> None:
-    """Create `.venv` with these packages in it, or remove it if that fails.
+def _read_venv_config() -> dict[str, str]:
+    """Return the settings in `.venv/pyvenv.cfg`. Raises `OSError`."""
+    config = {}
+    for line in (VENV / "pyvenv.cfg").read_text("utf-8", "replace").splitlines():
+        key, _, value = line.partition("=")
+        config[key.strip()] = value.strip()
+    return config
 
-    One that is there gets this Python, and keeps its packages.
+
+def _is_too_old(version: str) -> bool:
+    """Return whether a Python version such as "3.9.2" is unsupported. An unknown one is not."""
+    major_and_minor = tuple(int(number) for number in re.findall(r"\d+", version)[:2])
+    is_known = major_and_minor > (0,)
+    return is_known and major_and_minor < MIN_PYTHON_VERSION
+
+
+def _create_venv(requirements: list[str], purpose: str) -> None:
+    """Create `.venv` and install packages in it. If that fails, a new `.venv` is removed again.
+
+    An existing `.venv` is switched to the running Python, and keeps its packages.
     """
-    if unfit := install_problems.explain_unusable_folder(VENV.parent):
-        raise SetupError(f"{unfit}; or {install_problems.suggest_venv_elsewhere()}")
-    with _alone():
-        if _is_usable():  # another command has made it meanwhile
+    problem = install_problems.explain_unusable_folder(VENV.parent)
+    if problem:
+        raise SetupError(f"{problem}; or {install_problems.suggest_venv_elsewhere()}")
+    with _install_lock():
+        if _is_venv_usable():  # another command has created it while we waited for the lock
             return
         is_new = not VENV.exists()
         try:
-            _put_python_in()
+            _set_up_interpreter()
             _install(str(VENV_PYTHON), requirements, purpose)
         except BaseException as error:
             if is_new:
                 shutil.rmtree(VENV, ignore_errors=True)
             if isinstance(error, OSError):
-                way_out = install_problems.suggest_venv_elsewhere()
-                raise SetupError(f"Cannot write {VENV} ({error.strerror}); {way_out}") from None
+                advice = install_problems.suggest_venv_elsewhere()
+                raise SetupError(f"Cannot write {VENV} ({error.strerror}); {advice}") from None
             raise
-    if sys.prefix != sys.base_prefix:
-        print_to_stderr(
-            f"{sys.prefix} stays as it is. To add a package of your own: {format_pip_command('NAME')}"
-        )
+    if sys.prefix != sys.base_prefix:  # the user has activated an environment of their own
+        pip_command = format_pip_command("NAME")
+        print_to_stderr(f"{sys.prefix} stays as it is. To add a package of your own: {pip_command}")
 
 
-def _put_python_in() -> None:
+def _set_up_interpreter() -> None:
+    """Make `.venv` an environment of the running Python, replacing any previous interpreter."""
     import venv
 
-    for program in VENV_PYTHON.parent.glob("python*"):
-        program.unlink()
+    for old_interpreter in VENV_PYTHON.parent.glob("python*"):
+        old_interpreter.unlink()
     if sys.version_info < (3, 11) and os.name != "nt" and sys.prefix != sys.base_prefix:
-        # Or `.venv` would end with the environment that is active now.
+        # Otherwise `.venv` would link to the active environment, and break when that is removed.
         vars(sys)["_base_executable"] = os.path.realpath(sys.executable)
     venv.create(VENV, symlinks=os.name != "nt")
 
 
-# -- installing
+# -- running pip
 
 
 def _install(python: str, requirements: list[str], purpose: str = "") -> None:
-    """Install packages for `python`; raise `SetupError` if a required one fails."""
+    """Install packages for the interpreter `python`. Raises `SetupError` on failure."""
     prefix = Path(sys.prefix) if python == sys.executable else VENV
-    print_to_stderr(_announcement(requirements, purpose, relative_to_cwd(prefix)))
-    unfinished = prefix / UNFINISHED_INSTALL_FILE
-    again = ["--force-reinstall"] if unfinished.exists() else []
-    unfinished.write_text("\n".join(requirements), encoding="utf-8")
-    problem = _pip(python, [*again, *requirements])
-    if problem and len(requirements) > 1 and not install_problems.is_index_unreachable(problem):
-        problems = {one: _pip(python, [*again, one]) for one in requirements}
-        for one in OPTIONAL_REQUIREMENTS.intersection(requirements):
-            if problems[one]:
-                print_to_stderr(_reason([one], problems.pop(one), python))
-        requirements = [one for one, problem in problems.items() if problem]
-        problem = "".join(problems.values())
-    unfinished.unlink()
-    if problem:
-        raise SetupError(_reason(requirements, problem, python))
+    print_to_stderr(_describe_installation(requirements, purpose, relative_to_cwd(prefix)))
+
+    # If the marker is still there, an interrupted installation may have left partial packages.
+    marker = prefix / UNFINISHED_INSTALL_FILE
+    options = ["--force-reinstall"] if marker.exists() else []
+    marker.write_text("\n".join(requirements), encoding="utf-8")
+
+    failed = requirements
+    error_output = _pip(python, [*options, *requirements])
+    if (
+        error_output
+        and len(requirements) > 1
+        and not install_problems.is_index_unreachable(error_output)
+    ):
+        # One package that cannot be installed must not keep out the others.
+        errors = _install_separately(python, requirements, options)
+        failed = list(errors)
+        error_output = "".join(errors.values())
+    marker.unlink()
+    if error_output:
+        raise SetupError(_describe_failure(failed, error_output, python))
+
+
+def _install_separately(python: str, requirements: list[str], options: list[str]) -> dict[str, str]:
+    """Run pip once per requirement, and return its output for each required one that failed.
+
+    The failure of an optional requirement is only printed.
+    """
+    outputs = {requirement: _pip(python, [*options, requirement]) for requirement in requirements}
+    errors = {}
+    for requirement, error_output in outputs.items():
+        if not error_output:
+            continue
+        if requirement in OPTIONAL_REQUIREMENTS:
+            print_to_stderr(_describe_failure([requirement], error_output, python))
+        else:
+            errors[requirement] = error_output
+    return errors
 
 
 def _pip(python: str, arguments: list[str]) -> str:
-    """Run `pip install` for an environment; return the error message, or an empty text."""
-    install = ["install", *_OPTIONS, "--target=", *arguments]  # whatever pip's settings say
-    own = [python, "-m", "pip", *install]
-    ways = [[own], [[python, "-m", "ensurepip"], own]]
-    if python != sys.executable:  # made just now, without pip: quicker with the pip that is here
-        pip = [sys.executable, "-m", "pip", "--python", python, *install, "--no-compile", "pip"]
-        ways.insert(0, [pip])
-    if uv := shutil.which("uv"):
-        ways.append([[uv, "pip", "install", "--python", python, "pip", *arguments]])
-    for steps in ways:
+    """Run `pip install` for an interpreter. Return the output if it fails, or else an empty string.
+
+    Raises `SetupError` if no installer is available at all.
+    """
+    for commands in _installation_methods(python, arguments):
         with Progress("Installing"):
-            problem = next(filter(None, map(_run, steps)), "")
-        if not _NO_INSTALLER.search(problem):
-            return problem
-    advice = "install pip"
-    if shutil.which("apt-get"):
-        package = "python{}.{}-venv".format(*sys.version_info[:2])
-        advice = f"type: {'' if os.geteuid() == 0 else 'sudo '}apt-get install {package}"
-    raise SetupError(f"This Python has no pip; {advice}, then type the same command again")
+            error_output = _run_until_failure(commands)
+        if not _NO_INSTALLER.search(error_output):
+            return error_output
+    raise SetupError(
+        f"This Python has no pip; {_advise_on_getting_pip()}, then type the same command again"
+    )
 
 
-def _run(command: list[str]) -> str:
-    """Run a command, and print its large downloads; return its output if it fails."""
-    environment = {name: value for name, value in os.environ.items() if name not in _REDIRECTIONS}
+def _installation_methods(python: str, arguments: list[str]) -> list[list[list[str]]]:
+    """Return the ways to install packages for `python`, best first. Each is a list of commands."""
+    # The empty --target overrides one in pip's configuration.
+    install = ["install", *_PIP_OPTIONS, "--target=", *arguments]
+    methods = []
+    if python != sys.executable:
+        # A new `.venv` has no pip yet. Using ours, which also installs pip there, is quickest.
+        outer_pip = [sys.executable, "-m", "pip", "--python", python]
+        methods.append([[*outer_pip, *install, "--no-compile", "pip"]])
+    pip_install = [python, "-m", "pip", *install]
+    methods.append([pip_install])
+    methods.append([[python, "-m", "ensurepip"], pip_install])
+    uv = shutil.which("uv")
+    if uv:
+        methods.append([[uv, "pip", "install", "--python", python, "pip", *arguments]])
+    return methods
+
+
+def _run_until_failure(commands: list[list[str]]) -> str:
+    """Run commands in order. Return the output of the first that fails, or an empty string."""
+    for command in commands:
+        error_output = _run_installer(command)
+        if error_output:
+            return error_output
+    return ""
+
+
+def _run_installer(command: list[str]) -> str:
+    """Run a command, and announce its large downloads.
+
+    Return its output if it fails, or an empty string if it succeeds.
+    """
+    environment = {
+        name: value for name, value in os.environ.items() if name not in _PIP_REDIRECT_VARIABLES
+    }
+    lines = []
     with subprocess.Popen(
         command,
-        cwd=os.path.dirname(command[0]),  # no file of the project's folder hides a module of pip's
+        cwd=os.path.dirname(command[0]),  # so that no file of the project shadows a module of pip
         env={**environment, "PIP_USER": "0", "PYTHONUNBUFFERED": "1"},
         stdin=subprocess.DEVNULL,
         stdout=subprocess.PIPE,
@@ -216,136 +305,170 @@ def _run(command: list[str]) -> str:
         text=True,
         errors="replace",
     ) as process:
-        lines = []
-        for line in process.stdout or ():
+        assert process.stdout is not None
+        for line in process.stdout:
             lines.append(line)
-            if large := _LARGE.search(line):
-                print_to_stderr(f"  downloading {large[1]} ({large[2]})")
-    return "".join(lines) or "no output" if process.returncode else ""
+            if download := _LARGE_DOWNLOAD.search(line):
+                print_to_stderr(f"  downloading {download['package']} ({download['size']})")
+    if process.returncode == 0:
+        return ""
+    return "".join(lines) or "no output"
+
+
+def pip_install_into(folder: Path, package: str, *options: str) -> None:
+    """Install a package into a folder, without its dependencies. Raises `SetupError`."""
+    error_output = _pip(sys.executable, ["--target", str(folder), "--no-deps", *options, package])
+    if error_output:
+        raise SetupError(_describe_failure([package], error_output, sys.executable))
 
 
 @contextlib.contextmanager
-def _alone() -> Iterator[None]:
-    """Context manager: wait until no other process installs packages. The system frees the lock
-    if its holder dies.
+def _install_lock() -> Iterator[None]:
+    """Wait until no other process is installing packages, and keep others out in this context.
+
+    The lock is on this source file. The operating system releases it if its holder dies.
     """
     with open(__file__, "rb") as file:
-        file.seek(1 << 30)  # Windows locks bytes against reading: none that this file has
-        if not _locked(file.fileno()):
+        file.seek(_LOCK_OFFSET)
+        if not _try_lock(file.fileno()):
             print_to_stderr("Another command is installing packages; waiting for it.")
             with Progress("Waiting"):
-                while not _locked(file.fileno()):
-                    time.sleep(0.1)
+                while not _try_lock(file.fileno()):
+                    time.sleep(_LOCK_POLL_SECONDS)
         yield
 
 
-def _locked(file: int) -> bool:
-    """Try to lock a file; return whether the lock was free. A file system without locks counts
-    as free.
-    """
+def _try_lock(descriptor: int) -> bool:
+    """Try to lock an open file without waiting. Return False if another process holds the lock."""
     try:
         if sys.platform == "win32":
             import msvcrt
 
-            msvcrt.locking(file, msvcrt.LK_NBLCK, 1)
+            msvcrt.locking(descriptor, msvcrt.LK_NBLCK, 1)
         else:
             import fcntl
 
-            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except (BlockingIOError, PermissionError):
         return False
     except OSError:
-        return True
+        pass  # the file system has no locks, so go ahead without one
     return True
 
 
+# -- the requirements of the framework's tests
+
+
 def missing_for_tests() -> list[str]:
-    """Return the packages that the tests need and that are missing or have another version."""
-    own = [package for name, (package, *_) in ALL_PACKAGES.items() if not is_installed(name)]
-    lines = (
-        Path(FRAMEWORK_ROOT, "tests", "requirements.txt").read_text(encoding="utf-8").splitlines()
-    )
+    """Return the requirements of the tests that are missing or installed in another version."""
+    missing_packages = [
+        requirement
+        for requirement in missing_requirements("all")
+        if requirement not in OPTIONAL_REQUIREMENTS
+    ]
+    requirements_file = Path(FRAMEWORK_ROOT, "tests", "requirements.txt")
+    lines = requirements_file.read_text(encoding="utf-8").splitlines()
     tools = [line for line in lines if line and not line.startswith("#")]
-    needed = [one for one in own if one not in OPTIONAL_REQUIREMENTS]
-    return needed + [one for one in tools if not _is_satisfied(one)]
+    missing_tools = [tool for tool in tools if not _is_satisfied(tool)]
+    return missing_packages + missing_tools
 
 
 def _is_satisfied(requirement: str) -> bool:
+    """Return whether a package is installed in a version that meets the requirement."""
     from importlib.metadata import version
 
     try:
         from packaging.requirements import Requirement
 
-        wanted = Requirement(requirement)
-        return wanted.specifier.contains(version(wanted.name))
-    except ImportError:  # of packaging, or because the package is not installed
+        parsed = Requirement(requirement)
+        return parsed.specifier.contains(version(parsed.name))
+    except ImportError:  # either `packaging` or the package itself is not installed
         return False
 
 
-# -- in words
+# -- messages
 
 
-def _name(requirement: str) -> str:
+def _package_name(requirement: str) -> str:
+    """Return a requirement without its version and markers: ``pyzmq`` for ``pyzmq>=26.2``."""
     return re.split(r"[<>=;!~ ]", requirement)[0]
 
 
-def _names(requirements: list[str]) -> str:
-    names = list(map(_name, requirements))
-    return " and ".join(filter(None, [", ".join(names[:-1]), names[-1]]))
+def _list_names(requirements: list[str]) -> str:
+    """Return the package names of requirements as a phrase, such as ``a, b and c``."""
+    *others, last = [_package_name(requirement) for requirement in requirements]
+    if not others:
+        return last
+    return f"{', '.join(others)} and {last}"
 
 
-def _announcement(requirements: list[str], purpose: str, where: str) -> str:
-    """Return the line to print before packages are installed: which, how large, and for what."""
-    known = [(size, use) for package, size, use in ALL_PACKAGES.values() if package in requirements]
-    purpose = purpose or known[0][1]
-    size = max(1, sum(size for size, _ in known))
-    return f"Installing {_names(requirements)} ({size} MB) for {purpose} into {where}, once."
+def _describe_installation(requirements: list[str], purpose: str, destination: str) -> str:
+    """Return the line that announces an installation: which packages, how large, and what for.
+
+    Without a `purpose`, use that of the first package.
+    """
+    total_size = 0
+    for requirement, size, package_purpose in ALL_PACKAGES.values():
+        if requirement in requirements:
+            total_size += size
+            purpose = purpose or package_purpose
+    names = _list_names(requirements)
+    return f"Installing {names} ({max(1, total_size)} MB) for {purpose} into {destination}, once."
 
 
-def _reason(requirements: list[str], output: str, python: str) -> str:
-    """Return in one line why packages could not be installed, and what to do."""
-    names = _names(requirements)
-    if cause := install_problems.explain_pip_failure(output):
+def _describe_failure(requirements: list[str], pip_output: str, python: str) -> str:
+    """Return one line that says why packages could not be installed, and what to do."""
+    names = _list_names(requirements)
+    cause = install_problems.explain_pip_failure(pip_output)
+    if cause:
         return f"{names} could not be installed: {cause}"
-    lines = [line.strip() for line in output.splitlines() if line.strip()]
-    errors = [line for line in lines if line.lower().startswith(("error", "× "))]
+    lines = [line.strip() for line in pip_output.splitlines() if line.strip()]
+    error_lines = [line for line in lines if line.lower().startswith(("error", "× "))]
+    last_line = error_lines[-1] if error_lines else lines[-1]
     command = format_pip_command(*requirements, python=python)
-    return f"{names} could not be installed: {(errors or lines)[-1][:200]}; to see why: {command}"
+    return f"{names} could not be installed: {last_line[:_MAX_ERROR_LENGTH]}; to see why: {command}"
+
+
+def _advise_on_getting_pip() -> str:
+    """Return how to get pip, with the exact command on a system that uses apt."""
+    if not shutil.which("apt-get"):
+        return "install pip"
+    major, minor = sys.version_info[:2]
+    sudo = "" if os.geteuid() == 0 else "sudo "
+    return f"type: {sudo}apt-get install python{major}.{minor}-venv"
 
 
 def format_pip_command(*packages: str, python: str = "") -> str:
-    """Return the command line that installs packages for this framework."""
-    here = python or (sys.executable if _takes_packages() or IS_INSTALLED else str(VENV_PYTHON))
-    names = list(map(_name, packages))
-    if here == sys.executable and _is_managed():
-        names.insert(0, "--break-system-packages")
-    return format_command_line([relative_to_cwd(Path(here)), "-m", "pip", "install", *names])
+    """Return the command line with which the user can install packages for `python`.
+
+    By default, that is the Python in which the framework runs its commands.
+    """
+    if not python:
+        python = sys.executable if _can_install_here() or IS_INSTALLED else str(VENV_PYTHON)
+    words = [relative_to_cwd(Path(python)), "-m", "pip", "install"]
+    if python == sys.executable and _is_managed():
+        words.append("--break-system-packages")
+    words.extend(_package_name(package) for package in packages)
+    return format_command_line(words)
 
 
 def advice_for_pytest(requirements: list[str]) -> str:
-    """Return the line that says what the Python that runs pytest lacks, and what to type."""
+    """Return a line that says which requirements pytest's Python lacks, and what to type."""
     python = relative_to_cwd(Path(sys.executable))
-    if IS_INSTALLED or (os.access(sysconfig.get_path("purelib"), os.W_OK) and not _is_managed()):
+    if IS_INSTALLED or _is_environment_writable():
         advice = format_pip_command("--upgrade", *requirements, python=sys.executable)
     else:
+        runner = relative_to_cwd(Path(FRAMEWORK_ROOT, RUNNER_SCRIPT))
         advice = chain_commands(
-            format_command_line(
-                [python, relative_to_cwd(Path(FRAMEWORK_ROOT, RUNNER_SCRIPT)), "setup"]
-            ),
+            format_command_line([python, runner, "setup"]),
             format_command_line([relative_to_cwd(VENV_PYTHON), "-m", "pytest", *sys.argv[1:]]),
         )
     return f"grading needs {' and '.join(requirements)}, which {python} lacks; type: {advice}"
 
 
-def pip_install_into(folder: Path, package: str, *options: str) -> None:
-    """Install a package, without what it needs, into a folder. Raises `SetupError`."""
-    arguments = ["--target", str(folder), "--no-deps", *options, package]
-    if problem := _pip(sys.executable, arguments):
-        raise SetupError(_reason([package], problem, sys.executable))
-
-
 def relative_to_cwd(path: Path) -> str:
-    """Return a path as text for the user: relative if it is below the current folder."""
-    with contextlib.suppress(ValueError):
+    """Return a path as text for the user, relative if it is below the current folder."""
+    try:
         return str(path.relative_to(Path.cwd()))
-    return str(path)
+    except ValueError:
+        return str(path)

@@ -1,4 +1,10 @@
-"""Coroutines, the scheduler with its virtual clock, and the sources of nondeterministic choices.
+"""The kernel runs blocking functions as coroutines, one at a time, on a virtual clock.
 
-It knows no device, no message and no network.
+It knows nothing about devices, messages or networks. Start reading at `scheduler`.
+
+- `scheduler`: tasks, timers, and the loop that runs them.
+- `coroutines`: how a function is suspended and resumed.
+- `decisions`: the sources of all nondeterministic choices, such as a seed or a recording.
+- `time_units` and `drifting_clock`: virtual time, and clocks that deviate from it.
+- `thread_state`: which run is active in the calling thread.
 """

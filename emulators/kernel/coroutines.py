@@ -1,7 +1,8 @@
-"""Coroutines: suspend a blocking function in the middle, and resume it later.
+"""Coroutines, which let a blocking function be suspended in the middle and resumed later.
 
-The only module that imports greenlet. Another carrier (threads, a browser) needs the same few
-methods and nothing else in the project changes.
+This is the only module that imports greenlet. Another backend, based on threads or on a browser,
+only has to implement `CoroutineBackend`. The *hub* is the code that runs the scheduler's loop, to
+which a coroutine returns control when it suspends.
 
 A greenlet cannot move between threads, so a run stays in the thread that built it. A C function
 that calls back into Python, such as `sorted` with a key, can be suspended too.
@@ -17,8 +18,9 @@ from typing import Any, Protocol
 
 try:
     from greenlet import getcurrent, greenlet
-except ModuleNotFoundError as error:  # in a script or notebook; commands install what they need
-    if error.name != "greenlet":  # it is there, and damaged
+except ModuleNotFoundError as error:
+    # This happens only in a script or a notebook, because commands install what they need.
+    if error.name != "greenlet":  # the package is installed, but damaged
         raise
     from emulators.bootstrap.virtualenv import format_pip_command
 
@@ -31,17 +33,17 @@ except ModuleNotFoundError as error:  # in a script or notebook; commands instal
 
 
 class Killed(BaseException):
-    """Raised inside a task to end it; no ``except Exception`` catches it."""
+    """Raised inside a task to end it. ``except Exception`` does not catch it."""
 
 
 class Coroutine(Protocol):
-    """A function that can be resumed; made by `CoroutineBackend.spawn`."""
+    """A function that can be suspended and resumed. `CoroutineBackend.spawn` creates it."""
 
     def resume(self) -> Any:
         """Run the function until it suspends or ends."""
 
     def kill(self) -> bool:
-        """End the function by raising `Killed` where it is suspended; return whether it ended."""
+        """Raise `Killed` where the function is suspended, and return whether it has ended."""
 
     def frame(self) -> FrameType | None:
         """Return the stack frame at which the function is suspended, or None."""
@@ -49,28 +51,27 @@ class Coroutine(Protocol):
     def frames(self) -> Iterable[FrameType]:
         """Return all stack frames of the suspended function, the innermost first.
 
-        In a browser this is the only way to them: to follow `f_back` from `frame` can end Python.
+        Use this instead of following `f_back` from `frame()`, which can crash Python in a browser.
         """
 
 
 class CoroutineBackend(Protocol):
-    """Interface that creates coroutines, and suspends the running one. Used by one
-    operating-system thread.
-    """
+    """Creates coroutines and suspends the running one, within one operating-system thread."""
 
     suspend: Callable[[], Any]
+    """Switches from the running coroutine to the hub."""
     ident: Callable[[], int]
-    """Returns a number that is the same in all coroutines and differs in every foreign thread."""
+    """Returns a number that is the same in all coroutines, and different in every other thread."""
     can_switch_directly: bool
-    """Whether a coroutine may resume another one, instead of the hub."""
+    """Whether a coroutine may resume another one without going through the hub."""
 
     def spawn(self, function: Callable[[], None]) -> Coroutine:
         """Return a new coroutine for `function`, which does not run yet."""
 
     def move(self, coroutines: Iterable[Coroutine]) -> None:
-        """Make the calling greenlet the one to which suspended coroutines return control.
+        """Make the caller the hub, to which these coroutines return control from now on.
 
-        It may itself be a coroutine, of another carrier: a run within a run.
+        The caller may itself be a coroutine of another backend, as for a run within a run.
         """
 
 
@@ -78,31 +79,34 @@ Carrier = CoroutineBackend  # its published name
 
 
 def make_same_thread_test(ident: Callable[[], int]) -> Callable[[], bool]:
-    """Return a function that says whether it is called where `ident` is what it is now.
+    """Return a function that tests whether it is called in the thread that is running now.
 
-    Each message asks several times. A lock knows its owner much faster than numbers are compared.
+    `ident` returns the identifier of the calling thread.
     """
     if ident is not threading.get_ident:
-        thread = ident()
-        return lambda: ident() == thread
+        thread_id = ident()
+        return lambda: ident() == thread_id
+    # The test runs several times per message, and asking a lock whether the caller owns it is much
+    # faster than comparing identifiers. The lock is never released.
     lock: Any = threading.RLock()
     lock.acquire()
     return lock._is_owned  # type: ignore[no-any-return]
 
 
 class GreenletCoroutine(greenlet):
-    """Coroutine that is implemented by a greenlet."""
+    """A coroutine that is implemented as a greenlet."""
 
     resume = greenlet.switch
 
     def kill(self) -> bool:
-        """End the function by raising `Killed` where it is suspended; return whether it ended.
+        """Raise `Killed` where the function is suspended, and return whether it has ended.
 
         A bare ``except:`` may swallow the exception, so the result can be False.
         """
-        if not self.dead and self:
-            self.throw(Killed)
-        return self.dead or not self
+        if self.dead or not self:  # a greenlet is falsy until it has started
+            return True
+        self.throw(Killed)
+        return self.dead
 
     def frame(self) -> FrameType | None:
         """Return the stack frame at which the function is suspended, or None."""
@@ -117,9 +121,9 @@ class GreenletCoroutine(greenlet):
 
 
 class GreenletBackend:
-    """Factory of coroutines that are greenlets, for the thread that has created it.
+    """Creates coroutines as greenlets of the thread that has created the backend.
 
-    Suspended coroutines return control to the hub: the greenlet that created or moved the factory.
+    The hub is the greenlet that created the backend, or the last one that called `move`.
     """
 
     ident = staticmethod(threading.get_ident)
@@ -134,9 +138,10 @@ class GreenletBackend:
         return GreenletCoroutine(function, self._hub)
 
     def move(self, coroutines: Iterable[Any]) -> None:
-        """Make the running greenlet the one to which suspended coroutines return control."""
+        """Make the running greenlet the hub, to which these coroutines return control."""
         hub = getcurrent()
         if hub is not self._hub:
-            self._hub, self.suspend = hub, hub.switch
+            self._hub = hub
+            self.suspend = hub.switch
             for coroutine in coroutines:
                 coroutine.parent = hub

@@ -1,18 +1,19 @@
-"""Interface for every nondeterministic choice of a run: latencies, message order, random numbers.
+"""The sources of every nondeterministic choice in a run.
 
-A run asks an object of this interface for every latency, pause, order and random draw. Drawn from
-a seed, read back from a recording, asked of a person or enumerated by a search: the run does not
-know the difference. Decisions are plain numbers, so a schedule is a list of numbers.
+A run asks its `DecisionSource` for every latency, pause, message order and random draw. It cannot
+tell whether the answer is drawn from a seed, read from a recording, given by a person or enumerated
+by a search. Decisions are plain numbers, so a schedule is a list of numbers.
 """
 
 from __future__ import annotations
 
 import os
 import random
+from collections import deque
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import trunc
-from typing import Any, Protocol, TypeVar
+from typing import Any, Protocol, TypeVar, cast
 
 Decision = int | float
 _Number = TypeVar("_Number", int, float)
@@ -35,15 +36,16 @@ class DecisionSource(Protocol):
 
 
 def draw_seed() -> int:
-    """Return a new seed, which the operating system draws.
+    """Return a fresh 32-bit seed from the operating system's randomness.
 
-    For tests, any text in the variable ``TEACHING_FRAMEWORK_SEEDS`` fixes it.
+    Tests can fix the result by setting ``TEACHING_FRAMEWORK_SEEDS`` to any text.
     """
-    return random.Random(os.environ.get("TEACHING_FRAMEWORK_SEEDS") or None).getrandbits(32)
+    fixed_text = os.environ.get("TEACHING_FRAMEWORK_SEEDS") or None
+    return random.Random(fixed_text).getrandbits(32)
 
 
 class Seeded:
-    """Random source of a run: the same seed gives the same decisions."""
+    """Draws decisions at random. The same seed gives the same decisions."""
 
     def __init__(self, seed: int) -> None:
         generator = random.Random(seed)
@@ -52,8 +54,10 @@ class Seeded:
 
     def between(self, low: int, high: int) -> Callable[[], int]:
         """Return a function that draws a duration in ticks from `low` to below `high`."""
-        random, span = self.random, float(max(0, high - low))
-        return lambda: low + trunc(random() * span)  # faster than int()
+        draw_fraction = self.random
+        span = float(max(0, high - low))
+        # This is the hot path, and trunc() is faster than int().
+        return lambda: low + trunc(draw_fraction() * span)
 
     def below(self, count: int) -> int:
         """Return a random integer from 0 to `count` - 1."""
@@ -61,9 +65,10 @@ class Seeded:
 
 
 class Recording:
-    """Random source that gets each decision from another one, and appends it to the list `taken`.
+    """Takes each decision from another source, and appends it to the list `taken`.
 
-    The list stays the same object; whoever saves it may empty it, and put in what else happens.
+    `taken` always remains the same list object. Whoever saves the decisions may empty it, or add
+    other entries to it.
     """
 
     def __init__(self, inner: DecisionSource) -> None:
@@ -71,15 +76,16 @@ class Recording:
         self.taken: list[Any] = []
 
     def between(self, low: int, high: int) -> Callable[[], int]:
-        """Return a function that draws a duration in ticks from `low` to below `high`."""
-        inner, append = self._inner.between(low, high), self.taken.append
+        """Return a function that draws and records a duration from `low` to below `high`."""
+        draw = self._inner.between(low, high)
+        record = self.taken.append
 
-        def duration() -> int:
-            value = inner()
-            append(value)
-            return value
+        def draw_and_record() -> int:
+            duration = draw()
+            record(duration)
+            return duration
 
-        return duration
+        return draw_and_record
 
     def below(self, count: int) -> int:
         """Return an integer from 0 to `count` - 1, and record it."""
@@ -101,36 +107,54 @@ class Recording:
 
 
 class InterceptedDecisions:
-    """Source of decisions that lets a function take each one: `around(draw)` returns `draw()`."""
+    """Routes every decision of another source through a wrapper function.
+
+    For each decision, `around` is called with a function `draw` that takes the decision from
+    `inner`. It is expected to return `draw()`.
+    """
 
     def __init__(self, inner: DecisionSource, around: Callable[[Callable[[], Any]], Any]) -> None:
-        self.between: Callable[..., Callable[[], int]]
-        self.between = lambda low, high: partial(around, inner.between(low, high))
-        self.below = lambda count: around(partial(inner.below, count))
-        self.random = lambda: around(inner.random)
-        self.bits = lambda count: around(partial(inner.bits, count))
+        self._inner = inner
+        self._around = around
+
+    def between(self, low: int, high: int) -> Callable[[], int]:
+        """Return a function that draws a duration in ticks from `low` to below `high`."""
+        return partial(self._around, self._inner.between(low, high))
+
+    def below(self, count: int) -> int:
+        """Return an integer from 0 to `count` - 1."""
+        return cast("int", self._around(partial(self._inner.below, count)))
+
+    def random(self) -> float:
+        """Return a number from 0.0 up to, not including, 1.0."""
+        return cast("float", self._around(self._inner.random))
+
+    def bits(self, count: int) -> int:
+        """Return an integer made of `count` random bits."""
+        return cast("int", self._around(partial(self._inner.bits, count)))
 
 
 class ReplayDiverged(BaseException):
-    """Raised when a replayed program needs another decision than the recording has.
+    """Raised when a replayed program asks for a decision that does not match the recording.
 
-    A BaseException, because no student's ``except Exception`` may hide it.
+    It extends BaseException, so that a student's ``except Exception`` cannot hide it.
     """
 
 
 class Replayed:
-    """Source of decisions that returns the recorded ones, in the same order."""
+    """Returns recorded decisions in their original order. `source` returns the next one."""
 
     def __init__(self, source: Callable[[], Decision]) -> None:
         self._source = source
 
     def between(self, low: int, high: int) -> Callable[[], int]:
-        """Return a function that returns the recorded duration in ticks."""
-        return lambda: self._whole(low, max(high, low + 1), "a duration")
+        """Return a function that returns the next recorded duration in ticks."""
+        end = max(high, low + 1)  # an empty range always yields `low`
+        return lambda: self._next_integer(low, end, "a duration")
 
     def below(self, count: int) -> int:
         """Return the recorded integer, which must be below `count`."""
-        return self._whole(0, count, "an alternative")
+        return self._next_integer(0, count, "an alternative")
 
     def random(self) -> float:
         """Return the recorded number between 0.0 and 1.0."""
@@ -141,47 +165,55 @@ class Replayed:
 
     def bits(self, count: int) -> int:
         """Return the recorded integer of at most `count` bits."""
-        return self._whole(0, 1 << count, "random bits")
+        return self._next_integer(0, 1 << count, "random bits")
 
-    def _whole(self, low: int, high: int, what: str) -> int:
+    def _next_integer(self, low: int, high: int, description: str) -> int:
+        """Return the next recorded decision, which must be an integer in ``range(low, high)``."""
         value = self._source()
         if not isinstance(value, int) or not low <= value < high:
-            raise ReplayDiverged(f"it asks for {what} where {value!r} was recorded")
+            raise ReplayDiverged(f"it asks for {description} where {value!r} was recorded")
         return value
 
 
 class PrescribedThenRandom:
-    """Source of decisions that first uses those of a list, then another source."""
+    """Follows a list of prescribed decisions, and continues with the source `then`.
+
+    It switches to `then` for good when the list is used up, or when the next prescribed decision
+    has the wrong type or is out of range.
+    """
 
     def __init__(self, decisions: Sequence[Decision], then: DecisionSource) -> None:
-        self._decisions = list(decisions)[::-1]
-        self._then = then
+        self._decisions = deque(decisions)
+        self._fallback = then
 
     def between(self, low: int, high: int) -> Callable[[], int]:
         """Return a function that draws a duration in ticks from `low` to below `high`."""
-        drawn = self._then.between(low, high)
-        return lambda: self._next(int, low, max(high, low + 1), drawn)
+        draw = self._fallback.between(low, high)
+        end = max(high, low + 1)  # an empty range always yields `low`
+        return lambda: self._next_decision(int, low, end, draw)
 
     def below(self, count: int) -> int:
         """Return an integer from 0 to `count` - 1."""
-        return self._next(int, 0, count, lambda: self._then.below(count))
+        return self._next_decision(int, 0, count, lambda: self._fallback.below(count))
 
     def random(self) -> float:
         """Return a number from 0.0 up to, not including, 1.0."""
-        return self._next(float, 0.0, 1.0, self._then.random)
+        return self._next_decision(float, 0.0, 1.0, self._fallback.random)
 
     def bits(self, count: int) -> int:
         """Return an integer made of `count` random bits."""
-        return self._next(int, 0, 1 << count, lambda: self._then.bits(count))
+        return self._next_decision(int, 0, 1 << count, lambda: self._fallback.bits(count))
 
-    def _next(self, kind: Any, low: Any, high: Any, otherwise: Callable[[], _Number]) -> _Number:
+    def _next_decision(
+        self, expected_type: type, low: float, high: float, draw_fallback: Callable[[], _Number]
+    ) -> _Number:
+        """Return the next prescribed decision if it fits the type and range, or else draw one."""
         if self._decisions:
-            value: Any = self._decisions[-1]
-            if type(value) is kind and low <= value < high:
-                self._decisions.pop()
-                return value  # type: ignore[no-any-return]
-            self._decisions.clear()
-        return otherwise()
+            decision: Any = self._decisions.popleft()
+            if type(decision) is expected_type and low <= decision < high:
+                return decision  # type: ignore[no-any-return]
+            self._decisions.clear()  # the run has left the prescribed path
+        return draw_fallback()
 
 
 Following = PrescribedThenRandom  # its published name

@@ -1,4 +1,4 @@
-"""A hardware clock that was set wrong and runs at a rate of its own ([CDK] 14.2)."""
+"""A hardware clock that may be set incorrectly and run at its own rate ([CDK] 14.2)."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 from emulators.kernel.time_units import seconds, ticks
 
-_PARTS = 10**12
-"""A rate is a whole number of these parts, so that readings are exact on every computer."""
+_RATE_SCALE = 10**12
+"""Rates are fixed-point integers with this scale, so that readings are exact on every computer."""
 
 
 class DriftingClock(NamedTuple):
@@ -27,14 +27,18 @@ class DriftingClock(NamedTuple):
         return seconds(self.reading(ticks(true_seconds)))
 
     def reading(self, time: int) -> int:
-        """Return the ticks that the clock shows at a true time in ticks."""
-        return ticks(self.offset) + time * self._rate // _PARTS
+        """Return what the clock shows at the true time `time`. Both are in ticks."""
+        return ticks(self.offset) + time * self._scaled_rate // _RATE_SCALE
 
     def true_duration(self, time: int, duration: int) -> int:
-        """Return how many true ticks after `time` the clock has gone on by `duration`."""
-        gone = time * self._rate // _PARTS + duration
-        return max(0, -(-gone * _PARTS // self._rate) - time)
+        """Return how many true ticks after `time` the clock has advanced by `duration` ticks."""
+        rate = self._scaled_rate
+        local_end = time * rate // _RATE_SCALE + duration
+        # Divide rounding up, so that the clock has really reached `local_end` by then.
+        true_end = -(-local_end * _RATE_SCALE // rate)
+        return max(0, true_end - time)
 
     @property
-    def _rate(self) -> int:
-        return _PARTS + round(self.drift * _PARTS)
+    def _scaled_rate(self) -> int:
+        """The ticks of this clock per true tick, multiplied by `_RATE_SCALE`."""
+        return _RATE_SCALE + round(self.drift * _RATE_SCALE)

@@ -1,7 +1,24 @@
-"""Scheduler: resumes one task at a time, in the order of virtual time.
+"""The scheduler: a discrete-event loop that runs one task at a time, in order of virtual time.
 
-Invariant: at any moment at most one task runs; it runs until it suspends itself. Ties are decided
-by a serial number, never by accident. What the tasks are for is not known here.
+A *task* is a blocking function that runs as a coroutine. A *timer* is a callback that runs outside
+every task. Both wait in one of two queues: `ready`, a FIFO queue of what can run now, and `timers`,
+a heap ordered by due time. The loop empties `ready` first. Then it pops the earliest entry of the
+heap and sets the clock to that entry's time, so waiting costs no real time. A task that waits for
+another task is in neither queue until it is woken.
+
+These invariants make a run reproducible:
+
+- At most one task runs at a time, and it runs until it suspends itself.
+- The clock advances only when nothing is ready.
+- Every heap entry has a unique serial number, which breaks ties between equal due times. The order
+  never depends on memory addresses, hashes or real time.
+
+Normally a task suspends by switching to the loop, which then switches to the next task. To save one
+of these two switches, `pause` and `yield_until_ready` switch *directly* to the task that the loop
+would have picked. They do so only if the loop has nothing to do in between, and only to a task that
+has already started, because a coroutine that is started by a task lies on that task's stack.
+
+The scheduler does not know what the tasks are for. The `owner` of a task is opaque to it.
 """
 
 from __future__ import annotations
@@ -26,13 +43,23 @@ from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.thread_state import thread_state
 from emulators.kernel.time_units import NEVER, seconds, ticks
 
-_new = object.__new__
-_MOST_KILLS = 3
-_MOST_WAITS_WHILE_ENDING = 10
-_RANKS = 1 << 41
+_allocate = object.__new__
+
+_MAX_KILL_ATTEMPTS = 3
+"""How often a task may swallow `Killed` before it is killed by force."""
+_MAX_FORCED_KILL_ATTEMPTS = 10
+
+_RANK_LIMIT = 1 << 41
+"""The ranks that are passed to `call_first_at` must be below this."""
+_RANK_SHIFT = 40
+"""The number of bits below the rank that order calls of `call_first_at` with the same rank."""
+
 _started_coroutines: set[Coroutine | None] = set()
-"""What has begun and not ended, of runs that are thrown away as well, and what swallows every exit.
-Python may not collect it: that would resume it, when what it needs may be gone."""
+"""Keeps every coroutine alive that has started and not ended.
+
+This includes those of abandoned runs, and those that swallow every attempt to kill them. Garbage
+collection would resume such a coroutine at a time when the objects it needs may be gone.
+"""
 
 
 class Resumable(Protocol):
@@ -42,35 +69,38 @@ class Resumable(Protocol):
 
     @property
     def started(self) -> bool:
-        """Whether another task may resume it: it has begun and not ended."""
+        """Whether it is a task that has started and not ended, so that others may switch to it."""
 
     @property
     def is_done(self) -> bool:
-        """Whether it has ended or was cancelled, so that resuming it does nothing."""
+        """Whether it has ended or was canceled, so that resuming it does nothing."""
 
 
 def _do_nothing() -> None:
-    """Do nothing: replaces `resume` of a task or timer that has ended."""
+    """Stand in for `resume` of a finished task or a canceled timer, which may still be queued."""
 
 
-def _insist_on_end(coroutine: Coroutine) -> None:
-    """End a coroutine that swallows `Killed`: the handlers of a loaded file let it pass now."""
-    before, thread_state.is_force_killing = thread_state.is_force_killing, True
+def _try_to_kill(coroutine: Coroutine, attempts: int) -> bool:
+    """Raise `Killed` in a coroutine up to `attempts` times. Return whether it has ended."""
+    return any(coroutine.kill() for _ in range(attempts))
+
+
+def _force_kill(coroutine: Coroutine) -> None:
+    """Kill a coroutine whose code keeps swallowing `Killed`, as a bare ``except:`` does.
+
+    While `is_force_killing` is set, the exception handlers of an exercise file raise `Killed`
+    again. `stand_ins.catch_all` compiles that check into them.
+    """
+    was_force_killing = thread_state.is_force_killing
+    thread_state.is_force_killing = True
     try:
-        any(coroutine.kill() for _ in range(_MOST_WAITS_WHILE_ENDING))
+        _try_to_kill(coroutine, _MAX_FORCED_KILL_ATTEMPTS)
     finally:
-        thread_state.is_force_killing = before
+        thread_state.is_force_killing = was_force_killing
 
 
 class Task:
-    """A function that runs as a coroutine, such as `run` of a device.
-
-    `number` is unique in a run. `end_callbacks` is called when the function has returned, failed or was
-    killed. `owner` belongs to whoever spawned the task; the kernel never looks at it. `waiting`
-    says in words what the task waits for while only another task can resume it. `started` tells
-    whether the function has begun and not ended: only then may another task resume it, because
-    whoever is begun by a task lies on its stack.
-    """
+    """A function that runs as a coroutine, such as the `run` method of a device."""
 
     __slots__ = (
         "end_callbacks",
@@ -85,13 +115,19 @@ class Task:
 
     def __init__(self, number: int, name: str, owner: Any) -> None:
         self.number = number
+        """Unique within a run."""
         self.name = name
         self.owner = owner
+        """Chosen by whoever spawned the task. The kernel never looks inside it."""
         self.resume: Callable[[], Any] = _do_nothing
         self.coroutine: Coroutine | None = None
+        """None once the task has ended."""
         self.started = False
+        """Whether the function has started and not ended. Only then may a task switch to it."""
         self.end_callbacks: list[Callable[[], Any]] = []
+        """Called when the function has returned, has failed or was killed."""
         self.wait_reason = ""
+        """While the task is parked, a description of what it waits for."""
 
     @property
     def alive(self) -> bool:
@@ -105,28 +141,31 @@ class Task:
 
 
 class TimerHandle:
-    """Calls a function at a time of the virtual clock, outside every task.
+    """A scheduled call of a function, which runs outside every task and can be canceled.
 
-    Only one that a program has set has an `owner`, and its `duration` in ticks. The timeout of a
-    wait for a lock or the like has the `task` that waits.
+    The attributes `owner`, `duration` and `task` exist only on some timers, so read them with
+    `getattr`.
     """
 
     __slots__ = ("duration", "owner", "resume", "task")
-    duration: int
     owner: Any
+    """For a timer that a program has set, the owner of that program."""
+    duration: int
+    """For a timer that a program has set, its delay in ticks."""
     task: Task
-    started = False
+    """For the timeout of a wait for a lock or the like, the task that waits."""
+    started = False  # a task never switches directly to a timer
 
     def __init__(self, function: Callable[[], Any]) -> None:
         self.resume = function
 
     def cancel(self) -> None:
-        """Cancel the timer: its function is not called."""
+        """Cancel the call. The timer stays in its queue, and does nothing when it is due."""
         self.resume = _do_nothing
 
     @property
     def is_done(self) -> bool:
-        """Whether the timer was cancelled."""
+        """Whether the timer was canceled."""
         return self.resume is _do_nothing
 
 
@@ -138,76 +177,102 @@ class Scheduler:
     as `scheduler=`, its `choices` determine the run instead.
     """
 
-    # `on_idle` is called when no task is ready, before the clock moves; it returns True if it made
-    # one ready. `on_task_end` is called for every task that ended, with its error or None. Tasks
-    # that are spawned outside every task belong to `callback_owner`. All in `after_step` are called
-    # with each task or timer that has run, and with None before the first. `on_refusal` is told of
-    # an error that the running code is about to get, and that counts even if that code catches it.
     clock_read_duration = ticks(0.001)
-    """Ticks that pass when a task reads the clock."""
+    """The ticks that pass when a task reads the clock."""
     has_own_clocks = False
-    """Whether the clock of an owner stands still while others run."""
+    """Whether the clock of an owner stands still while other owners run."""
     in_real_time = False
-    """Whether its times are those that real processes have taken."""
+    """Whether the times are those that real processes have taken."""
 
     def __init__(self, choices: DecisionSource) -> None:
         self.choices = choices
+
+        # Time and progress.
         self.now = 0
-        self.steps = 0
-        self.input_count = 0
-        """How often a task has read the clock or drawn a number."""
-        self.actual_duration: Callable[[int], int] = int
-        """Returns how many ticks a wait really takes; by a real clock, more than were requested."""
-        self.clocks: dict[Any, DriftingClock] = {}
-        """The clocks of the owners that do not have the true time."""
-        self.switch_directly_timed = False
-        self.switch_directly_ready = False
+        """The true virtual time in ticks."""
         self.deadline = NEVER
+        """The run stops when the next item is due after this time."""
+        self.clocks: dict[Any, DriftingClock] = {}
+        """The clock of each owner that does not have the true time."""
+        self.actual_duration: Callable[[int], int] = int
+        """Maps the requested ticks of a wait to those it takes, which a real clock makes more."""
+        self.steps = 0
+        """How many items were resumed, not counting the direct switches of `pause`."""
+        self.input_count = 0
+        """How often a task has read the clock or drawn a random number."""
+        self.hash_counters: dict[Any, int] = {}
+        """For each owner, how many of its objects were given a serial number as their hash."""
+
+        # Tasks and queues.
         self.current: Resumable | None = None
+        """The task or timer that is running."""
         self.callback_owner: Any = None
+        """The owner of code that runs outside every task, and of the tasks that it spawns."""
+        self.tasks: dict[Task, None] = {}
+        """The living tasks. A dictionary serves as a set that keeps their order of creation."""
         self.ready: deque[Resumable] = deque()
         self.timers: list[tuple[int, int, Resumable]] = []
-        self.tasks: dict[Task, None] = {}
-        self.max_spare_coroutines = 0
-        """How many coroutines of ended tasks are kept for new ones, until `kill_all`. To start one
-        takes as long as three messages."""
-        self._spare: list[tuple[Coroutine, list[Any]]] = []
-        self._serial = -1
-        self._firsts = 0
-        self.on_idle: Callable[[], bool] | None = None
-        self.on_task_end: Callable[[Task, BaseException | None], None] = lambda task, error: None
-        self.on_refusal: Callable[[Exception], None] = lambda error: None
-        self.hash_counters: dict[Any, int] = {}
-        """By owner: how many objects have got a number as their hash."""
-        self.after_step: list[Callable[[Resumable | None], None]] = []
-        self.on_switch: Callable[[Any], None] | None = None
-        """If set, it is called with the owner whose code runs next. It needs an `after_step`,
-        without which tasks resume each other directly."""
-        self.on_switch_point: Callable[[Task, str], None] | None = None
-        """If set, it is called where a thread may let others run first, with what it does next."""
+        """A heap of (due time, serial number, item), with both timers and paused tasks."""
         self.preempted_owners: list[Any] = []
-        """The owners of the tasks that stand still at such a point, in the middle of their work."""
+        """The owners of the tasks that were preempted at a switch point; see `on_switch_point`."""
+        self._serial = -1
+        self._ranked_call_count = 0
+
+        # Hooks.
+        self.on_idle: Callable[[], bool] | None = None
+        """Called when nothing is ready, before the clock moves. Returns True if it woke a task."""
+        self.on_task_end: Callable[[Task, BaseException | None], None] = lambda task, error: None
+        """Called with every task that ends, and its exception or None."""
+        self.on_refusal: Callable[[Exception], None] = lambda error: None
+        """Called with an error that is about to be raised, and that counts even if it is caught."""
+        self.after_step: list[Callable[[Resumable | None], None]] = []
+        """Called with each task or timer that has run, and with None before the first."""
+        self.on_switch: Callable[[Any], None] | None = None
+        """Called with the owner whose code runs next. This works only if `after_step` is not empty,
+        because tasks otherwise switch to each other directly."""
+        self.on_switch_point: Callable[[Task, str], None] | None = None
+        """Called where a thread may let other threads run first, with what it does next."""
+
+        # Stopping.
         self.stop_reason = ""
         self.interrupted = False
         self._halt = False
+        """Whether the loop must return before the next item, after `stop` or `interrupt`."""
+
+        # Coroutines. `attach` provides the backend and what depends on it.
         self._backend: CoroutineBackend | None = None
         self.suspend: Callable[[], Any] = _do_nothing
+        """Switches from the running task to the loop."""
         self.thread_id = 0
-        self.is_on_run_thread: Callable[[], bool] = bool
+        self.is_on_run_thread: Callable[[], bool] = lambda: False
         """Returns whether the calling thread is the one that runs the tasks."""
+        self.switch_directly_timed = False
+        """Whether `pause` may bypass the loop."""
+        self.switch_directly_ready = False
+        """Whether `yield_until_ready` may bypass the loop."""
+        self.max_spare_coroutines = 0
+        """How many coroutines of ended tasks are kept for reuse, until `kill_all`. Starting a new
+        coroutine takes as long as three messages."""
+        self._spare_coroutines: list[tuple[Coroutine, list[Any]]] = []
+        """Each idle coroutine, with the empty list through which it receives its next job."""
 
     def next_serial(self) -> int:
         """Return the next serial number, which orders items that are due at the same time."""
         self._serial += 1
         return self._serial
 
-    # -- what runs
+    # -- starting and ending tasks
 
     def attach(self, carrier: CoroutineBackend | None = None) -> None:
-        """Bind the scheduler to the calling thread, the only one that may run its tasks."""
-        self._backend = carrier or GreenletBackend()
-        self.suspend, ident = self._backend.suspend, self._backend.ident
-        self.thread_id, self.is_on_run_thread = ident(), make_same_thread_test(ident)
+        """Bind the scheduler to the calling thread, the only one that may run its tasks.
+
+        `carrier` provides the coroutines. By default, they are greenlets.
+        """
+        backend = carrier or GreenletBackend()
+        self._backend = backend
+        self.suspend = backend.suspend
+        self.thread_id = backend.ident()
+        self.is_on_run_thread = make_same_thread_test(backend.ident)
 
     def attach_to_current_greenlet(self) -> None:
         """Let the caller run the tasks, even if it is itself a task of another scheduler."""
@@ -216,28 +281,36 @@ class Scheduler:
         self.suspend = self._backend.suspend
 
     def spawn(self, function: Callable[[], Any], name: str, owner: Any = None) -> Task:
-        """Return a new task for `function`, ready to run."""
+        """Create a task that calls `function`, add it to the ready queue, and return it."""
         assert self._backend is not None, "attach() comes first"
         task = Task(self.next_serial(), name, owner)
-        if self._spare:
-            task.coroutine, job = self._spare.pop()
-            job += task, function
+        if self._spare_coroutines:
+            # The idle coroutine reads its next task from this list when it is resumed.
+            task.coroutine, job = self._spare_coroutines.pop()
+            job.extend((task, function))
         else:
             job = [task, function]
-            task.coroutine = self._backend.spawn(lambda: self._work(job))
+            task.coroutine = self._backend.spawn(lambda: self._run_jobs(job))
         task.resume = task.coroutine.resume
         self.tasks[task] = None
         self.ready.append(task)
         return task
 
-    def _work(self, job: list[Any]) -> None:
-        """Run a task; then the next that is put into `job`, as long as the coroutine is reused."""
+    def _run_jobs(self, job: list[Any]) -> None:
+        """Run one task after another in the same coroutine, for as long as it can be reused.
+
+        `job` holds a task and its function. After the task has ended, the coroutine empties the
+        list and waits as a spare one, until `spawn` refills the list.
+        """
         coroutine = job[0].coroutine
-        while (
-            self._body(*job) and len(self._spare) < self.max_spare_coroutines and not copy_context()
-        ):
+        while True:
+            ended_by_itself = self._body(*job)
+            if not ended_by_itself or len(self._spare_coroutines) >= self.max_spare_coroutines:
+                return
+            if len(copy_context()) > 0:  # the next task would inherit these context variables
+                return
             job.clear()
-            self._spare.append((coroutine, job))
+            self._spare_coroutines.append((coroutine, job))
             try:
                 self.suspend()
             except Killed:
@@ -245,7 +318,11 @@ class Scheduler:
 
     @calls_program
     def _body(self, task: Task, function: Callable[[], Any]) -> bool:
-        """Run a task; return whether it has ended by itself."""
+        """Call the function of a task, and report its end to `on_task_end`.
+
+        Return True if the task has returned or raised by itself, and False if it was killed.
+        Code that inspects the stack of a task takes this frame as the bottom.
+        """
         error: BaseException | None = None
         task.started = True
         coroutine = task.coroutine
@@ -254,131 +331,129 @@ class Scheduler:
             function()
         except (Killed, SystemExit):
             pass
-        except (KeyboardInterrupt, ReplayDiverged):
-            self._forget(task)
+        except (KeyboardInterrupt, ReplayDiverged):  # these end the whole run
+            self._retire(task)
             raise
-        except BaseException as raised:  # reported by whoever has set `on_task_end`
-            if type(raised).__name__ == "BdbQuit":  # somebody has left the debugger
-                self._forget(task)
+        except BaseException as raised:
+            if type(raised).__name__ == "BdbQuit":  # the user has quit the debugger
+                self._retire(task)
                 raise KeyboardInterrupt from None
             error = raised
         finally:
             _started_coroutines.discard(coroutine)
-        is_alive = task.alive
-        self._forget(task)
+        ended_by_itself = task.alive  # `kill` retires a task before it raises `Killed`
+        self._retire(task)
         self.on_task_end(task, error)
-        return is_alive
+        return ended_by_itself
 
-    def _forget(self, task: Task) -> None:
-        if task.coroutine is None:  # it was killed, and now has ended
+    def _retire(self, task: Task) -> None:
+        """Mark a task as ended and call its end callbacks, unless that has already happened."""
+        if task.coroutine is None:
             return
-        task.coroutine, task.resume, task.started = None, _do_nothing, False
+        task.coroutine = None
+        task.resume = _do_nothing
+        task.started = False
         self.tasks.pop(task, None)
-        for call in task.end_callbacks:
-            call()
-        task.end_callbacks.clear()  # they refer to the task, which would wait for the garbage collector
+        for callback in task.end_callbacks:
+            callback()
+        # The callbacks refer to the task, and only the garbage collector would free that cycle.
+        task.end_callbacks.clear()
 
     def kill(self, task: Task) -> None:
-        """End a suspended task; its ``finally`` blocks run."""
+        """End a suspended task by raising `Killed` in it, so that its ``finally`` blocks run."""
         coroutine = task.coroutine
         if coroutine is None:
             return
-        self._forget(task)
-        before, self.current = self.current, task
-        jumps = self.switch_directly_timed, self.switch_directly_ready
-        # A task that waits while it ends must not resume others.
-        self.switch_directly_timed = self.switch_directly_ready = False
-        if not any(coroutine.kill() for _ in range(_MOST_KILLS)):
-            _insist_on_end(coroutine)
-        self.current = before
-        self.switch_directly_timed, self.switch_directly_ready = jumps
+        self._retire(task)
 
-    # -- what a task calls
+        previous_item = self.current
+        could_switch_timed = self.switch_directly_timed
+        could_switch_ready = self.switch_directly_ready
+        self.current = task
+        # If the task waits in a `finally` block, it must not switch to other tasks.
+        self.switch_directly_timed = False
+        self.switch_directly_ready = False
+
+        if not _try_to_kill(coroutine, _MAX_KILL_ATTEMPTS):
+            _force_kill(coroutine)
+
+        self.current = previous_item
+        self.switch_directly_timed = could_switch_timed
+        self.switch_directly_ready = could_switch_ready
+
+    def kill_all(self) -> None:
+        """Kill all tasks, the newest first, and empty the queues."""
+        self.switch_directly_timed = False
+        self.switch_directly_ready = False
+        for task in reversed(list(self.tasks)):
+            self.kill(task)
+        while self._spare_coroutines:
+            coroutine, _ = self._spare_coroutines.pop()
+            coroutine.kill()
+        self.ready.clear()
+        self.timers.clear()
+
+    # -- who is running
 
     def current_task(self) -> Task | None:
-        """Return the running task, or None outside every task."""
+        """Return the running task, or None if the caller is outside every task."""
         current = self.current
         if isinstance(current, Task) and self.is_on_run_thread():
             return current
         return None
 
     def current_owner(self) -> Any:
-        """Return the owner of the code that is running, in a task or not."""
+        """Return the owner of the running code, whether it is in a task or not."""
         task = self.current_task()
         return self.callback_owner if task is None else task.owner
 
     @contextmanager
     def on_behalf_of(self, owner: Any) -> Iterator[None]:
-        """Context manager: code that runs outside every task belongs to `owner`."""
-        before, self.callback_owner = self.callback_owner, owner
+        """Within this context, attribute code that runs outside every task to `owner`."""
+        previous_owner = self.callback_owner
+        self.callback_owner = owner
         if self.on_switch is not None:
             self.on_switch(owner)
         try:
             yield
         finally:
-            self.callback_owner = before
+            self.callback_owner = previous_owner
             if self.on_switch is not None:
                 self.on_switch(self.current_owner())
+
+    # -- waiting
 
     def pause(self, duration: int) -> None:
         """Suspend the running task for `duration` ticks.
 
-        Where the next in line is a task, it is resumed from here, without the way over the loop.
+        If the earliest item is a started task, switch to it directly instead of through the loop.
         """
-        current, timers = self.current, self.timers
+        # This is the hot path, so `next_serial` is inlined.
+        current = self.current
         assert current is not None
+        timers = self.timers
         self._serial = serial = self._serial + 1
         entry = (self.now + duration, serial, current)
         if self.switch_directly_timed and not self.ready and not self._halt:
-            first = heappushpop(timers, entry)
-            item = first[2]
-            if item.started and first[0] <= self.deadline:
-                self.now = first[0]
+            earliest = heappushpop(timers, entry)
+            due_time, _, item = earliest
+            if item.started and due_time <= self.deadline:
+                self.now = due_time
                 if item is not current:
-                    self.current, resume = item, item.resume
+                    self.current = item
+                    resume = item.resume  # a call through a local variable is faster
                     resume()
                 return
-            heappush(timers, first)
+            heappush(timers, earliest)  # the loop has to handle it
         else:
             heappush(timers, entry)
         self.suspend()
 
-    def local_time(self) -> int:
-        """Return the time that the running task reads from its clock."""
-        return self.local_clock().reading(self.now) if self.clocks else self.now
-
-    def time_stamp(self) -> int:
-        """Return the same time for a log, on which nothing in the run depends."""
-        return self.local_time()
-
-    def local_clock(self) -> DriftingClock:
-        """Return the clock of the code that is running."""
-        return self.clocks.get(self.current_owner(), DriftingClock())
-
-    def advance_clock(self, owner: Any, duration: int) -> None:
-        """Put the clock of an owner forward."""
-        clock = self.clocks.get(owner, DriftingClock())
-        self.clocks[owner] = clock._replace(offset=seconds(ticks(clock.offset) + duration))
-
-    def true_duration(self, duration: int) -> int:
-        """Return how many ticks pass until the clock of the running task has gone on so far."""
-        return self.local_clock().true_duration(self.now, duration) if self.clocks else duration
-
-    def local_time_after(self, duration: int) -> int:
-        """Return the local time at which a wait of `duration` ticks ends."""
-        return self.local_time() + self.actual_duration(duration)
-
-    def time_after(self, duration: int) -> int:
-        """Return the same moment as `call_at` takes it."""
-        actual_duration = self.actual_duration
-        if self.clocks:
-            duration = self.true_duration(duration)
-        return self.now + actual_duration(duration)
-
     def yield_until_ready(self) -> None:
-        """Suspend the running task until it is made ready; run the next ready one.
+        """Suspend the running task until something puts it into the ready queue.
 
-        It is resumed from here, as in `pause`.
+        If the first ready item is a started task, switch to it directly instead of through the
+        loop. This is the hot path.
         """
         ready = self.ready
         if ready and self.switch_directly_ready and not self._halt:
@@ -386,13 +461,14 @@ class Scheduler:
             if item.started:
                 ready.popleft()
                 self.steps += 1
-                self.current, resume = item, item.resume
+                self.current = item
+                resume = item.resume  # a call through a local variable is faster
                 resume()
                 return
         self.suspend()
 
     def park(self, waiting: str) -> None:
-        """Suspend the running task until another one wakes it; `waiting` says for what it waits."""
+        """Suspend the running task until it is woken. `waiting` describes what it waits for."""
         task = self.current
         assert isinstance(task, Task)
         task.wait_reason = waiting
@@ -403,81 +479,128 @@ class Scheduler:
         """Make a suspended task ready to run."""
         self.ready.append(task)
 
+    # -- local clocks
+
+    def local_time(self) -> int:
+        """Return the time in ticks that the clock of the running code shows."""
+        if self.clocks:
+            return self.local_clock().reading(self.now)
+        return self.now
+
+    def time_stamp(self) -> int:
+        """Return the local time for a log entry, on which nothing in the run depends."""
+        return self.local_time()
+
+    def local_clock(self) -> DriftingClock:
+        """Return the clock of the running code."""
+        return self.clocks.get(self.current_owner(), DriftingClock())
+
+    def advance_clock(self, owner: Any, duration: int) -> None:
+        """Set the clock of an owner forward by `duration` ticks."""
+        clock = self.clocks.get(owner, DriftingClock())
+        offset = seconds(ticks(clock.offset) + duration)
+        self.clocks[owner] = clock._replace(offset=offset)
+
+    def true_duration(self, duration: int) -> int:
+        """Convert a duration on the clock of the running code to true ticks."""
+        if self.clocks:
+            return self.local_clock().true_duration(self.now, duration)
+        return duration
+
+    def local_time_after(self, duration: int) -> int:
+        """Return the local time at which a wait of `duration` ticks ends."""
+        return self.local_time() + self.actual_duration(duration)
+
+    def time_after(self, duration: int) -> int:
+        """Return the true time at which a wait of `duration` local ticks ends, for `call_at`."""
+        actual_duration = self.actual_duration  # hot path: a call through a variable is faster
+        if self.clocks:
+            duration = self.true_duration(duration)
+        return self.now + actual_duration(duration)
+
+    # -- timers
+
     def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
-        """Call `function` outside every task when the clock reaches `time` (ticks)."""
-        timer = _new(
-            TimerHandle
-        )  # each wait needs one, and `__init__` would take half of this time
+        """Call `function` outside every task when the clock reaches `time`, in ticks."""
+        # This is the hot path: each wait needs a timer, and `__init__` would double the cost.
+        timer = _allocate(TimerHandle)
         timer.resume = function
         self._serial = serial = self._serial + 1
         heappush(self.timers, (time, serial, timer))
         return timer
 
     def call_at_for_owner(self, owner: Any, time: int, function: Callable[[], Any]) -> TimerHandle:
-        """Do the same for a timer that the program of an owner has set."""
+        """Schedule a call like `call_at`, and mark it as a timer that `owner`'s program has set."""
         timer = self.call_at(time, function)
-        timer.owner, timer.duration = owner, time - self.now
+        timer.owner = owner
+        timer.duration = time - self.now
         return timer
 
     def call_soon(self, function: Callable[[], Any]) -> None:
-        """Call `function` outside every task, after those that are ready now."""
+        """Call `function` outside every task, after everything that is ready now."""
         self.ready.append(TimerHandle(function))
 
     def cancel(self, timer: TimerHandle) -> None:
-        """Cancel a timer of `call_at`."""
+        """Cancel a timer that `call_at` has returned."""
         timer.cancel()
 
     def call_first_at(self, time: int, rank: int, function: Callable[[], Any]) -> None:
-        """Call `function` at `time`, before all else that is due then; the lowest `rank` first.
+        """Call `function` at `time`, before all ordinary items that are due at that time.
 
-        It takes no serial number, so it changes the order of nothing else.
+        Among such calls, the lowest `rank` comes first. They use up no serial number, so they do
+        not change the order of anything else.
         """
-        self._firsts += 1
-        heappush(self.timers, (time, ((rank - _RANKS) << 40) + self._firsts, TimerHandle(function)))
+        self._ranked_call_count += 1
+        # The key is negative, so it sorts before every serial number. The rank is in its high bits,
+        # and the count in its low bits keeps calls of equal rank in order.
+        sort_key = ((rank - _RANK_LIMIT) << _RANK_SHIFT) + self._ranked_call_count
+        heappush(self.timers, (time, sort_key, TimerHandle(function)))
 
     # -- the loop
 
     def stop(self, reason: str) -> None:
-        """Stop `run` before the next task; the reason of the first call is kept."""
-        self.stop_reason = self.stop_reason or reason
+        """Make `run` return before the next task. Only the first reason is kept."""
+        if not self.stop_reason:
+            self.stop_reason = reason
         self._halt = True
 
     def interrupt(self) -> None:
-        """Suspend the running task and let `run` return; the next `run` continues with it."""
-        self.interrupted = self._halt = True
-        if self.current_task() is not None and self.current is not None:
-            self.ready.appendleft(self.current)
+        """Suspend the running task and make `run` return. The next `run` resumes it first."""
+        self.interrupted = True
+        self._halt = True
+        task = self.current_task()
+        if task is not None:
+            self.ready.appendleft(task)
             self.suspend()
 
     def progress(self) -> int:
-        """Return a number that grows as long as no task runs for ever."""
+        """Return a number that keeps growing unless a task runs forever without suspending."""
         return self.steps + self.now
 
     def next_due_time(self) -> int | None:
         """Return the time at which the next task or timer is due, or None if there is none."""
         if self.ready:
             return self.now
-        return self.timers[0][0] if self.timers else None
+        if not self.timers:
+            return None
+        due_time, _, _ = self.timers[0]
+        return due_time
 
     def step(self) -> bool:
-        """Run the next task or timer; return False if there is none."""
+        """Run the next task or timer. Return False if there is none."""
         return self.run(once=True)
 
     def run(self, once: bool = False) -> bool:
         """Run tasks and timers until none is left or the scheduler is stopped.
 
-        Return whether something may be left: True only after a single step (`once`).
+        With `once`, run at most one item and return whether there was one. Otherwise, return False.
         """
-        ready, timers = self.ready, self.timers
-        carrier, watchers = self._backend, self.after_step
-        for watch in watchers:
-            watch(None)
-        self.switch_directly_ready = (
-            carrier is not None and carrier.can_switch_directly and not (once or watchers)
-        )
-        self.switch_directly_timed = self.switch_directly_ready and self.on_idle is None
-        self._halt, self.interrupted = bool(self.stop_reason), False
-        while not self._halt:
+        ready = self.ready
+        timers = self.timers
+        step_hooks = self.after_step
+        self._prepare_loop(once)
+
+        while not self._halt:  # the hot path
             if ready:
                 item = ready.popleft()
             else:
@@ -486,14 +609,16 @@ class Scheduler:
                     continue
                 if not timers:
                     break
-                if timers[0][0] > self.deadline:
+                due_time, _, item = timers[0]
+                if due_time > self.deadline:
                     self.stop("time")
                     break
-                self.now, _, item = heappop(timers)
+                heappop(timers)
+                self.now = due_time
             self.steps += 1
             self.current = item
-            if watchers:
-                self._resume_watched(item)
+            if step_hooks:
+                self._resume_with_hooks(item)
             else:
                 item.resume()
             if once:
@@ -502,45 +627,50 @@ class Scheduler:
         self.current = None
         return False
 
-    def _resume_watched(self, item: Resumable) -> None:
+    def _prepare_loop(self, once: bool) -> None:
+        """Notify the step hooks, decide whether tasks may bypass the loop, and end an interrupt."""
+        for hook in self.after_step:
+            hook(None)
+        loop_must_see_each_step = once or bool(self.after_step)
+        can_switch = self._backend is not None and self._backend.can_switch_directly
+        self.switch_directly_ready = can_switch and not loop_must_see_each_step
+        # `pause` advances the clock, and only the loop calls `on_idle` before that.
+        self.switch_directly_timed = self.switch_directly_ready and self.on_idle is None
+        self._halt = bool(self.stop_reason)
+        self.interrupted = False
+
+    def _resume_with_hooks(self, item: Resumable) -> None:
+        """Resume a task or timer, calling `on_switch` before and `after_step` afterward."""
         if self.on_switch is not None:
             self.on_switch(self.current_owner())
         item.resume()
-        for watch in self.after_step:
-            watch(item)
-
-    def kill_all(self) -> None:
-        """End all tasks, the newest first."""
-        self.switch_directly_timed = self.switch_directly_ready = False
-        for task in reversed(list(self.tasks)):
-            self.kill(task)
-        while self._spare:
-            self._spare.pop()[0].kill()
-        self.ready.clear()
-        self.timers.clear()
+        for hook in self.after_step:
+            hook(item)
 
 
-# -- the run of this thread, for the modules that stand in for time, random and threading
+# The stand-ins for `time`, `random` and `threading` find the scheduler through these functions.
 
 
 def active_scheduler() -> Scheduler | None:
     """Return the scheduler that is active in the calling thread, or None."""
-    scheduler: Scheduler | None = thread_state.active[0]
+    scheduler: Scheduler | None
+    scheduler, _, _ = thread_state.active
     return scheduler
 
 
 def set_active_scheduler(scheduler: Scheduler | None) -> Scheduler | None:
     """Set the active scheduler of the calling thread, and return the previous one."""
-    before = active_scheduler()
-    thread_state.active = (scheduler, *thread_state.active[1:])
-    return before
+    previous: Scheduler | None
+    previous, emulator, devices = thread_state.active
+    thread_state.active = (scheduler, emulator, devices)
+    return previous
 
 
 @contextmanager
 def activate_scheduler(scheduler: Scheduler) -> Iterator[None]:
-    """Context manager: make `scheduler` the active one of this thread."""
-    before = set_active_scheduler(scheduler)
+    """Within this context, make `scheduler` the active one of the calling thread."""
+    previous = set_active_scheduler(scheduler)
     try:
         yield
     finally:
-        set_active_scheduler(before)
+        set_active_scheduler(previous)

@@ -1,4 +1,4 @@
-"""Units of virtual time: an integer number of ticks, so that sums are exact on every computer."""
+"""Units of virtual time. Time is counted in whole ticks, so sums are exact on every computer."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ ROUND = TICKS_PER_SECOND // 10
 seconds.
 """
 DEFAULT_LATENCY = (0.0, 0.05)
-"""Virtual seconds that a message is usually in transit, drawn evenly."""
+"""The default range, in virtual seconds, from which the transit time is drawn uniformly."""
 NEVER = 2**63 - 1
-"""A time that no run reaches; `sys.maxsize` is less than an hour where Python has 32 bits."""
+"""A time that no run reaches. `sys.maxsize` would be less than an hour on a 32-bit Python."""
 
 
 def ticks(seconds: float) -> int:

@@ -1,17 +1,21 @@
-"""Declaration of an option: a field of a dataclass, with all that the framework knows about it."""
+"""Declares an option as a dataclass field that carries everything the framework knows about it.
+
+`option` stores its arguments in the field's metadata. `options_of` combines them with the field's
+name and default into an `Option`.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
-from dataclasses import MISSING, field, fields, is_dataclass
+from dataclasses import MISSING, Field, field, fields, is_dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.options import values
 
-_DECLARED = "option"
-_BY_NAME = "--"
-"""Stands for the flag of an option, until the name of its field is known."""
+_METADATA_KEY = "option"
+_FLAG_FROM_NAME = "--"
+"""A placeholder for the flag of an option, until the name of its field is known."""
 
 
 class PathOption:
@@ -24,7 +28,7 @@ class PathOption:
 
 
 class Option(NamedTuple):
-    """An option with the `name` of its field; `option` explains the rest."""
+    """A declared option. `name` is the name of its field, and `option` explains the rest."""
 
     name: str
     default: Any
@@ -40,63 +44,72 @@ class Option(NamedTuple):
 
     @property
     def flag(self) -> str:
-        """The name of the option on a command line, and in messages."""
-        return self.flags[0] if self.flags else self.metavar or self.name
+        """The name of the option on a command line and in messages."""
+        if self.flags:
+            return self.flags[0]
+        return self.metavar or self.name
 
     @property
     def is_on_command_line(self) -> bool:
-        """Whether a command line can have it, and not only a script."""
+        """Whether the option is available on the command line, and not only in scripts."""
         return bool(self.flags or self.metavar)
 
     @property
     def is_switch(self) -> bool:
-        """Whether it takes no value on a command line."""
+        """Whether the option takes no value on the command line."""
         return isinstance(self.default, bool)
 
     @property
     def is_repeated(self) -> bool:
-        """Whether it may be given several times, so that its value has all of them."""
+        """Whether the option may be repeated, and collects its values in a tuple or dictionary."""
         return self.default in ((), {})
 
     def is_default(self, value: object) -> bool:
-        """Return whether a value is its default."""
+        """Return whether a value equals the default and has its type, so that 0 is not False."""
         return type(value) is type(self.default) and value == self.default
 
     def parse(self, given: Any) -> Any:
-        """Return the value for some text, or for a value of Python. Raises `BadValue`."""
-        convert = self.convert or (values.switch if self.is_switch else str)
+        """Convert a string or a Python value to the value of this option. Raises `BadValue`."""
+        convert = self.convert
+        if convert is None:
+            convert = values.switch if self.is_switch else str
         if not self.is_repeated:
             return convert(given)
-        several = given.items() if isinstance(given, Mapping) else values.ensure_list(given)
-        return type(self.default)(map(convert, several))
+        items = given.items() if isinstance(given, Mapping) else values.ensure_list(given)
+        collection_type = type(self.default)  # tuple or dict
+        return collection_type(map(convert, items))
 
     def format_values(self, value: Any) -> list[str]:
-        """Return a value as somebody would type it: a text for each time that it is given."""
+        """Format a value as a user would type it, with one string per occurrence of the option."""
         if isinstance(value, Mapping):
-            return [values.format_setting(*pair) for pair in value.items()]
-        parts = value if self.is_repeated else [value]
-        return [
-            values.format_option_value(part, self.convert is values.time_range) for part in parts
-        ]
+            return [values.format_setting(name, setting) for name, setting in value.items()]
+        items = value if self.is_repeated else [value]
+        is_interval = self.convert is values.time_range
+        return [values.format_option_value(item, is_interval) for item in items]
 
     def to_json(self, value: Any) -> bool | str | list[str]:
-        """Return a value in a form of JSON, which `parse` takes."""
+        """Return a value in a JSON-compatible form that `parse` accepts."""
         if self.is_switch:
             return bool(value)
-        return self.format_values(value) if self.is_repeated else self.format_values(value)[0]
+        texts = self.format_values(value)
+        return texts if self.is_repeated else texts[0]
 
     def to_arguments(self, value: Any) -> list[str]:
-        """Return the words of a command line that give it a value."""
+        """Return the command-line arguments that set this option to a value."""
         if self.is_switch:
             return [self.flag] if value else []
-        return [
-            word for text in self.format_values(value) for word in self.arguments_for_text(text)
-        ]
+        arguments: list[str] = []
+        for text in self.format_values(value):
+            arguments.extend(self.arguments_for_text(text))
+        return arguments
 
     def arguments_for_text(self, text: str) -> tuple[str, ...]:
-        """Return the words of a command line that give it one value."""
-        is_like_flag = self.flags and text.startswith("-")
-        return (f"{self.flag}={text}",) if is_like_flag else (*self.flags[:1], text)
+        """Return the command-line arguments that pass one formatted value to this option."""
+        if not self.flags:  # a positional argument
+            return (text,)
+        if text.startswith("-"):  # as a separate argument, it would be taken for a flag
+            return (f"{self.flag}={text}",)
+        return (self.flag, text)
 
 
 def option(
@@ -134,33 +147,70 @@ def option(
     - `check`: a function of the value and the configuration that returns why they are incompatible,
       or an empty string.
     """
-    named = (_BY_NAME,) if flags is None else tuple(flags.split())
-    metadata = {_DECLARED: (help, convert, metavar, named, group, not_for, column, key, check)}
-    if isinstance(default, dict):
+    declaration = {
+        "help": help,
+        "convert": convert,
+        "metavar": metavar,
+        "flags": (_FLAG_FROM_NAME,) if flags is None else tuple(flags.split()),
+        "group": group,
+        "not_for": not_for,
+        "column": column,
+        "key": key,
+        "check": check,
+    }
+    metadata = {_METADATA_KEY: declaration}
+    if isinstance(default, dict):  # a dataclass rejects a mutable default
         return field(default_factory=dict, metadata=metadata)
     return field(default=default, metadata=metadata)
 
 
+_options_by_class: dict[type[Any], dict[str, Option]] = {}
+
+
 def options_of(kind: type[Any]) -> dict[str, Option]:
-    """Return the options that a dataclass declares or inherits, by their names.
+    """Return the options that the dataclass `kind` declares or inherits, by name.
 
-    A subclass may give one another default, by a plain field of the same name.
+    A subclass may override the default of an option with a plain field of the same name.
     """
-    if kind not in _known:
-        _known[kind] = _declared_by(kind)
-    return _known[kind]
+    if kind not in _options_by_class:
+        _options_by_class[kind] = _collect_options(kind)
+    return _options_by_class[kind]
 
 
-_known: dict[type[Any], dict[str, Option]] = {}
+def _collect_options(cls: type[Any]) -> dict[str, Option]:
+    """Build an `Option` for each field of a dataclass that it or a base class declares as one."""
+    metadata_by_name = _inherited_metadata(cls)
+    options = {}
+    for class_field in fields(cls):
+        metadata = metadata_by_name.get(class_field.name, {})
+        if _METADATA_KEY in metadata:
+            options[class_field.name] = _make_option(class_field, metadata[_METADATA_KEY])
+    return options
 
 
-def _declared_by(kind: type[Any]) -> dict[str, Option]:
-    bases = (base for base in reversed(kind.__mro__) if is_dataclass(base))
-    declared = {own.name: own.metadata for base in bases for own in fields(base) if own.metadata}
-    found = {}
-    for known in (own for own in fields(kind) if _DECLARED in declared.get(own.name, ())):
-        name, default = known.name, {} if known.default is MISSING else known.default
-        made = Option(name, default, *declared[name][_DECLARED])
-        flags = (f"--{name.replace('_', '-')}",) if _BY_NAME in made.flags else made.flags
-        found[name] = made._replace(flags=flags, key=made.key or name)
-    return found
+def _inherited_metadata(cls: type[Any]) -> dict[str, Mapping[str, Any]]:
+    """Return the metadata of each field, from the most derived class that gives it any.
+
+    A field that only overrides a default has no metadata of its own.
+    """
+    metadata_by_name: dict[str, Mapping[str, Any]] = {}
+    for base in reversed(cls.__mro__):
+        if not is_dataclass(base):
+            continue
+        for base_field in fields(base):
+            if base_field.metadata:
+                metadata_by_name[base_field.name] = base_field.metadata
+    return metadata_by_name
+
+
+def _make_option(class_field: Field[Any], declaration: Mapping[str, Any]) -> Option:
+    """Complete the arguments of `option` with what follows from the field's name and default."""
+    name = class_field.name
+    # Only a field whose default is a dictionary has a factory instead of a default.
+    default = {} if class_field.default is MISSING else class_field.default
+    arguments = dict(declaration)
+    if _FLAG_FROM_NAME in arguments["flags"]:
+        arguments["flags"] = (f"--{name.replace('_', '-')}",)
+    if not arguments["key"]:
+        arguments["key"] = name
+    return Option(name=name, default=default, **arguments)

@@ -1,4 +1,4 @@
-"""The options of a run. Every command that makes runs has them, as flags and as arguments."""
+"""The options of a run, which every command that starts runs accepts as flags or arguments."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from emulators.options import values
 from emulators.options.declaration import PathOption, option
 
 PROGRAM_GROUP = "what to run"
-"""The group of options that say what runs; the others are about its network and limits."""
+"""The help group of the options that select the program, rather than its network or limits."""
 REAL_PROCESSES = "processes"
-"""In `not_for`: the option needs a simulated network."""
+"""Listed in `not_for` of an option that needs a simulated network."""
 
 
 @dataclass(frozen=True, kw_only=True, init=False, repr=False, eq=False)

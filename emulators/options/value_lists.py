@@ -1,4 +1,4 @@
-"""Lists and ranges of values: ``3,6``, ``3:30``, ``0:1:0.25``, ``4:64:x2``."""
+"""Parses lists and ranges of values, such as ``3,6``, ``3:30``, ``0:1:0.25`` or ``4:64:x2``."""
 
 from __future__ import annotations
 
@@ -9,37 +9,71 @@ from emulators.base import input_limits
 from emulators.options.values import BadValue
 
 _NUMBER = r"[-+]?(?:\d{1,30}(?:\.\d{0,30})?|\.\d{1,30})"
-_RANGE = re.compile(rf"({_NUMBER}):({_NUMBER})(?::(x?)({_NUMBER}))?")
-_STEPS = 10
-"""Of a range of fractions that names no step."""
+_RANGE = re.compile(
+    rf"(?P<first>{_NUMBER}):(?P<last>{_NUMBER})(?::(?P<times>x?)(?P<step>{_NUMBER}))?"
+)
+_DEFAULT_STEP_COUNT = 10
+"""The number of steps in a range of fractions that does not specify its step."""
 
 
 def is_range(text: str) -> bool:
-    """Return whether a text has the form of a range."""
+    """Return whether a text has the form ``FIRST:LAST``, optionally with a step or a factor."""
     return bool(_RANGE.fullmatch(text.strip()))
 
 
 def is_list_of_numbers(text: str) -> bool:
-    """Return whether all parts of a list are numbers or ranges."""
-    return all(is_range(part) or re.fullmatch(_NUMBER, part.strip()) for part in text.split(","))
+    """Return whether every item of a comma-separated list is a number or a range."""
+    return all(is_range(item) or re.fullmatch(_NUMBER, item.strip()) for item in text.split(","))
 
 
 def expand_range(text: str, are_fractions: bool = False) -> list[str]:
-    """Return the values of a range, both ends included; or else the text itself.
+    """Return the values of a range, including both ends, or ``[text]`` if it is not a range.
 
-    Without a step, whole numbers rise by 1 unless they `are_fractions`.
-    Raises `BadValue` for a range that goes nowhere, and `UsageError` for a huge one.
+    The default step is 1. If the text has a decimal point or `are_fractions` is set, it is a tenth
+    of the range instead. Raises `BadValue` for a range that does not increase, and `UsageError` for
+    a huge one.
     """
-    if (found := _RANGE.fullmatch(text.strip())) is None:
+    match = _RANGE.fullmatch(text.strip())
+    if match is None:
         return [text]
-    first, last, is_factor = Decimal(found[1]), Decimal(found[2]), bool(found[3])
+    first = Decimal(match["first"])
+    last = Decimal(match["last"])
     if first > last:
         raise BadValue(f"{text!r}: the lower value must come first, as in {last}:{first}")
-    usual = (last - first) / _STEPS if are_fractions or "." in text else Decimal(1)
-    step = Decimal(found[4]) if found[4] else usual or Decimal(1)
-    if step <= is_factor or (is_factor and first <= 0):
+
+    if match["step"]:
+        step = Decimal(match["step"])
+    elif (are_fractions or "." in text) and first < last:
+        step = (last - first) / _DEFAULT_STEP_COUNT
+    else:
+        step = Decimal(1)
+
+    if match["times"] and step > 1 and first > 0:
+        candidates = _geometric_sequence(first, last, step)
+    elif not match["times"] and step > 0:
+        candidates = _arithmetic_sequence(first, last, step)
+    else:
         raise BadValue(f"{text!r} is not an increasing range such as 3:30:3 or 4:64:x2")
-    count = (last / first).ln() / step.ln() if is_factor else (last - first) / step
-    input_limits.check_limit(int(count) + 1, input_limits.MAX_SWEEP_ROWS, "rows in the table")
-    values = (first * step**at if is_factor else first + step * at for at in range(int(count) + 2))
-    return [f"{value.normalize():f}" for value in values if value <= last]
+    return [f"{value.normalize():f}" for value in candidates if value <= last]
+
+
+def _arithmetic_sequence(first: Decimal, last: Decimal, step: Decimal) -> list[Decimal]:
+    """Return ``first``, ``first + step`` and so on, far enough to include or pass `last`."""
+    step_count = (last - first) / step
+    return [first + step * index for index in _checked_indices(step_count)]
+
+
+def _geometric_sequence(first: Decimal, last: Decimal, factor: Decimal) -> list[Decimal]:
+    """Return ``first``, ``first * factor`` and so on, far enough to include or pass `last`."""
+    step_count = (last / first).ln() / factor.ln()
+    return [first * factor**index for index in _checked_indices(step_count)]
+
+
+def _checked_indices(step_count: Decimal) -> range:
+    """Return the indices of a sequence with this many steps, or raise `UsageError` if it is huge.
+
+    There is one spare index, because rounding may have made `step_count` slightly too small.
+    """
+    value_count = int(step_count) + 1
+    input_limits.check_limit(value_count, input_limits.MAX_SWEEP_ROWS, "rows in the table")
+    return range(value_count + 1)

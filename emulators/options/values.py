@@ -48,9 +48,10 @@ def natural_number(text: object) -> int:
 
 def positive_number(text: object) -> int:
     """Return an integer of 1 or more."""
-    if (number := whole_number(text)) < 1:
+    number = whole_number(text)
+    if number < 1:
         raise BadValue(f"{number} is not positive")
-    return natural_number(text)
+    return natural_number(text)  # which checks the upper limit
 
 
 def number_of_seeds(text: object) -> int:
@@ -61,18 +62,19 @@ def number_of_seeds(text: object) -> int:
 
 def number_of_jobs(text: object) -> int:
     """Return the number of processes in ``--jobs``."""
-    input_limits.check_limit(
-        positive_number(text), input_limits.MAX_PROCESSES, "processes in --jobs"
-    )
-    return positive_number(text)
+    number = positive_number(text)
+    input_limits.check_limit(number, input_limits.MAX_PROCESSES, "processes in --jobs")
+    return number
 
 
 def devices(text: object) -> tuple[int, ...]:
     """Return the indices of devices from a string such as `"0,2"`."""
-    parts = [part.strip() for part in format_option_value(ensure_list(text)).split(",")]
+    comma_separated = format_option_value(ensure_list(text))  # a script may pass a list or an int
+    parts = [part.strip() for part in comma_separated.split(",")]
     if not all(part.isdecimal() for part in parts):
         raise BadValue(f"{text!r} is not a list of devices such as 0,2")
-    return tuple(dict.fromkeys(map(int, parts)))
+    indices = [int(part) for part in parts]
+    return tuple(dict.fromkeys(indices))  # without duplicates, in the given order
 
 
 def seconds(text: object) -> float:
@@ -101,26 +103,29 @@ def probability(text: object) -> float:
 
 def time_range(text: object) -> tuple[float, float]:
     """Return two numbers of seconds from `"LOW:HIGH"`, a pair, or a single number."""
-    interval = (
-        text if isinstance(text, str) else format_option_value(ensure_list(text), is_interval=True)
-    )
-    low, colon, high = interval.partition(":")
-    pair = (seconds(low), seconds(high if colon else low))
-    if pair[0] > pair[1]:
+    if isinstance(text, str):
+        interval = text
+    else:
+        interval = format_option_value(ensure_list(text), is_interval=True)
+    low_text, colon, high_text = interval.partition(":")
+    low = seconds(low_text)
+    high = seconds(high_text) if colon else low
+    if low > high:
         raise BadValue(f"{text!r}: the lower value must come first, as in 0.1:0.5")
-    return pair
+    return low, high
 
 
 def one_of(*names: str) -> Callable[[object], str]:
     """Return a converter that accepts only these names."""
 
-    def name(text: object) -> str:
-        if text not in names:
-            known = f"neither {' nor '.join(names)}" if len(names) == 2 else ""
-            raise BadValue(f"{text!r} is {known or 'not one of ' + ', '.join(names)}")
-        return str(text)
+    def convert(text: object) -> str:
+        if text in names:
+            return str(text)
+        if len(names) == 2:
+            raise BadValue(f"{text!r} is neither {names[0]} nor {names[1]}")
+        raise BadValue(f"{text!r} is not one of {', '.join(names)}")
 
-    return name
+    return convert
 
 
 def names(text: object) -> str:
@@ -161,49 +166,69 @@ def python_file(text: object) -> Path:
 
 def figure_file(text: object) -> Path:
     """Return the path of a figure."""
-    if path(text).suffix[1:].lower() not in FIGURE_FORMATS:
+    file = path(text)
+    if file.suffix.removeprefix(".").lower() not in FIGURE_FORMATS:
         raise BadValue(f"{str(text)!r} must end in .svg, .png or .pdf")
-    return path(text)
+    return file
 
 
 def scenario(value: Any) -> Any:
-    """Return the name or the file of a scenario as text; a script may also give it whole."""
+    """Return the name or path of a scenario as a string, or a scenario object as it is."""
     return str(value) if isinstance(value, Path) else value
 
 
 def setting(text: object) -> tuple[str, Any]:
-    """Return the name of a constant and its value, for ``NAME=VALUE`` or a pair."""
-    if isinstance(text, tuple) and len(text) == 2 and str(text[0]).isidentifier():
-        return text[0], unwrap_numpy_scalar(text[1])
-    name, equals, value = str(text).partition("=")
+    """Return the name and value of a constant, from ``NAME=VALUE`` or from a pair.
+
+    A value that is not a Python literal, such as a bare word, is taken as a string.
+    """
+    if isinstance(text, tuple) and len(text) == 2:
+        name, value = text
+        if str(name).isidentifier():
+            return name, unwrap_numpy_scalar(value)
+    name, equals, value_text = str(text).partition("=")
     if not equals or not name.isidentifier():
         raise BadValue(f"{text!r} is not NAME=VALUE")
-    return name, input_limits.parse_literal(value, value, f"--set {name}")
+    return name, input_limits.parse_literal(value_text, otherwise=value_text, where=f"--set {name}")
 
 
 def unwrap_numpy_scalar(value: Any) -> Any:
-    """Return a number of numpy as one of Python, and any other value as it is."""
-    return value.item() if type(value).__module__ == "numpy" and value.shape == () else value
+    """Convert a NumPy scalar to the matching Python type. Return any other value as it is."""
+    if type(value).__module__ == "numpy" and value.shape == ():
+        return value.item()
+    return value
 
 
 def ensure_list(value: object) -> list[Any]:
-    """Return the values of a collection, or else a list with the one value."""
-    is_several = isinstance(value, Iterable) and not isinstance(value, (str, bytes, type))
-    return [*value] if is_several and isinstance(value, Iterable) else [value]
+    """Return the items of a collection as a list, or wrap a single value in a list."""
+    if isinstance(value, Iterable) and not isinstance(value, (str, bytes, type)):
+        return list(value)
+    return [value]
 
 
 def format_option_value(value: object, is_interval: bool = False) -> str:
-    """Return the text that somebody would type for a value."""
+    """Format a value as a user would type it on the command line.
+
+    The items of a sequence are separated by commas, or by a colon if `is_interval` is set.
+    """
     if isinstance(value, Path):
         return SCRIPT_BY_TEMP_FILE.get(str(value), str(value))
     if isinstance(value, range):
         return f"{value[0]}:{value[-1]}" if len(value) > 1 else str(value[0])
     if isinstance(value, (tuple, list)):
-        return (":" if is_interval else ",").join(map(format_option_value, value)) or "none"
-    return str(value).removesuffix(".0") if isinstance(value, float) else str(value)
+        separator = ":" if is_interval else ","
+        return separator.join(format_option_value(item) for item in value) or "none"
+    if isinstance(value, float):
+        return str(value).removesuffix(".0")
+    return str(value)
 
 
 def format_setting(name: str, value: object) -> str:
-    """Return the text ``NAME=VALUE`` for the value of a constant."""
-    is_word = isinstance(value, str) and value.isidentifier() and setting(f"{name}={value}")[1]
-    return f"{name}={value if is_word == value else repr(value)}"
+    """Format the value of a constant as ``NAME=VALUE``, the inverse of `setting`."""
+    if isinstance(value, str) and value.isidentifier():
+        # A word needs no quotes, unless it would be read back as a literal, as "True" would.
+        unquoted = f"{name}={value}"
+        _, parsed_value = setting(unquoted)
+        if parsed_value == value:
+            return unquoted
+    return f"{name}={value!r}"

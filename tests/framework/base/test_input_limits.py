@@ -88,8 +88,8 @@ def test_an_option_beyond_its_limit_is_refused(arguments, said):
 
 
 def test_more_devices_than_fit_into_memory_are_refused(monkeypatch):
-    assert input_limits._most_memory() <= psutil.virtual_memory().total * 1.1
-    monkeypatch.setattr(input_limits, "_most_memory", lambda: 2**30)
+    assert input_limits._max_memory() <= psutil.virtual_memory().total * 1.1
+    monkeypatch.setattr(input_limits, "_max_memory", lambda: 2**30)
     assert "need at least 4,000 MB of memory" in refusal(*PING, "--devices", 500_000)
 
 

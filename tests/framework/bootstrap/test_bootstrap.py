@@ -242,7 +242,7 @@ def test_a_path_in_which_python_makes_no_environment_is_named_with_a_way_out(pro
 def test_a_disk_that_may_not_hold_programs_is_named_before_anything_is_installed(monkeypatch):
     monkeypatch.setattr(os, "statvfs", lambda path: SimpleNamespace(f_flag=os.ST_NOEXEC))
     with pytest.raises(dependencies.SetupError, match=r"\(noexec\): move the folder; or to create"):
-        virtualenv._make([], "")
+        virtualenv._create_venv([], "")
 
 
 def test_a_package_of_another_system_is_one_line(tmp_path):

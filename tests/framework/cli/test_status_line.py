@@ -18,7 +18,7 @@ HASTY = """
 import sys, time
 from emulators.bootstrap import status_line
 from emulators.bootstrap.progress import Progress, with_progress
-status_line.SILENCE, status_line._LOOK = 0.02, 0.01
+status_line.SILENCE_SECONDS, status_line._REDRAW_SECONDS = 0.02, 0.01
 """
 MAIN = "from emulators.cli.main import main; main()"
 EXERCISE = """
