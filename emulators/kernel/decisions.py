@@ -205,13 +205,17 @@ class PrescribedThenRandom:
         return self._next_decision(int, 0, 1 << count, lambda: self._fallback.bits(count))
 
     def _next_decision(
-        self, expected_type: type, low: float, high: float, draw_fallback: Callable[[], _Number]
+        self,
+        expected_type: type[_Number],
+        low: float,
+        high: float,
+        draw_fallback: Callable[[], _Number],
     ) -> _Number:
         """Return the next prescribed decision if it fits the type and range, or else draw one."""
         if self._decisions:
-            decision: Any = self._decisions.popleft()
+            decision = self._decisions.popleft()
             if type(decision) is expected_type and low <= decision < high:
-                return decision  # type: ignore[no-any-return]
+                return decision
             self._decisions.clear()  # the run has left the prescribed path
         return draw_fallback()
 

@@ -86,7 +86,7 @@ def test_the_line_makes_room_for_output_and_leaves_nothing_behind():
 
 
 def test_short_work_shows_nothing():
-    code = "status_line.SILENCE = 600\nwith Progress('Reading'): time.sleep(0.1)"
+    code = "status_line.SILENCE_SECONDS = 600\nwith Progress('Reading'): time.sleep(0.1)"
     with in_terminal(code) as terminal:
         terminal.until(None)
         assert terminal.text == ""

@@ -70,9 +70,7 @@ def test_a_request_is_made_again_from_its_words_and_from_its_json():
     request = RunRequest(
         lecture=1, seed=-4, settings=settings, latency=(1, 2.5), crashes=["1@2", "0@3"], fifo=True
     )
-    assert (
-        request_from(parser().read(request.to_arguments()), RunRequest).given() == request.given()
-    )
+    assert request_from(parser().read(request.words()), RunRequest).given() == request.given()
     assert RunRequest(**json.loads(json.dumps(request.plain()))).given() == request.given()
 
 
