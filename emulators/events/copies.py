@@ -1,7 +1,10 @@
-"""Copies of messages and of the values in them: as `copy.deepcopy` makes them, but much faster.
+"""Deep copies of messages and their values, equal to those of `copy.deepcopy` but much faster.
 
-What cannot change is shared. Lists, dictionaries, tuples and simple objects are copied here, and
-all else by `copy.deepcopy`, with the same memo: so cycles and shared parts come out the same.
+Immutable values are shared. Lists, dictionaries, tuples and simple objects are copied here.
+Everything else goes to `copy.deepcopy` with the same memo, so cycles and shared parts are kept.
+
+This is the hot path for every message with a mutable field. That is why loops test for immutable
+types inline before they make a call.
 """
 
 from __future__ import annotations
@@ -29,133 +32,170 @@ from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.MessageStub import MessageStub
 
 all_immutable = IMMUTABLE_TYPES.issuperset
+"""Return whether all types in an iterable are immutable."""
 Memo = dict[int, Any]
-"""The copies that were made so far, by the `id` of their originals."""
+"""The copies made so far, by the `id` of their originals, as in `copy.deepcopy`."""
 
 
 def is_deeply_immutable(value: Any) -> bool:
-    """Return whether a value cannot change: it is a number, a text, or tuples of these."""
-    kind = type(value)
-    if kind is not tuple and (not isinstance(value, tuple) or kind.__dictoffset__):
-        return kind in IMMUTABLE_TYPES
+    """Return whether a value has an immutable type, or is a tuple of such values at any depth."""
+    cls = type(value)
+    # A subclass of tuple counts only if it has no `__dict__`, where attributes could change.
+    is_frozen_tuple = cls is tuple or (isinstance(value, tuple) and not cls.__dictoffset__)
+    if not is_frozen_tuple:
+        return cls in IMMUTABLE_TYPES
     for item in value:  # a loop is faster than all()
         if type(item) not in IMMUTABLE_TYPES and not is_deeply_immutable(item):
             return False
     return True
 
 
-def deep_copy(value: Any, memo: Memo) -> Any:
-    """Return a copy of a value that shares nothing with it which can change."""
-    kind: Any = type(value)
-    made = memo.get(id(value))
-    if made is not None:
-        return made
-    if kind is list:
-        made = memo[id(value)] = value.copy()
-        if made and not all_immutable(map(type, made)):
-            for place, item in enumerate(value):
-                made[place] = item if type(item) in IMMUTABLE_TYPES else deep_copy(item, memo)
-        return made
-    if kind is dict and (all_immutable(map(type, value)) or all(map(is_deeply_immutable, value))):
-        made = table = memo[id(value)] = value.copy()
-    elif isinstance(value, (tuple, Enum)) or kind in IMMUTABLE_TYPES:
-        return (
-            value if isinstance(value, Enum) or is_deeply_immutable(value) else _tuple(value, memo)
-        )
-    elif _is_simple(kind):
-        made = memo[id(value)] = object.__new__(kind)
-        table, value = made.__dict__, value.__dict__
-        table.update(value)
-    else:
-        return _object(value, memo) if _is_plain(kind) else copy.deepcopy(value, memo)
-    for key, item in value.items():
-        if type(item) not in IMMUTABLE_TYPES:
-            table[key] = deep_copy(item, memo)
-    return made
+def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
+    """Return a copy of a value that shares nothing mutable with it.
+
+    A container is first copied shallowly and entered in `memo`, so that cycles find the copy. Then
+    its mutable items are replaced by their copies. This is the hot path, so the common types are
+    handled inline.
+    """
+    copied = memo.get(id(value))
+    if copied is not None:
+        return copied
+    cls: Any = type(value)
+
+    if cls is list:
+        copied = memo[id(value)] = value.copy()
+        if copied and not all_immutable(map(type, copied)):
+            for index, item in enumerate(value):
+                if type(item) not in IMMUTABLE_TYPES:
+                    copied[index] = deep_copy(item, memo)
+        return copied
+
+    # The keys are shared, so they must be immutable. The first test is the faster one.
+    if cls is dict and (all_immutable(map(type, value)) or all(map(is_deeply_immutable, value))):
+        copied = memo[id(value)] = value.copy()
+        for key, item in value.items():
+            if type(item) not in IMMUTABLE_TYPES:
+                copied[key] = deep_copy(item, memo)
+        return copied
+
+    if isinstance(value, (tuple, Enum)) or cls in IMMUTABLE_TYPES:
+        if isinstance(value, Enum) or is_deeply_immutable(value):
+            return value
+        return _copy_tuple(value, memo)
+
+    if _state_is_in_dict(cls):
+        copied = memo[id(value)] = object.__new__(cls)
+        attributes = copied.__dict__
+        attributes.update(value.__dict__)
+        for name, item in value.__dict__.items():
+            if type(item) not in IMMUTABLE_TYPES:
+                attributes[name] = deep_copy(item, memo)
+        return copied
+
+    if _state_is_in_attributes(cls):
+        return _copy_object(value, memo)
+    return copy.deepcopy(value, memo)
 
 
-def _tuple(value: Any, memo: Memo) -> Any:
+def _copy_tuple(value: Any, memo: Memo) -> Any:
+    """Return a deep copy of a tuple that contains something mutable."""
     if type(value) is not tuple:
         return copy.deepcopy(value, memo)
     items = [item if type(item) in IMMUTABLE_TYPES else deep_copy(item, memo) for item in value]
-    return memo.setdefault(id(value), tuple(items))  # it may be a part of itself
+    # If the tuple is part of a cycle, copying its items has already put a copy into the memo.
+    return memo.setdefault(id(value), tuple(items))
 
 
-def _object(value: Any, memo: Memo) -> Any:
-    made = memo[id(value)] = object.__new__(type(value))
-    parts = attributes_of(value).items()
-    set_attributes(made, {name: deep_copy(part, memo) for name, part in parts})
-    return made
+def _copy_object(value: Any, memo: Memo) -> Any:
+    """Return a deep copy of an object, attribute by attribute and including its slots."""
+    copied = memo[id(value)] = object.__new__(type(value))
+    attributes = {name: deep_copy(item, memo) for name, item in attributes_of(value).items()}
+    set_attributes(copied, attributes)
+    return copied
 
 
-_PROTOCOL = frozenset(
+_COPY_HOOKS = frozenset(
     {
-        *("__deepcopy__", "__reduce__", "__reduce_ex__", "__getstate__", "__setstate__", "__new__"),
-        *("__getnewargs__", "__getnewargs_ex__", "__getattribute__"),
+        "__deepcopy__",
+        "__reduce__",
+        "__reduce_ex__",
+        "__getstate__",
+        "__setstate__",
+        "__new__",
+        "__getnewargs__",
+        "__getnewargs_ex__",
+        "__getattribute__",
     }
 )
-"""What changes the way in which the objects of a class are copied."""
+"""The methods with which a class can change how `copy.deepcopy` copies its instances."""
 
 
 @lru_cache(maxsize=64)
-def _is_simple(kind: type) -> bool:
-    """Return whether the objects of a class are nothing but their ``__dict__``."""
-    return bool(kind.__dictoffset__) and _is_plain(kind) and not slots_of(kind)
+def _state_is_in_dict(cls: type) -> bool:
+    """Return whether an instance of a class can be copied by copying just its ``__dict__``."""
+    has_dict = cls.__dictoffset__ != 0
+    return has_dict and _state_is_in_attributes(cls) and not slots_of(cls)
 
 
 @lru_cache(maxsize=64)
-def _is_plain(kind: type) -> bool:
-    """Return whether the objects of a class are nothing but their attributes."""
-    return (
-        is_written_in_python(kind)
-        and kind not in copyreg.dispatch_table
-        and all(_PROTOCOL.isdisjoint(vars(base)) for base in kind.__mro__[:-1])
-    )
+def _state_is_in_attributes(cls: type) -> bool:
+    """Return whether an instance of a class can be copied by copying just its attributes.
+
+    That is not so if the class is written in C, or customizes how it is copied.
+    """
+    if not is_written_in_python(cls) or cls in copyreg.dispatch_table:
+        return False
+    bases_except_object = cls.__mro__[:-1]
+    return all(_COPY_HOOKS.isdisjoint(vars(base)) for base in bases_except_object)
 
 
 # -- messages
 
 
 def copy_message_fields(message: MessageStub) -> dict[str, Any]:
-    """Return a deep copy of the attributes of a message, slots included.
+    """Return a deep copy of the attributes of a message, including its slots.
 
-    Raises `StudentError` that names the attribute which cannot be copied.
+    Raises a `StudentError` that names the attribute if one cannot be copied.
     """
     return copy_fields(message_fields(message))
 
 
 def message_fields(message: MessageStub) -> dict[str, Any]:
-    """Return the attributes of a message, slots included, in a new dictionary."""
-    return (
-        pydantic_model_fields(message)
-        if is_pydantic_model(type(message))
-        else attributes_of(message).copy()
-    )
+    """Return the attributes of a message, including its slots, in a new dictionary."""
+    if is_pydantic_model(type(message)):
+        return pydantic_model_fields(message)
+    return attributes_of(message).copy()
 
 
 def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
-    """Return a deep copy of fields; two that refer to the same object share its copy."""
+    """Return a deep copy of a message's fields. Fields that share an object also share its copy.
+
+    Raises a `StudentError` that names the field if one cannot be copied.
+    """
     memo: Memo = {}
     copied = fields.copy()
     try:
         for name, value in fields.items():
-            kind = type(value)
-            if kind in IMMUTABLE_TYPES:
+            cls = type(value)
+            if cls in IMMUTABLE_TYPES:
                 continue
-            if kind is set and id(value) not in memo and all_immutable(map(type, value)):
-                copied[name] = memo[id(value)] = value.copy()  # recordings rest on its order
-            elif kind in BUILTIN_BY_LEGACY_TYPE:
-                copied[name] = BUILTIN_BY_LEGACY_TYPE[kind](value)
+            if cls is set and id(value) not in memo and all_immutable(map(type, value)):
+                # Recordings depend on the iteration order that `set.copy` gives.
+                copied[name] = memo[id(value)] = value.copy()
+            elif cls in BUILTIN_BY_LEGACY_TYPE:
+                # A value that is callable only for the older syntax is sent as a built-in one.
+                copied[name] = BUILTIN_BY_LEGACY_TYPE[cls](value)
             else:
                 copied[name] = deep_copy(value, memo)
     except StudentError:
         raise
     except Exception as error:
-        raise _not_copied(name, value, error) from error
+        raise _uncopyable_field_error(name, value, error) from error
     return copied
 
 
-def _not_copied(name: str, value: Any, error: Exception) -> StudentError:
+def _uncopyable_field_error(name: str, value: Any, error: Exception) -> StudentError:
+    """Return the error that tells the student why a field of a message cannot be copied."""
     if isinstance(error, RecursionError):
         return StudentError(
             f"the message cannot be copied: its field {name!r} is nested too deeply",
@@ -169,7 +209,8 @@ def _not_copied(name: str, value: Any, error: Exception) -> StudentError:
 
 
 def restore_fields(message: MessageStub, fields: dict[str, Any]) -> None:
-    """Give a new message its attributes."""
-    (restore_pydantic_model if is_pydantic_model(type(message)) else set_attributes)(
-        message, fields
-    )
+    """Set the attributes of a message that was created without its constructor."""
+    if is_pydantic_model(type(message)):
+        restore_pydantic_model(message, fields)
+    else:
+        set_attributes(message, fields)

@@ -1,4 +1,12 @@
-"""Envelopes: messages as the network sees them."""
+"""Envelopes: messages in transit, with their addresses and times.
+
+An envelope holds the class of a message and a copy of its fields, not the message itself. The
+fields are copied again each time the envelope is opened, so the sender, the trace and the receiver
+never share a mutable object.
+
+On the hot path an envelope is a plain tuple, a `RawEnvelope`. Code outside the framework gets the
+named tuple `Envelope`, which has the same fields in the same order.
+"""
 
 from __future__ import annotations
 
@@ -17,12 +25,15 @@ from emulators.inspection.tolerant_readers import (
 from emulators.kernel.thread_state import thread_state
 from emulators.MessageStub import MessageStub
 
-new_object, new_tuple = object.__new__, tuple.__new__
-_ADDRESSES = ("_source", "_destination")
+# These create an instance without running the constructor of its class.
+new_object = object.__new__
+new_tuple = tuple.__new__
+
+_ADDRESS_FIELDS = ("_source", "_destination")
 
 
 RawEnvelope = tuple[int, int, int, Any, type[MessageStub], dict[str, Any], bool, int]
-"""An `Envelope` as a plain tuple, which takes an eighth of the time to make."""
+"""An `Envelope` as a plain tuple, which is eight times as fast to create."""
 
 
 class Envelope(NamedTuple):
@@ -72,73 +83,87 @@ class Envelope(NamedTuple):
         `event.message`.
         """
         fields = self.fields
-        return fields[name] if name in fields else self._find(name, read_or_call)
+        if name in fields:
+            return fields[name]
+        return self._read_indirectly(name, read_or_call)
 
     def required(self, name: str) -> Any:
         """Return a field as `field` does, but raise `Missing` if there is no such field."""
         fields = self.fields
-        return fields[name] if name in fields else self._find(name, required)
+        if name in fields:
+            return fields[name]
+        return self._read_indirectly(name, required)
 
     def carried(self) -> Iterator[Any]:
         """Return all values in the message, at any depth, except its sender and destination."""
-        values = [value for name, value in self.fields.items() if name not in _ADDRESSES]
+        values = [value for name, value in self.fields.items() if name not in _ADDRESS_FIELDS]
+        # `parts` yields the list itself first, and counts it as a level.
         return islice(parts(values, MAX_PARTS_DEPTH + 1), 1, None)
 
-    def _find(self, name: str, read: Callable[[Any, str], Any]) -> Any:
-        """Return the field with an underscore, or what `read` finds, out of the run's reach."""
+    def _read_indirectly(self, name: str, read: Callable[[Any, str], Any]) -> Any:
+        """Return the field `_name` if there is one, and otherwise `read(message, name)`."""
         fields = self.fields
-        if (private := "_" + name) in fields:
-            return fields[private]
-        before, thread_state.active = thread_state.active, (None, None, {})
+        private_name = "_" + name
+        if private_name in fields:
+            return fields[private_name]
+
+        # `read` may call a method of the student's message. Hide the active run meanwhile, so that
+        # the method cannot affect it, for example by drawing a random number.
+        active_run = thread_state.active
+        thread_state.active = (None, None, {})
         try:
             return read(open_envelope(self), name)
         finally:
-            thread_state.active = before
+            thread_state.active = active_run
 
 
 class LostEnvelope(Envelope):
-    """Envelope of a message that was lost, with the `reason` in words."""
+    """The envelope of a lost message, with the `reason` for the loss as text."""
 
     reason: str = ""
 
 
 def lost_envelope(envelope: RawEnvelope, reason: str) -> RawEnvelope:
-    """Return the envelope of a lost message, with the reason added."""
-    made = new_tuple(LostEnvelope, envelope)
-    made.reason = reason
-    return made
+    """Return a copy of an envelope that says why its message was lost."""
+    lost = new_tuple(LostEnvelope, envelope)
+    lost.reason = reason
+    return lost
 
 
 class DuplicateEnvelope(Envelope):
-    """Envelope of a duplicate, which has a `serial` of its own."""
+    """The envelope of a duplicate. It has a new `serial`, and keeps the old one in `original`."""
 
     original: int = 0
 
 
 def duplicate_envelope(envelope: RawEnvelope, serial: int) -> RawEnvelope:
-    """Return the envelope of a duplicate, with a number of its own."""
-    made = new_tuple(DuplicateEnvelope, (envelope[0], serial, *envelope[2:]))
-    made.original = envelope[1]
-    return made
+    """Return a duplicate of an envelope, with `serial` as its number."""
+    arrives, original_serial, *other_fields = envelope
+    duplicate = new_tuple(DuplicateEnvelope, (arrives, serial, *other_fields))
+    duplicate.original = original_serial
+    return duplicate
 
 
 class ForgedEnvelope(Envelope):
-    """Envelope of a message that a liar has made up, at the moment when it is sent."""
+    """The envelope of a message that a Byzantine device has forged, at the time it is sent."""
 
     reason = "made up"
     invention: Any
+    """The `ForgedMessage` of the attack that describes this message."""
 
 
 def open_envelope(envelope: RawEnvelope) -> MessageStub:
     """Return the message in an envelope as a new object of the student's class."""
-    message: MessageStub = new_object(envelope[4])
-    if envelope[6]:
-        message.__dict__ = envelope[5].copy()
+    # Hot path: this runs for every message that is received.
+    _, _, _, _, cls, fields, has_immutable_fields, _ = envelope
+    message: MessageStub = new_object(cls)
+    if has_immutable_fields:
+        message.__dict__ = fields.copy()
     else:
-        restore_fields(message, copy_fields(envelope[5]))
+        restore_fields(message, copy_fields(fields))
     return message
 
 
 def as_envelope(envelope: RawEnvelope) -> Envelope:
-    """Return an envelope with named fields."""
+    """Return an envelope as an `Envelope`, whose fields can be read by name."""
     return envelope if isinstance(envelope, Envelope) else new_tuple(Envelope, envelope)

@@ -1,4 +1,7 @@
-"""Shape of the header of a recording, by which a damaged one is known before anything runs."""
+"""The schema of a recording's header, which detects a damaged header before anything runs.
+
+The names of the fields below are keys in the file, except in the structs that are `array_like`.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,9 @@ _Time = Annotated[float, msgspec.Meta(ge=0, le=MAX_DURATION)]
 _Channels = list[tuple[_Count, _Count]] | None
 
 
-class _Plan(msgspec.Struct, forbid_unknown_fields=True):
+class _SearchPlan(msgspec.Struct, forbid_unknown_fields=True):
+    """The bounds and fault budgets of the model checker's search that found the run."""
+
     bounds: tuple[_Count | None, bool, Annotated[int, msgspec.Meta(ge=1)]]
     losses: _Count = 0
     duplicates: _Count = 0
@@ -32,7 +37,7 @@ class _Plan(msgspec.Struct, forbid_unknown_fields=True):
 
 
 class StoredAction(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
-    """An action as a recording has it."""
+    """An `Action` as it is stored in a recording."""
 
     step: _Count
     kind: str
@@ -40,28 +45,26 @@ class StoredAction(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
     details: dict[str, Any] = {}
 
 
-class _Life(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
+class _Incarnation(msgspec.Struct, array_like=True, forbid_unknown_fields=True):
+    """A device in a run with real processes, from its start to its crash or end."""
+
     device: _Count
     number: _Count
-    began: _Count
-    killed: _Count | None
-    entries: _Count
-    kept: Annotated[str, msgspec.Meta(pattern=r"\A(?:[0-9a-f]{2})*\Z")] = ""
+    start_time: _Count
+    kill_time: _Count | None
+    entry_count: _Count
+    stable_storage_hex: Annotated[str, msgspec.Meta(pattern=r"\A(?:[0-9a-f]{2})*\Z")] = ""
 
 
 EventKey = tuple[str, int, int | None, int | None]
-"""Kind, time and device of an event, and the number of its message if it has one."""
-
+"""The kind, time and device of an event, and the serial number of its message if it has one."""
 
 StoredSubject = tuple[str, int | None, tuple[str, ...]]
-"""Kind and device of a subject, and each key of its path as Python writes it."""
+"""The kind and device of a violation's subject, and the `repr` of each key in its path."""
 
 
 class StoredViolation(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A violation as a recording keeps it, with the digest of the `program` that has it.
-
-    `calls` has the method and the value, as text, of each call among the `events`.
-    """
+    """A violation of a property, as it is stored in a recording."""
 
     name: str
     sentence: str
@@ -70,12 +73,16 @@ class StoredViolation(msgspec.Struct, frozen=True, omit_defaults=True):
     events: tuple[EventKey, ...]
     at_end: bool
     program: str
+    """The digest of the program that violated the property."""
     about: tuple[StoredSubject, ...] = ()
     changed: int | None = None
     calls: tuple[tuple[str, str], ...] = ()
+    """For each method call among the `events`, the method and its value as text."""
 
 
 class _Options(msgspec.Struct):
+    """The `options` of a header. Keys that are not listed here are ignored."""
+
     fifo: bool | Literal["kept"] = False
     latency: tuple[_Time, _Time] = (0.0, 0.0)
     synchronous: bool = True
@@ -84,9 +91,9 @@ class _Options(msgspec.Struct):
     time: Annotated[float, msgspec.Meta(ge=0, le=1e100)] | None = None
     messages: _Limit | None = None
     network: dict[str, Any] | None = None
-    plan: _Plan | msgspec.UnsetType = msgspec.UNSET
+    plan: _SearchPlan | msgspec.UnsetType = msgspec.UNSET
     attack: dict[str, Any] | msgspec.UnsetType = msgspec.UNSET
-    lives: list[_Life] | msgspec.UnsetType = msgspec.UNSET
+    lives: list[_Incarnation] | msgspec.UnsetType = msgspec.UNSET
     end: _Count | msgspec.UnsetType = msgspec.UNSET
     follow: bool = False
     first_release: bool = False
@@ -100,6 +107,8 @@ class _Options(msgspec.Struct):
 
 
 class _Header(msgspec.Struct):
+    """The fields of a header that need stricter checks than `RecordingHeader` makes."""
+
     type: Literal["sync", "async", "stepping", "process", "zeromq"]
     devices: Annotated[int, msgspec.Meta(ge=2, le=MAX_DEVICES)]
     options: _Options
@@ -107,22 +116,29 @@ class _Header(msgspec.Struct):
 
 
 SCHEMA_KEYS = frozenset(_Options.__struct_fields__)
-"""Keys with a shape of their own. Any other option of a run is checked as it is declared."""
+"""The options that this schema validates. Any other option is parsed as it is declared."""
 
 
 def recorded_options(recorded: dict[str, Any]) -> dict[str, Any]:
-    """Return the `ConfigOptions` that a header has, by their names. Raises `BadValue`."""
-    found = {}
+    """Return the values of `ConfigOptions` among the options of a header, by field name.
+
+    Raises `BadValue` if one of them is invalid.
+    """
+    values = {}
     for name, option in options_of(ConfigOptions).items():
-        if option.key in recorded:
-            value = recorded[option.key]
-            value = tuple(value) if isinstance(value, list) else value
-            found[name] = value if option.key in SCHEMA_KEYS else option.parse(value)
-    return found
+        if option.key not in recorded:
+            continue
+        value = recorded[option.key]
+        if isinstance(value, list):  # JSON has no tuples
+            value = tuple(value)
+        if option.key not in SCHEMA_KEYS:
+            value = option.parse(value)
+        values[name] = value
+    return values
 
 
 def is_valid_header(fields: dict[str, Any]) -> bool:
-    """Return whether the fields of a header have the right types, and fit together."""
+    """Return whether the fields of a header have the right types and agree with each other."""
     try:
         header = msgspec.convert(fields, _Header)
         recorded_options(fields["options"])
@@ -130,29 +146,39 @@ def is_valid_header(fields: dict[str, Any]) -> bool:
             Action.parse(action)
     except (msgspec.ValidationError, BadValue, UsageError):
         return False
-    options, lives = header.options, header.options.lives
     if has_large_number([fields["options"], fields["actions"]]):
         return False
-    is_real = header.type in ("process", "zeromq")
-    if options.plan is not msgspec.UNSET and (is_real or lives is not msgspec.UNSET):
-        return False
-    if options.attack is not msgspec.UNSET and not _is_attack(options.attack, header):
-        return False
-    if lives is msgspec.UNSET:
-        return not is_real
-    return options.end is not msgspec.UNSET and all(life.device < header.devices for life in lives)
+    return _has_consistent_schedule(header)
 
 
-def _is_attack(plain: dict[str, Any], header: _Header) -> bool:
+def _has_consistent_schedule(header: _Header) -> bool:
+    """Return whether the options that fix the schedule of a run agree with the rest of a header.
+
+    A header has at most one of them: the `plan` of a search, the `attack` of an adversary, or the
+    `lives` (incarnations) of real processes. A run with real processes must have the last.
+    """
+    options = header.options
+    has_plan = options.plan is not msgspec.UNSET
+    has_attack = options.attack is not msgspec.UNSET
+
+    if options.lives is not msgspec.UNSET:
+        if has_plan or has_attack or options.end is msgspec.UNSET:
+            return False
+        return all(incarnation.device < header.devices for incarnation in options.lives)
+    if header.type in ("process", "zeromq"):
+        return False
+    if options.attack is not msgspec.UNSET:
+        return not has_plan and _is_valid_attack(options.attack, header)
+    return True
+
+
+def _is_valid_attack(stored_attack: dict[str, Any], header: _Header) -> bool:
+    """Return whether a stored attack is well formed and suits the run that a header describes."""
     try:
-        attack = Attack.parse(plain)
+        attack = Attack.parse(stored_attack)
     except msgspec.ValidationError:
         return False
-    options = header.options
-    is_simulated = options.plan is msgspec.UNSET and options.lives is msgspec.UNSET
-    in_rounds = header.type == "sync" or (header.type == "stepping" and options.synchronous)
-    return (
-        is_simulated
-        and attack.is_valid_for(header.devices)
-        and (attack.steps is None or not in_rounds)
-    )
+    in_rounds = header.type == "sync" or (header.type == "stepping" and header.options.synchronous)
+    if in_rounds and attack.steps is not None:
+        return False  # steps give each device its own clock, but rounds are shared by all
+    return attack.is_valid_for(header.devices)

@@ -1,4 +1,4 @@
-"""Log files: one for each device, with the lines that it logs."""
+"""Log files: the lines that devices log, written to one file for each device or log name."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from emulators.kernel.time_units import seconds
 
 
 class LogLine(str):
-    """Line that a device logs, with the `name` of its log file."""
+    """A line that a device logs to the log file called `name`, rather than to its own."""
 
     __slots__ = ("name",)
     name: str
 
 
 def make_log_line(text: str, name: str) -> str:
-    """Return a line for the log file called `name`, or the text itself without a name."""
+    """Return `text` as a line for the log file called `name`, or unchanged if `name` is empty."""
     if not name:
         return text
     line = LogLine(text)
@@ -26,11 +26,13 @@ def make_log_line(text: str, name: str) -> str:
 
 
 class LogFileWriter(Observer):
-    """Writes the lines that devices log to files such as ``device-2.log``.
+    """An observer that writes the lines that devices log to files such as ``device-2.log``.
 
-    Each line begins with the round or the virtual time in seconds, and the device. Files of an
-    earlier run are replaced. When the disk is full, `write_error` says so, and nothing more is written.
-    Raises `UsageError` if the folder cannot be made.
+    Each line begins with the round or the virtual time in seconds, followed by the device. The
+    files of an earlier run are replaced. If writing fails, for example on a full disk, the reason
+    is stored in `write_error` and nothing more is written.
+
+    Raises `UsageError` if the folder cannot be created.
     """
 
     def __init__(self, folder: Path) -> None:
@@ -40,25 +42,28 @@ class LogFileWriter(Observer):
             raise UsageError(f"cannot write to {folder}: {error.strerror}") from None
         self._folder = folder
         self._round = 0
-        self._begun: set[str] = set()
+        self._started_logs: set[str] = set()
         self.write_error = ""
 
     def on_round(self, event: RawEvent) -> None:
-        """Store the number of the round."""
-        self._round = event[3]
+        """Remember the number of the current round."""
+        _, _, _, round_number = event
+        self._round = round_number
 
     def on_log(self, event: RawEvent) -> None:
         """Append a line to its log file."""
-        _, time, device, text = event
-        name = getattr(text, "name", "") or f"device-{device}"
-        when = f"round {self._round}" if self._round else f"{seconds(time):.6f} s"
-        mode = "a" if name in self._begun else "w"
-        self._begun.add(name)
-        path = self._folder / f"{name}.log"
         if self.write_error:
             return
+        _, time, device, text = event
+        name = getattr(text, "name", "") or f"device-{device}"  # a `LogLine` names its own file
+        path = self._folder / f"{name}.log"
+        timestamp = f"round {self._round}" if self._round else f"{seconds(time):.6f} s"
+
+        # The first line replaces the file of an earlier run.
+        mode = "a" if name in self._started_logs else "w"
+        self._started_logs.add(name)
         try:
             with path.open(mode, encoding="utf-8", errors="backslashreplace") as file:
-                file.write(f"{when}, device {device}: {text}\n")
+                file.write(f"{timestamp}, device {device}: {text}\n")
         except OSError as error:
             self.write_error = f"{error.strerror}, in {path}"

@@ -1,9 +1,7 @@
-"""Events of a run, messages in transit, and the trace that keeps all events in memory.
+"""The events of a run, their observers, and the trace that keeps all events in memory.
 
-On the fast path, events and envelopes are plain tuples: `RawEvent` and `RawEnvelope`. Only the
-framework's own observers get those. All others get the named tuples `Event` and `Envelope`, and so
-does whoever reads a trace. Messages are copied when they are sent and again when they are received:
-sender, trace and receiver never share an object that can change.
+On the hot path an event is a plain tuple, a `RawEvent`. Only the framework's own observers get
+those. All other observers, and anyone who reads a trace, get the named tuple `Event`.
 """
 
 from __future__ import annotations
@@ -20,12 +18,14 @@ from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 RawEvent = tuple[str, int, Any, Any]
 """An `Event` as a plain tuple: kind, time, device, subject (for a message, a `RawEnvelope`)."""
 AnyEvent = Any
-"""What a method gets that lectures may replace: a `RawEvent`, but in their classes an `Event`."""
+"""The argument of a method that lectures may override. It is a `RawEvent` in the framework's
+classes, and an `Event` in those of a lecture.
+"""
 
 EVENT_KINDS = (
     "send",  # a message leaves a device; subject: its envelope
     "receive",  # a device takes a message out of its inbox; subject: its envelope
-    "undeliverable",  # a message is addressed to nobody; subject: its envelope
+    "undeliverable",  # the destination cannot be reached; subject: the envelope
     "round",  # a synchronous round begins; subject: its number
     "ask",  # a device has work to do in the critical section
     "enter",  # a device enters the critical section
@@ -33,53 +33,63 @@ EVENT_KINDS = (
     "cut",  # a device records its state for a snapshot; subject: the number of the snapshot
     "log",  # a device writes a line; subject: the text
     "invoke",  # a client begins an operation; subject: its name, argument and key
-    "respond",  # a client has its answer; subject: the result
+    "respond",  # a client gets its response; subject: the result
     "refuse",  # the operation of a client has ended without any effect; subject: why, or None
     "todo",  # a part of the exercise is missing; subject: text, file, line
     "end",  # `run` of a device has returned
     "fail",  # a device failed; subject: the Failure
-    "pick",  # a person chooses the next message; subject: its envelope
+    "pick",  # the user chooses the next message; subject: its envelope
     *FAULT_BY_EVENT,  # a fault begins or ends: see below
     "swap",  # the timing model changes; subject: sync or async
-    "request",  # a device begins with the request of a person; subject: what it is asked to do
-    "live",  # a person switches the automatic clients off, or ends that run; subject: True, False
-    "idle",  # a live run waits for the person; subject: why
+    "request",  # a device starts on a request of the user; subject: what it is asked to do
+    "live",  # the user switches the automatic clients off (True) or ends the live run (False)
+    "idle",  # a live run waits for the user; subject: why
 )
-"""The kinds of events. Those of faults come from the table of fault kinds, and have these subjects:
+"""All kinds of events. The kinds for faults come from `fault_kinds`, and have these subjects:
 
-lose               the envelope, perhaps with a `reason`
+lose               the envelope, which may have a `reason`
 duplicate          the envelope of the copy
 delay              the envelope
-corrupt            the envelope, with the field that was replaced; or that of a made-up message
+corrupt            the envelope with the changed field, or the envelope of a forged message
 partition, heal    the groups of devices
 pause              how slow the device is, or None if it stands still
-timeout            who causes it, or None for a person
-switch             which threads of the device run before which, in words
+timeout            who causes it, or None for the user
+switch             a text that says which threads of the device run before which
 """
+
 CALL = "call"
-"""Kind of a method call of a device that a property wants to see, as `Observer.on_call` gets it.
-The subject is the name of the method with its argument or result. No trace keeps such calls."""
+"""A device calls a method that a property watches. The subject is the name of the method with its
+argument or result. `Observer.on_call` gets these events, but no trace stores them.
+"""
 INTERNAL_ERROR = "fault"
-"""Kind of a fault of the framework or of an observer, as `Observer.on_fault` gets it. The subject
-is the `Failure`. It is no event of the run, and no trace keeps it."""
-CHANGE, QUIET = "change", "quiet"
-"""Kinds that only a property is told of: attributes of a device have other values than before;
-nothing is in transit, and no device can act without a timeout."""
+"""The framework or an observer has failed, and the subject is the `Failure`. `Observer.on_fault`
+gets it. It is not an event of the run, and no trace stores it.
+"""
+CHANGE = "change"
+"""The attributes of a device have changed. Only properties get this event."""
+QUIET = "quiet"
+"""Nothing is in transit, and no device can act without a timeout. Only properties get this."""
+
 CHANNEL_FAULT_KINDS = frozenset(
-    {"pick", *(event for event, fault in FAULT_BY_EVENT.items() if fault.affects_message)}
+    {"pick", *(kind for kind, fault in FAULT_BY_EVENT.items() if fault.affects_message)}
 )
-"""The kinds of events that happen to a message on its way, and that no device takes part in."""
+"""The kinds of events that happen to a message in transit, without any device taking part."""
 MESSAGE_KINDS = CHANNEL_FAULT_KINDS | {"send", "receive", "undeliverable"}
 """The kinds of events whose subject is an envelope."""
-
 
 _STEP_KINDS = frozenset({"send", "receive", "undeliverable", "request", "timeout", "idle"})
 
 
 def is_step_event(event: RawEvent) -> bool:
-    """Return whether an event begins a step: a message, an operation, or a person's turn."""
-    kind = event[0]
-    return kind in _STEP_KINDS or (kind == "invoke" and getattr(event[3], "is_step", True))
+    """Return whether an event begins a step, the unit by which the user advances a run.
+
+    A step begins with a message, a client's operation, a timeout, or the user's turn.
+    """
+    kind, _, _, subject = event
+    if kind == "invoke":
+        # An operation can declare that it is only a part of the current step.
+        return getattr(subject, "is_step", True)
+    return kind in _STEP_KINDS
 
 
 class Event(NamedTuple):
@@ -119,7 +129,7 @@ class Event(NamedTuple):
     """The kind of event, such as `"send"`."""
     time: int
     """The virtual time in ticks, which are microseconds."""
-    device: int | Any  # or None, but the kind says when: nobody has to ask
+    device: int | Any  # not `int | None`: the kind tells which, so callers need no check
     """The index of the device, or None for an event without one."""
     subject: Any
     """Additional details, which depend on the kind of event."""
@@ -141,29 +151,33 @@ class Event(NamedTuple):
 
 
 class _MessageEvent(Event):
-    """Event whose subject is an `Envelope` already, so that reading it costs no call."""
+    """An event whose subject is already an `Envelope`, so that `envelope` needs no call."""
 
     __slots__ = ()
-    envelope = vars(Event)["subject"]
+    envelope = vars(Event)["subject"]  # a second name for the same tuple field
 
     def __repr__(self) -> str:
+        # Users should see `Event(...)`, not the name of this private class.
         return repr(Event(*self))
 
 
 def as_event(event: RawEvent) -> Event:
-    """Return an event with named fields, and so its envelope, if it has one."""
+    """Convert a raw event to an `Event`, and its envelope, if it has one, to an `Envelope`."""
+    # Hot path: `new_tuple` avoids the slower constructors of the named tuples.
     kind, time, device, subject = event
-    if type(subject) is tuple and kind in MESSAGE_KINDS:
-        return new_tuple(_MessageEvent, (kind, time, device, new_tuple(Envelope, subject)))
-    is_named = kind in MESSAGE_KINDS and isinstance(subject, Envelope)
-    return new_tuple(_MessageEvent if is_named else Event, event)
+    if kind in MESSAGE_KINDS:
+        if type(subject) is tuple:
+            return new_tuple(_MessageEvent, (kind, time, device, new_tuple(Envelope, subject)))
+        if isinstance(subject, Envelope):
+            return new_tuple(_MessageEvent, event)
+    return new_tuple(Event, event)
 
 
 class Observer:
-    """Base class of observers: they implement ``on_<kind>(event)`` for some kinds of events.
+    """The base class of observers, which define ``on_<kind>(event)`` for the kinds that they need.
 
     All methods are optional, and none may change the run. `on_event` gets every event, before the
-    method of its kind. `on_call` gets method calls that a property wants to see.
+    method for its kind does. `on_call` gets the method calls that a property watches.
     """
 
     on_event: Callable[[AnyEvent], Any]
@@ -176,6 +190,9 @@ Listeners = dict[str, list[Callable[[RawEvent], Any]]]
 def is_framework_class(kind: type) -> bool:
     """Return whether a class is defined in the framework."""
     return kind.__module__.startswith("emulators.")
+
+
+_EVENT_FIELD_COUNT = len(Event._fields)
 
 
 class Trace(Observer):
@@ -191,29 +208,33 @@ class Trace(Observer):
     """
 
     def __init__(self) -> None:
-        # The four parts of each event follow one another in a single list. As separate objects,
-        # events would make the garbage collector take a fifth of the run.
-        self._parts: list[Any] = []
-        self.on_event = self._parts.extend
+        # The four fields of each event follow one another in one flat list. With a tuple for each
+        # event, the garbage collector would take a fifth of the run's time.
+        self._flat_events: list[Any] = []
+        self.on_event = self._flat_events.extend
 
     def __len__(self) -> int:
-        return len(self._parts) // 4
+        return len(self._flat_events) // _EVENT_FIELD_COUNT
 
     def __getitem__(self, number: int) -> Event:
         if number < 0:
             number += len(self)
         if not 0 <= number < len(self):
             raise IndexError(f"the trace has {len(self)} events")
-        return as_event(tuple(self._parts[4 * number : 4 * number + 4]))
+        start = number * _EVENT_FIELD_COUNT
+        return as_event(tuple(self._flat_events[start : start + _EVENT_FIELD_COUNT]))
 
     def __iter__(self) -> Iterator[Event]:
-        return map(as_event, self._raw())
+        return map(as_event, self._iter_raw_events())
 
-    def _raw(self) -> Iterator[RawEvent]:
-        flat = iter(self._parts)
-        return zip(flat, flat, flat, flat, strict=True)
+    def _iter_raw_events(self) -> Iterator[RawEvent]:
+        """Group the flat list into tuples of kind, time, device and subject."""
+        fields = iter(self._flat_events)
+        return zip(fields, fields, fields, fields, strict=True)
 
     def of(self, *kinds: str) -> Iterator[Event]:
         """Return the events of the given kinds, in order."""
-        wanted = map(frozenset(kinds).__contains__, islice(self._parts, 0, None, 4))
-        return map(as_event, compress(self._raw(), wanted))
+        # Traces are long, so the filtering is left to iterators that run in C.
+        kind_of_each_event = islice(self._flat_events, 0, None, _EVENT_FIELD_COUNT)
+        is_wanted = map(frozenset(kinds).__contains__, kind_of_each_event)
+        return map(as_event, compress(self._iter_raw_events(), is_wanted))

@@ -1,4 +1,4 @@
-"""Writing recordings."""
+"""Writes recordings, either while a run goes on or from a finished list of lines."""
 
 from __future__ import annotations
 
@@ -22,16 +22,19 @@ from emulators.events.recording import (
 )
 from emulators.kernel.decisions import Decision, Recording
 
-_CHUNK = 8192
-"""So many events and decisions are collected before they are written."""
+_CHUNK_SIZE = 8192
+"""How many events and decisions are collected before they are written."""
 
 
 class Recorder(Observer):
-    """Observer that writes a recording while the run goes on.
+    """An observer that writes a recording while the run goes on.
 
-    Events and decisions are collected in one list in the order of the run: events are tuples,
-    decisions are numbers. `close` writes the rest, and calls `on_whole`. When the disk is full,
-    `write_error` says so, and nothing more is written.
+    It appends each event to the list in which `decisions` collects the random decisions, so that
+    one list has both in the order of the run. The list is written and emptied in chunks.
+
+    `close` writes the rest, and then calls `on_whole` if the recording is complete. If writing
+    fails, for example on a full disk, the reason is stored in `write_error` and nothing more is
+    written.
     """
 
     def __init__(
@@ -41,47 +44,57 @@ class Recorder(Observer):
         decisions: Recording,
         on_whole: Callable[[], object] = lambda: None,
     ) -> None:
-        self._file = file
-        self._on_whole = on_whole
-        self._taken = decisions.taken
-        self._written = 0
-        self._last = -1
-        self._is_at_work = False
         self.write_error = ""
-        self._sum: int | None = None
-        header.format, header.version = RECORDING_FORMAT, RECORDING_VERSION
-        self._write(msgspec.json.encode(header) + b"\n")
-        if header.has_explicit_schedule:
-            self._sum = 0
-        self.on_event = self._taken.append
-        for kind in EVENT_KINDS:
-            if kind != "receive":  # there are no more of these than of messages sent
-                setattr(self, f"on_{kind}", self._flush_when_long)
+        self._file = file
+        self._on_complete = on_whole
+        self._buffer = decisions.taken
+        self._event_count = 0
+        self._is_writing = False
+        self._cutoff: int | None = None  # after an interruption, where the buffer is to end
+        self._checksum: int | None = None
 
-    def _flush_when_long(self, event: RawEvent) -> None:
-        if len(self._taken) >= _CHUNK and self._last < 0:
-            self._is_at_work = True
-            self._flush()
-            self._is_at_work = False
-            if self._last >= 0:
-                self._last = len(self._taken)
-                raise KeyboardInterrupt
+        self._write(_encode_header(header))
+        if header.has_explicit_schedule:
+            self._checksum = 0  # it starts here, because it does not cover the header
+
+        self.on_event = self._buffer.append
+        for kind in EVENT_KINDS:
+            # Receives need not check the buffer, as there are no more of them than of sends.
+            if kind != "receive":
+                setattr(self, f"on_{kind}", self._flush_if_full)
+
+    def _flush_if_full(self, event: RawEvent) -> None:
+        """Write the buffer if it holds a full chunk, unless the run has been interrupted."""
+        if len(self._buffer) < _CHUNK_SIZE or self._cutoff is not None:
+            return
+        self._is_writing = True
+        self._flush()
+        self._is_writing = False
+
+        # If Ctrl-C came during the flush, `interrupt` has put it off until now.
+        if self._cutoff is not None:
+            self._cutoff = len(self._buffer)
+            raise KeyboardInterrupt
 
     def interrupt(self) -> bool:
-        """Let the recording end here: what devices do while they are ended, no replay repeats.
+        """End the recording here, since no replay repeats what devices do while they are stopped.
 
-        Returns whether the run may be left at once. Otherwise that is done when all is written.
+        Returns whether the caller may raise `KeyboardInterrupt` at once. If not, the recorder is in
+        the middle of writing, and the run ends when it is done.
         """
-        if self._last < 0:
-            self._last = len(self._taken)
-        return not self._is_at_work
+        if self._cutoff is None:
+            self._cutoff = len(self._buffer)
+        return not self._is_writing
 
     def _flush(self) -> None:
-        """Write all events that were collected since the last call."""
+        """Write the buffered events, each with the decisions that came before it.
+
+        Decisions after the last event stay in the buffer, because they belong to the next line.
+        """
         lines: list[RecordingLine] = []
         decisions: list[Decision] = []
-        for item in self._taken:
-            if type(item) is not tuple:
+        for item in self._buffer:
+            if type(item) is not tuple:  # events are tuples, and decisions are numbers
                 decisions.append(item)
                 continue
             line = event_to_line(item)
@@ -90,34 +103,44 @@ class Recorder(Observer):
                 decisions = []
             lines.append(line)
         self._write(encode_lines(lines))
-        self._written += len(lines)
-        self._taken[:] = decisions
+        self._event_count += len(lines)
+        self._buffer[:] = decisions  # in place: the source of decisions appends to this list
 
     def close(self, ended: str, time: int) -> None:
-        """Write the last line: how the run has ended, and the number of events."""
+        """Write the remaining events, and a last line that says how and when the run ended."""
         if self._file.closed:
             return
-        self._is_at_work = True
-        if self._last >= 0:
-            del self._taken[self._last :]
+        self._is_writing = True
+        if self._cutoff is not None:
+            del self._buffer[self._cutoff :]
         self._flush()
-        last = RecordingLine("finish", time, s=[ended, self._written], c=list(self._taken) or None)
-        if self._sum is not None:
-            last.s.append(self._sum)
-        self._write(encode_lines([last]))
-        self._last = 0  # what happens after the end is not written
-        self.write_error = self.write_error or deleted_file_error(self._file)
-        try:
-            if not self.write_error:
-                self._on_whole()
-        except OSError as error:
-            self.write_error = error.strerror or str(error)
+        self._write(encode_lines([self._make_finish_line(ended, time)]))
+        self._cutoff = 0  # nothing that happens after the end is written
+
+        if not self.write_error:
+            self.write_error = deleted_file_error(self._file)
+        if not self.write_error:
+            try:
+                self._on_complete()
+            except OSError as error:
+                self.write_error = error.strerror or str(error)
+
+    def _make_finish_line(self, ended: str, time: int) -> RecordingLine:
+        """Return the last line: the outcome, the event count, any checksum, and last decisions."""
+        summary = [ended, self._event_count]
+        if self._checksum is not None:
+            summary.append(self._checksum)
+        line = RecordingLine("finish", time, s=summary)
+        if self._buffer:
+            line.c = list(self._buffer)
+        return line
 
     def _write(self, data: bytes) -> None:
+        """Write to the file and update the checksum. An error is stored rather than raised."""
         if self.write_error:
             return
-        if self._sum is not None:
-            self._sum = crc32(data, self._sum)
+        if self._checksum is not None:
+            self._checksum = crc32(data, self._checksum)
         try:
             self._file.write(data)
             self._file.flush()
@@ -126,8 +149,8 @@ class Recorder(Observer):
 
 
 def deleted_file_error(file: BinaryIO) -> str:
-    """Return an error if a file was deleted while it was written, else an empty text."""
-    with contextlib.suppress(OSError, ValueError):  # it is no file of the system
+    """Return an error message if an open file has been deleted, or else an empty string."""
+    with contextlib.suppress(OSError, ValueError):  # a stream in memory has no file descriptor
         status = os.fstat(file.fileno())
         if stat.S_ISREG(status.st_mode) and status.st_nlink == 0:
             return "the file has been deleted"
@@ -137,14 +160,23 @@ def deleted_file_error(file: BinaryIO) -> str:
 def write_recording(
     file: BinaryIO, header: RecordingHeader, lines: Iterable[RecordingLine]
 ) -> None:
-    """Write a complete recording; its last line is the ``finish`` line."""
-    header.format, header.version = RECORDING_FORMAT, RECORDING_VERSION
-    file.write(msgspec.json.encode(header) + b"\n")
-    total = 0
+    """Write a complete recording.
+
+    The last of `lines` must be the ``finish`` line. It gets a checksum of the lines before it.
+    """
+    file.write(_encode_header(header))
+    checksum = 0
     for line in lines:
         if line.e == "finish":
-            line.s = [*line.s, total]
+            line.s = [*line.s, checksum]
         data = encode_lines([line])
-        total = crc32(data, total)
+        checksum = crc32(data, checksum)
         file.write(data)
     file.flush()
+
+
+def _encode_header(header: RecordingHeader) -> bytes:
+    """Stamp a header with the current format and version, and return it as a line of JSON."""
+    header.format = RECORDING_FORMAT
+    header.version = RECORDING_VERSION
+    return msgspec.json.encode(header) + b"\n"

@@ -1,8 +1,10 @@
-"""Recordings of runs: files with a line of JSON for the header, each event, and the end.
+"""The format of recordings: JSON Lines with a header, a line for each event, and a final line.
 
-Each line also has the random decisions since the line before (``c``), so a recording contains both
-the events and the schedule, and can be replayed. The same seed gives the same bytes on every
-computer: times are whole ticks, sets are sorted, and paths are left out.
+Each line also holds the random decisions made since the previous line. A recording therefore
+contains both the events and the schedule, and can be replayed. The same seed gives the same bytes
+on every computer, because times are whole ticks, sets are sorted, and paths are left out.
+
+`recorder` writes this format, and `recording_reader` reads it.
 """
 
 from __future__ import annotations
@@ -24,10 +26,7 @@ RECORDING_VERSION = 1
 
 
 class RecordingHeader(msgspec.Struct, omit_defaults=True):
-    """First line of a recording: the configuration of the run.
-
-    `program` is a digest of the exercise file, `options` are those of the network.
-    """
+    """The first line of a recording, which holds the configuration of the run."""
 
     lecture: int
     algorithm: str
@@ -35,7 +34,9 @@ class RecordingHeader(msgspec.Struct, omit_defaults=True):
     devices: int
     seed: int
     program: str
+    """A digest of the exercise file."""
     options: dict[str, Any] = {}
+    """The network and the other options of the run, as `header_schema` describes them."""
     settings: dict[str, Any] = {}
     actions: list[tuple[Any, ...]] = []
     format: str = ""
@@ -43,69 +44,93 @@ class RecordingHeader(msgspec.Struct, omit_defaults=True):
 
     @property
     def has_explicit_schedule(self) -> bool:
-        """Whether the schedule comes from no seed: a checksum in the last line tells of damage."""
+        """Whether the schedule was given explicitly, rather than derived from the seed.
+
+        Such a recording has a checksum in its last line, to detect damage.
+        """
         return bool(self.options.get("follow"))
 
 
 class RecordingLine(msgspec.Struct, omit_defaults=True, gc=False):
-    """Line of a recording: an event with the decisions that were taken before it.
+    """A line of a recording: an event, and the decisions that were made before it.
 
-    In this order: kind, time in ticks, device; number, class and fields of a message; subject of
-    any other event; decisions.
+    The names of the fields are short because they are the keys in every line of the file.
     """
 
     e: str
+    """The kind of event, or ``finish`` in the last line."""
     t: int
+    """The time in ticks."""
     d: int | None = None
+    """The index of the device."""
     m: int | None = None
+    """The serial number of the message."""
     type: str | None = None
+    """The class of the message, or the name of the log file that a logged line goes to."""
     f: Any = None
+    """The fields of the message."""
     s: Any = None
+    """The subject of an event without a message, or the reason why a fault hit the message."""
     c: list[Decision] | None = None
+    """The decisions made since the previous line."""
 
 
 _encoder = msgspec.json.Encoder()
 
 
 def encode_lines(lines: list[RecordingLine]) -> bytes:
-    """Convert lines of a recording to bytes of JSON Lines."""
+    """Encode lines of a recording as JSON Lines.
+
+    Converting values to canonical JSON is slow, so it is done only where the encoder needs it. The
+    lines that need it are changed in place.
+    """
     try:
         data = _encoder.encode_lines(lines)
     except (TypeError, ValueError, RecursionError, msgspec.MsgspecError):
-        unknown = lines
+        lines_to_convert = lines
     else:
+        # The encoder silently writes NaN and infinity as null.
         if b"null" not in data:
             return data
-        unknown = [line for line in lines if _has_unwritable(line.f)]
-    for line in unknown:
+        lines_to_convert = [line for line in lines if _contains_non_finite(line.f)]
+        if not lines_to_convert:
+            return data
+
+    for line in lines_to_convert:
         line.f = to_canonical_json(line.f)
         line.s = to_canonical_json(line.s)
-    return _encoder.encode_lines(lines) if unknown else data
+    return _encoder.encode_lines(lines)
+
+
+def _contains_non_finite(value: Any) -> bool:
+    """Return whether a value contains infinity or NaN, which JSON cannot represent."""
+    if type(value) is float:
+        return not isfinite(value)
+    if isinstance(value, dict):
+        return any(map(_contains_non_finite, value.values()))
+    if isinstance(value, (list, tuple)):
+        return any(map(_contains_non_finite, value))
+    return False
 
 
 def event_to_line(event: RawEvent) -> RecordingLine:
-    """Convert an event to a line of a recording, without decisions."""
+    """Convert an event to a line of a recording. The caller adds the decisions."""
+    # Hot path of a recorded run: the event and its envelope are plain tuples.
     kind, time, device, subject = event
-    if kind == "receive":
-        return RecordingLine(kind, time, device, subject[1])
     if kind in MESSAGE_KINDS:
-        fields = subject[5] if subject[6] else to_canonical_json(subject[5])
+        _, serial, _, _, cls, fields, has_immutable_fields, _ = subject
+        if kind == "receive":  # an earlier line already has the content
+            return RecordingLine(kind, time, device, serial)
+        if not has_immutable_fields:
+            fields = to_canonical_json(fields)
         reason = getattr(subject, "reason", None)
-        return RecordingLine(kind, time, device, subject[1], subject[4].__name__, fields, reason)
+        return RecordingLine(kind, time, device, serial, cls.__name__, fields, reason)
     if isinstance(subject, LogLine):
         return RecordingLine(kind, time, device, type=subject.name, s=str(subject))
     if isinstance(subject, Failure):
         return RecordingLine(kind, time, device, s=subject.problem)
-    if kind == "todo":  # the file without its folder: a recording names no machine
-        text, file, number = subject
-        return RecordingLine(kind, time, device, s=(text, PurePosixPath(file).name, number))
+    if kind == "todo":
+        text, path, line_number = subject
+        file_name = PurePosixPath(path).name  # the folder would differ between machines
+        return RecordingLine(kind, time, device, s=(text, file_name, line_number))
     return RecordingLine(kind, time, device, s=subject)
-
-
-def _has_unwritable(value: Any) -> bool:
-    """Return whether a value contains an infinite number or NaN, which JSON does not have."""
-    if type(value) is float:
-        return not isfinite(value)
-    if isinstance(value, dict):
-        return any(map(_has_unwritable, value.values()))
-    return isinstance(value, (list, tuple)) and any(map(_has_unwritable, value))

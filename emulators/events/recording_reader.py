@@ -1,4 +1,8 @@
-"""Reading recordings."""
+"""Reads recordings, and checks them for damage before anything is replayed.
+
+A recording may come from anyone, so its size, the length of its lines and the nesting of its values
+are all limited.
+"""
 
 from __future__ import annotations
 
@@ -24,90 +28,120 @@ from emulators.events.recording import (
     RecordingLine,
 )
 
+_FORMAT_MARKER = f'"format":"{RECORDING_FORMAT}"'.encode()
+"""What the header contains in every version of the format."""
+_READ_SIZE = 64 * 1024
+_TIME_LIMIT = 2**100
+"""A time in ticks that no real run reaches."""
+_DECODING_ERRORS = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, MemoryError)
+
 _BARE_MESSAGE = re.compile(rb"\w \w+ -> \w+\b(?!: \w+=)")
-_DEADLOCKS = (DEADLOCK_PROBLEM, "all devices wait for ever (deadlock)")
-"""A deadlock in a recording, as this release and earlier ones word it."""
+"""A message as text with its class and route but no fields, such as ``Ping 0 -> 1``."""
+_DEADLOCK_TEXTS = (DEADLOCK_PROBLEM, "all devices wait for ever (deadlock)")
+"""How this release and earlier ones describe a deadlock in a recording."""
+_IN_TRANSIT_CHANGE = {"send": 1, "duplicate": 1, "receive": -1, "lose": -1}
 
 
 def is_recording(path: Path) -> bool:
-    """Return whether a file is a recording, of any version of the format."""
+    """Return whether a file is a recording, in any version of the format."""
     with path.open("rb") as file:
-        return _MARK in read_header_line(file)
-
-
-_MARK = f'"format":"{RECORDING_FORMAT}"'.encode()
+        return _FORMAT_MARKER in read_header_line(file)
 
 
 def read_header_line(file: BinaryIO) -> bytes:
-    """Return the first line of a file if it can be the header of a recording, else nothing."""
-    begin = file.readline(_PIECE)
-    is_json = begin.removeprefix(BOM_UTF8).lstrip().startswith(b"{")
-    return (_whole_line(file, begin) or b"") if is_json else b""
+    """Return the first line of a file if it could be a recording's header, or else empty bytes."""
+    start_of_line = file.readline(_READ_SIZE)
+    is_json_object = start_of_line.removeprefix(BOM_UTF8).lstrip().startswith(b"{")
+    if not is_json_object:
+        return b""
+    line = _finish_reading_line(file, start_of_line)
+    return b"" if line is None else line
 
 
-def _whole_line(file: BinaryIO, begin: bytes) -> bytes | None:
-    """Return the line whose first piece was just read, or None if it is too long."""
-    if len(begin) < _PIECE or begin.endswith(b"\n"):
-        return begin
-    start, length = file.tell(), len(begin)
-    while (piece := file.read(_PIECE)) and b"\n" not in piece:
-        length += len(piece)
+def _finish_reading_line(file: BinaryIO, start_of_line: bytes) -> bytes | None:
+    """Return the whole line whose start has just been read, or None if the line is too long."""
+    if len(start_of_line) < _READ_SIZE or start_of_line.endswith(b"\n"):
+        return start_of_line
+
+    # Measure the rest of the line first, so that a huge one is never held in memory.
+    position = file.tell()
+    length = len(start_of_line)
+    while block := file.read(_READ_SIZE):
+        if b"\n" in block:
+            break
+        length += len(block)
         if length > input_limits.MAX_LINE_BYTES:
             return None
-    file.seek(start)
-    return begin + file.readline()
-
-
-_IN_TRANSIT = {"send": 1, "duplicate": 1, "receive": -1, "lose": -1}
-_PIECE = 1 << 16
-_UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError, MemoryError)
+    file.seek(position)
+    return start_of_line + file.readline()
 
 
 def _is_too_deep(text: bytes, value: Any) -> bool:
-    most = input_limits.MAX_RECORDING_NESTING
-    may_be = len(text) > most and text.count(b"[") + text.count(b"{") > most
-    return may_be and input_limits.is_nested_deeper_than(value, most)
+    """Return whether `value`, which was decoded from the JSON in `text`, is nested too deeply."""
+    max_depth = input_limits.MAX_RECORDING_NESTING
+    # Walking the value is slow, and needless if the text has too few brackets.
+    if len(text) <= max_depth or text.count(b"[") + text.count(b"{") <= max_depth:
+        return False
+    return input_limits.is_nested_deeper_than(value, max_depth)
+
+
+def _open_recording(path: Path) -> BinaryIO:
+    """Open a recording for reading. Raises `UsageError` if that is not possible."""
+    try:
+        # Opening a pipe or a device could block. For a folder, `open` has its own message.
+        if path.exists() and not path.is_file() and not path.is_dir():
+            raise OSError(0, "it is not a file")
+        return path.open("rb")
+    except OSError as error:
+        raise UsageError(f"cannot read the recording {path}: {error.strerror}") from None
 
 
 class Recorded:
-    """Reads a recording: first its `header`, then the `event_count` line by line.
+    """An open recording. Its `header` says what was run, and `lines` yields the events.
 
-    `is_truncated`: the run was killed while it was recorded; what is there counts as interrupted.
-    `is_undamaged`: no line is missing, repeated or, where the last line has a checksum, changed.
-    Raises `UsageError` for a file that is no recording, has another version, or is damaged.
+    The constructor reads the whole file once, to check it and to gather the facts below. It raises
+    `UsageError` if the file is not a recording, has another version, or is damaged.
     """
 
     def __init__(self, path: Path) -> None:
         self.path = path
-        self.is_truncated = False
-        self.is_undamaged = True
         self.event_count = 0
+        self.is_truncated = False
+        """Whether the run was killed while it was being recorded. It counts as interrupted."""
+        self.is_undamaged = True
+        """Whether no line is missing or repeated, nor changed if there is a checksum."""
+
+        # These facts help to tell by the rules of which release the recording was made.
         self.longest_round = 0
-        self.has_bare_message = False  # as text: its class and route, and no fields
-        self.in_transit = 0  # messages that are neither received nor lost in the end
-        self.has_deadlock = self.has_operations = False
-        self.has_key_error = False  # whose key is the index of the device that fails
-        try:
-            if path.exists() and not path.is_file() and not path.is_dir():
-                raise OSError(0, "it is not a file")
-            self._file: BinaryIO = path.open("rb")
-        except OSError as error:
-            raise UsageError(f"cannot read the recording {path}: {error.strerror}") from None
+        """The duration of the longest round, in ticks."""
+        self.in_transit = 0
+        """The number of messages that were neither received nor lost when the run ended."""
+        self.has_bare_message = False
+        """Whether a message appears as text with only its class and route, and no fields."""
+        self.has_operations = False
+        self.has_deadlock = False
+        self.has_key_error = False
+        """Whether a device failed with a `KeyError` for its own index."""
+
+        self._file = _open_recording(path)
         try:
             self.header = self._read_header()
-            self._begin = self._file.tell()
-            self._finish = self._check()
+            self._first_event_position = self._file.tell()
+            self._finish_line = self._scan_lines()
         except BaseException:
             self.close()
             raise
 
     def _read_header(self) -> RecordingHeader:
+        """Read and validate the first line, and check the size of the file."""
         text = read_header_line(self._file).removeprefix(BOM_UTF8)
         try:
             header = msgspec.json.decode(text, type=RecordingHeader)
-        except _UNREADABLE:
+        except _DECODING_ERRORS:
             header = None
-        if header is None and (_MARK in text or text.startswith(b'{"lecture":')):
+
+        looks_like_header = _FORMAT_MARKER in text or text.startswith(b'{"lecture":')
+        if header is None and looks_like_header:
             raise self.damaged_line_error(1)
         if header is None or header.format != RECORDING_FORMAT:
             raise UsageError(f"{self.path} is not a recording of a run; --record FILE makes one")
@@ -119,75 +153,122 @@ class Recorded:
         fields = msgspec.structs.asdict(header)
         if _is_too_deep(text, fields) or not is_valid_header(fields):
             raise self.damaged_line_error(1)
-        if os.fstat(self._file.fileno()).st_size > input_limits.MAX_RECORDING_BYTES:
-            raise input_limits.too_large_error(
-                self.path, "a recording", input_limits.MAX_RECORDING_BYTES
-            )
+
+        max_bytes = input_limits.MAX_RECORDING_BYTES
+        if os.fstat(self._file.fileno()).st_size > max_bytes:
+            raise input_limits.too_large_error(self.path, "a recording", max_bytes)
         return header
 
-    def _decoded(self) -> Iterator[tuple[bytes, RecordingLine]]:
-        """Return the text and the content of each line that was written completely."""
-        decode, most = msgspec.json.Decoder(RecordingLine).decode, input_limits.MAX_LINE_BYTES
-        while begin := self._file.readline(_PIECE):
-            if (text := _whole_line(self._file, begin)) is None:
-                raise input_limits.too_large_error(self.path, "a line of a recording", most)
+    @property
+    def _current_line_number(self) -> int:
+        """The number of the line being scanned, which follows the header and the events so far."""
+        return self.event_count + 2
+
+    def _decode_lines(self) -> Iterator[tuple[bytes, RecordingLine]]:
+        """Yield each remaining line as text and in decoded form.
+
+        Raises `UsageError` at a damaged line. A last line that was cut off is silently dropped.
+        """
+        decoder = msgspec.json.Decoder(RecordingLine)
+        while start_of_line := self._file.readline(_READ_SIZE):
+            text = _finish_reading_line(self._file, start_of_line)
+            if text is None:
+                raise input_limits.too_large_error(
+                    self.path, "a line of a recording", input_limits.MAX_LINE_BYTES
+                )
             try:
-                line = decode(text)
-            except _UNREADABLE:
-                if text.endswith(b"\n"):
-                    raise self.damaged_line_error(self.event_count + 2) from None
-                return
-            if _is_too_deep(text, [line.f, line.s]) or not 0 <= line.t < 1 << 100:
-                raise self.damaged_line_error(self.event_count + 2)
+                line = decoder.decode(text)
+            except _DECODING_ERRORS:
+                if not text.endswith(b"\n"):  # the run was killed while it wrote this line
+                    return
+                raise self.damaged_line_error(self._current_line_number) from None
+            if _is_too_deep(text, [line.f, line.s]) or not 0 <= line.t < _TIME_LIMIT:
+                raise self.damaged_line_error(self._current_line_number)
             yield text, line
 
-    def _check(self) -> RecordingLine:
-        """Check all lines for damage; return the last one, or a substitute if it is cut off."""
-        time, total, round_began = 0, 0, 0
-        for text, line in self._decoded():
-            self.longest_round = max(self.longest_round, line.t - round_began)
-            round_began = line.t if line.e == "round" else round_began
-            if b" -> " in text and line.e != "fail" and _BARE_MESSAGE.search(text):
-                self.has_bare_message = True
-            self.in_transit += _IN_TRANSIT.get(line.e, 0)
-            self.has_operations |= line.e == "invoke"
-            self.has_deadlock |= line.e == "fail" and line.s in _DEADLOCKS
-            self.has_key_error |= line.e == "fail" and line.s == f"KeyError: {line.d}"
-            if line.e == "finish":
-                if not isinstance(line.s, list) or not line.s:
-                    raise self.damaged_line_error(self.event_count + 2)
-                if self._file.read(1 << 16).strip():
-                    raise self.damaged_line_error(self.event_count + 3)
-                self.is_undamaged = line.s[1:] in ([self.event_count], [self.event_count, total])
+    def _scan_lines(self) -> RecordingLine:
+        """Check the lines after the header for damage, and gather facts about the run.
+
+        Returns the ``finish`` line, or a substitute for it if the recording is truncated.
+        """
+        last_time = 0
+        round_start = 0
+        checksum = 0
+        for text, line in self._decode_lines():
+            kind = line.e
+            time = line.t
+            self.longest_round = max(self.longest_round, time - round_start)
+            if kind == "round":
+                round_start = time
+            self._gather_facts(text, line)
+
+            if kind == "finish":
+                self._check_finish_line(line, checksum)
                 return line
-            if line.e not in EVENT_KINDS or line.t < time:
-                raise self.damaged_line_error(self.event_count + 2)
-            self.event_count, time = self.event_count + 1, line.t
-            total = crc32(text.rstrip() + b"\n", total)
+            if kind not in EVENT_KINDS or time < last_time:
+                raise self.damaged_line_error(self._current_line_number)
+            self.event_count += 1
+            last_time = time
+            # The line endings may have been converted to those of Windows.
+            checksum = crc32(text.rstrip() + b"\n", checksum)
+
         self.is_truncated = True
-        return RecordingLine("finish", time, s=["interrupted", self.event_count])
+        return RecordingLine("finish", last_time, s=["interrupted", self.event_count])
+
+    def _gather_facts(self, text: bytes, line: RecordingLine) -> None:
+        """Update what is known about the run from one line, given as text and in decoded form."""
+        kind = line.e
+        self.in_transit += _IN_TRANSIT_CHANGE.get(kind, 0)
+        if kind == "invoke":
+            self.has_operations = True
+        if kind == "fail":
+            problem = line.s
+            device = line.d
+            if problem in _DEADLOCK_TEXTS:
+                self.has_deadlock = True
+            if problem == f"KeyError: {device}":
+                self.has_key_error = True
+        elif b" -> " in text and _BARE_MESSAGE.search(text):  # the first test is only for speed
+            self.has_bare_message = True
+
+    def _check_finish_line(self, line: RecordingLine, checksum: int) -> None:
+        """Set `is_undamaged` by comparing the ``finish`` line with the lines before it.
+
+        Raises `UsageError` if the line is malformed, or is not the last one.
+        """
+        summary = line.s
+        if not isinstance(summary, list) or not summary:
+            raise self.damaged_line_error(self._current_line_number)
+        trailing_text = self._file.read(_READ_SIZE)
+        if trailing_text.strip():
+            raise self.damaged_line_error(self._current_line_number + 1)
+
+        # The outcome is followed by the number of events and, in some recordings, a checksum.
+        _, *totals = summary
+        self.is_undamaged = totals in ([self.event_count], [self.event_count, checksum])
 
     @property
     def duration(self) -> int:
         """The time at which the run ended, in ticks."""
-        return self._finish.t
+        return self._finish_line.t
 
     @property
     def ended(self) -> str:
         """How the run ended: ``done``, ``failed``, ``interrupted`` or ``limit``."""
-        return str(self._finish.s[0])
+        outcome, *_ = self._finish_line.s
+        return str(outcome)
 
     def damaged_line_error(self, line: int) -> UsageError:
-        """Return the `UsageError` for a damaged line of the recording."""
+        """Return the error that reports the line with this number as damaged."""
         return UsageError(f"{self.path}, line {line} is damaged: record the run again")
 
     def lines(self) -> Iterator[RecordingLine]:
-        """Return the lines after the header, the ``finish`` line last."""
-        self._file.seek(self._begin)
-        yield from map(
-            msgspec.json.Decoder(RecordingLine).decode, islice(self._file, self.event_count)
-        )
-        yield self._finish
+        """Yield the lines after the header, ending with the ``finish`` line."""
+        decoder = msgspec.json.Decoder(RecordingLine)
+        self._file.seek(self._first_event_position)
+        for text in islice(self._file, self.event_count):
+            yield decoder.decode(text)
+        yield self._finish_line
 
     def close(self) -> None:
         """Close the file."""

@@ -1,4 +1,9 @@
-"""Statistics of a run: an observer that counts messages, bytes, rounds and faults."""
+"""The statistics of a run: an observer that counts messages, bytes, rounds and faults.
+
+Measuring the size of every message is slow, so it is put off until someone reads `bytes`. Until
+then the messages are kept. To bound the memory that they take, a sample of them is measured at
+once, and the backlog is processed whenever the sample suggests that it has grown too large.
+"""
 
 from __future__ import annotations
 
@@ -7,14 +12,20 @@ from collections.abc import Iterable
 from enum import Enum
 from typing import Any
 
+from emulators.events.envelopes import as_envelope
 from emulators.events.model import Observer, RawEvent
 from emulators.inspection.attributes import variables_of
 from emulators.kernel.time_units import seconds
 
-_SIZES: dict[type, int] = {bool: 1, int: 8, float: 8, complex: 16, type(None): 1}
-_MOST_DEPTH = 20
-_MOST_KEPT, _SAMPLE = 250_000, 31
-"""Bytes of messages that may wait for their size; one in so many is measured to know that."""
+_FIXED_SIZES: dict[type, int] = {bool: 1, int: 8, float: 8, complex: 16, type(None): 1}
+"""The number of bytes that a value of each type is assumed to take in a message."""
+_MAX_DEPTH = 20
+"""Containers and objects that are nested deeper than this add nothing to a message's size."""
+_MAX_BACKLOG_BYTES = 250_000
+"""The estimated total size of the messages that may be kept unmeasured."""
+_SAMPLE_INTERVAL = 31
+"""One message in this many is measured at once, to estimate the size of the backlog."""
+_MAX_DEVICES_LISTED = 10
 
 
 class Statistics(Observer):
@@ -24,6 +35,7 @@ class Statistics(Observer):
     """
 
     clock_label = "Simulated time"
+    """What the printed statistics call `time`."""
 
     def __init__(self, number_of_devices: int) -> None:
         self.devices = number_of_devices
@@ -47,8 +59,6 @@ class Statistics(Observer):
         """The number of partitions."""
         self.rounds = 0
         """The number of synchronous rounds."""
-        self._bytes = self._sampled = 0
-        self._unsized: list[dict[str, Any]] = []
         self.largest_inbox = 0
         """The largest number of messages that were waiting for one device, in its inbox or in
         transit.
@@ -62,56 +72,69 @@ class Statistics(Observer):
         self.received_by = [0] * number_of_devices
         """The number of messages that each device received, by index."""
         self.sent_by_class: defaultdict[type, int] = defaultdict(int)
-        self._waiting = [0] * number_of_devices
+        self._waiting_for = [0] * number_of_devices  # messages in transit or in the inbox
+        self._unsized: list[dict[str, Any]] = []  # the fields of messages yet to be measured
+        self._sampled_bytes = 0  # the size of the sample taken from `_unsized`
+        self._measured_bytes = 0  # the size of all other messages
 
     def on_send(self, event: RawEvent) -> None:
         """Count a message that is sent."""
-        _, _, sender, destination, cls, fields, _, _ = event[3]
+        # Hot path: the event and its envelope are plain tuples.
+        _, _, _, envelope = event
+        _, _, sender, destination, cls, fields, _, _ = envelope
         self.sent += 1
         self.sent_by[sender] += 1
         self.sent_by_class[cls] += 1
+
+        # Sizes are measured later. A sample tells when the backlog takes too much memory.
         unsized = self._unsized
         unsized.append(fields)
-        if not len(unsized) % _SAMPLE:
-            self._sampled += _size_of_all(fields.values(), 0)
-            if self._sampled * _SAMPLE > _MOST_KEPT:
-                self._add_sizes()
+        if len(unsized) % _SAMPLE_INTERVAL == 0:
+            self._sampled_bytes += _total_size(fields.values(), 0)
+            if self._sampled_bytes * _SAMPLE_INTERVAL > _MAX_BACKLOG_BYTES:
+                self._measure_backlog()
+
         if type(destination) is not int:
-            destination = int(destination)  # 2.0 reaches device 2
-        waiting = self._waiting[destination] + 1
-        self._waiting[destination] = waiting
+            destination = int(destination)  # a message to 2.0 reaches device 2
+        waiting = self._waiting_for[destination] + 1
+        self._waiting_for[destination] = waiting
         if waiting > self.largest_inbox:
             self.largest_inbox = waiting
 
     @property
     def bytes(self) -> int:
         """The approximate total size of all messages."""
-        self._add_sizes()
-        return self._bytes
+        self._measure_backlog()
+        return self._measured_bytes
 
     @bytes.setter  # noqa: A003
     def bytes(self, size: int) -> None:
-        self._add_sizes()
-        self._bytes = size
+        self._measure_backlog()  # empties it, so that it is not added to the new total later
+        self._measured_bytes = size
 
-    def _add_sizes(self) -> None:
-        size = self._bytes
+    def _measure_backlog(self) -> None:
+        """Add the sizes of the messages that have not been measured yet to the total."""
+        size = self._measured_bytes
         for fields in self._unsized:
-            size += _size_of_all(fields.values(), 0)
-        self._bytes, self._sampled = size, 0
+            size += _total_size(fields.values(), 0)
+        self._measured_bytes = size
+        self._sampled_bytes = 0
         self._unsized.clear()
 
     def on_lose(self, event: RawEvent) -> None:
         """Count a message that never arrives."""
+        _, _, _, envelope = event
+        destination = int(as_envelope(envelope).destination)
         self.lost += 1
-        self._waiting[int(event[3][3])] -= 1
+        self._waiting_for[destination] -= 1
 
     def on_duplicate(self, event: RawEvent) -> None:
         """Count a copy that the network has made of a message."""
-        destination = int(event[3][3])
+        _, _, _, envelope = event
+        destination = int(as_envelope(envelope).destination)
         self.duplicated += 1
-        self._waiting[destination] += 1
-        self.largest_inbox = max(self.largest_inbox, self._waiting[destination])
+        self._waiting_for[destination] += 1
+        self.largest_inbox = max(self.largest_inbox, self._waiting_for[destination])
 
     def on_corrupt(self, event: RawEvent) -> None:
         """Count a message whose content was changed in transit."""
@@ -131,27 +154,30 @@ class Statistics(Observer):
 
     def on_receive(self, event: RawEvent) -> None:
         """Count a message that is received."""
+        _, _, receiver, _ = event  # hot path: the event is a plain tuple
         self.received += 1
-        self.received_by[event[2]] += 1
-        self._waiting[event[2]] -= 1
+        self.received_by[receiver] += 1
+        self._waiting_for[receiver] -= 1
 
     def on_undeliverable(self, event: RawEvent) -> None:
-        """Count a message to a device that does not exist."""
+        """Count a message to a device that cannot be reached."""
+        _, _, sender, envelope = event
         self.sent += 1
-        self.sent_by[event[2]] += 1
-        self.sent_by_class[event[3][4]] += 1
+        self.sent_by[sender] += 1
+        self.sent_by_class[as_envelope(envelope).cls] += 1
         self.undeliverable += 1
 
     def on_round(self, event: RawEvent) -> None:
         """Store the number of the round."""
-        self.rounds = event[3]
+        _, _, _, round_number = event
+        self.rounds = round_number
 
     def by_type(self) -> dict[str, int]:
         """Return the number of messages sent, by class name."""
-        found: dict[str, int] = {}
-        for cls, number in self.sent_by_class.items():
-            found[cls.__name__] = found.get(cls.__name__, 0) + number
-        return dict(sorted(found.items()))
+        counts: dict[str, int] = {}
+        for cls, count in self.sent_by_class.items():  # two classes may have the same name
+            counts[cls.__name__] = counts.get(cls.__name__, 0) + count
+        return dict(sorted(counts.items()))
 
     @property
     def in_flight(self) -> int:
@@ -188,70 +214,96 @@ class Statistics(Observer):
         }
 
     def format_lines(self) -> Iterable[str]:
-        """Return the statistics as lines of text, as they are printed after a run."""
-        others = {
+        """Yield the lines of text that are printed after a run."""
+        yield self._format_deliveries()
+        if self.rounds:
+            per_round = self.sent / self.rounds
+            yield f"{_format_count(self.rounds, 'round')}, {per_round:.1f} messages each"
+        per_message = self.bytes / max(1, self.sent)
+        yield f"{_format_count(self.bytes, 'byte')}, {per_message:.0f} per message"
+        yield f"At most {_format_count(self.largest_inbox, 'message')} waiting for a device"
+        faults = self._format_faults()
+        if faults:
+            yield f"Network: {faults}"
+        yield self._format_time()
+
+        by_type = self.by_type()
+        if len(by_type) > 1:
+            for name, count in by_type.items():
+                yield f"  {name}: {count:,}"
+        if 1 < self.devices <= _MAX_DEVICES_LISTED:
+            for device, sent in enumerate(self.sent_by):
+                yield f"  Device {device}: sent {sent:,}, received {self.received_by[device]:,}"
+
+    def _format_deliveries(self) -> str:
+        """Return a line such as ``8 of 10 messages received, 2 lost``."""
+        mishaps = {
             "lost": self.lost,
             "duplicated": self.duplicated,
             "corrupted": self.corrupted,
             "addressed to nobody": self.undeliverable,
         }
-        yield f"{self.received:,} of {_count(self.sent, 'message')} received" + "".join(
-            f", {number:,} {name}" for name, number in others.items() if number
-        )
-        if self.rounds:
-            yield f"{_count(self.rounds, 'round')}, {self.sent / self.rounds:.1f} messages each"
-        yield f"{_count(self.bytes, 'byte')}, {self.bytes / max(1, self.sent):.0f} per message"
-        yield f"At most {_count(self.largest_inbox, 'message')} waiting for a device"
-        faults = (
-            ("partition", self.partitions),
-            ("crash", self.crashes),
-            ("restart", self.restarts),
-        )
-        counted = [_count(number, name) for name, number in faults if number]
-        if counted:
-            yield f"Network: {', '.join(counted)}"
-        took = f" (took {self.elapsed:.3f} s)" if self.clock_label == Statistics.clock_label else ""
-        yield f"{self.clock_label} {seconds(self.time):.3f} s{took}"
-        types = self.by_type()
-        if len(types) > 1:
-            yield from (f"  {name}: {number:,}" for name, number in types.items())
-        if 1 < self.devices <= 10:
-            for index, (sent, received) in enumerate(
-                zip(self.sent_by, self.received_by, strict=True)
-            ):
-                yield f"  Device {index}: sent {sent:,}, received {received:,}"
+        phrases = [f"{self.received:,} of {_format_count(self.sent, 'message')} received"]
+        phrases += [f"{count:,} {label}" for label, count in mishaps.items() if count]
+        return ", ".join(phrases)
+
+    def _format_faults(self) -> str:
+        """Return a text such as ``1 partition, 2 crashes``, which is empty if there were none."""
+        counts = {"partition": self.partitions, "crash": self.crashes, "restart": self.restarts}
+        return ", ".join(_format_count(count, noun) for noun, count in counts.items() if count)
+
+    def _format_time(self) -> str:
+        """Return how long the run took. For a simulated run, this includes the real time."""
+        text = f"{self.clock_label} {seconds(self.time):.3f} s"
+        is_simulated = self.clock_label == Statistics.clock_label
+        if is_simulated:
+            text += f" (took {self.elapsed:.3f} s)"
+        return text
 
 
-def _count(number: int, thing: str) -> str:
-    """Return a number with its noun: ``1 crash``, ``2 crashes``."""
-    ending = "" if number == 1 else "es" if thing.endswith("sh") else "s"
-    return f"{number:,} {thing}{ending}"
+def _format_count(count: int, noun: str) -> str:
+    """Return a number with its noun, such as ``1 crash`` or ``2 crashes``."""
+    if count == 1:
+        return f"{count} {noun}"
+    suffix = "es" if noun.endswith("sh") else "s"
+    return f"{count:,} {noun}{suffix}"
 
 
 def estimated_size(value: Any, depth: int = 0) -> int:
-    """Return the approximate size of a value in a message in bytes."""
-    known = _SIZES.get(type(value))
-    if known is not None:
-        return known
+    """Return roughly how many bytes a value would take in a message.
+
+    `depth` is how deeply the value is nested. It is limited, because a value may contain itself.
+    """
+    fixed_size = _FIXED_SIZES.get(type(value))
+    if fixed_size is not None:
+        return fixed_size
     if isinstance(value, (str, bytes, bytearray)):
         return len(value)
     if isinstance(value, Enum):
-        return _SIZES[int]
-    if depth > _MOST_DEPTH:
+        return _FIXED_SIZES[int]
+    if depth > _MAX_DEPTH:
         return 0
     if isinstance(value, (list, tuple, set, frozenset)):
-        return _size_of_all(value, depth + 1)
+        return _total_size(value, depth + 1)
     if isinstance(value, dict):
-        return _size_of_all(value, depth + 1) + _size_of_all(value.values(), depth + 1)
-    return estimated_size(variables_of(value) or 0, depth + 1)
+        size_of_keys = _total_size(value, depth + 1)
+        return size_of_keys + _total_size(value.values(), depth + 1)
+    attributes = variables_of(value)
+    if not attributes:
+        return _FIXED_SIZES[int]  # an object that we cannot look into counts as a number
+    return estimated_size(attributes, depth + 1)
 
 
-def _size_of_all(values: Iterable[Any], depth: int) -> int:
+def _total_size(values: Iterable[Any], depth: int) -> int:
+    """Return the sum of `estimated_size` for some values."""
     size = 0
-    for value in values:  # a loop takes less time than calls
-        kind = type(value)
-        if kind in _SIZES:
-            size += _SIZES[kind]
+    for value in values:
+        # Hot path: numbers and strings are handled here, which saves a call for each.
+        cls = type(value)
+        if cls in _FIXED_SIZES:
+            size += _FIXED_SIZES[cls]
+        elif cls is str:
+            size += len(value)
         else:
-            size += len(value) if kind is str else estimated_size(value, depth)
+            size += estimated_size(value, depth)
     return size

@@ -1,4 +1,4 @@
-"""Observers that write a run as text: to the terminal, and to one log file for each device."""
+"""Events as text: the observer that prints a run to the terminal, its phrases and its colors."""
 
 from __future__ import annotations
 
@@ -12,9 +12,11 @@ from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import RawEnvelope, open_envelope
 from emulators.events.model import Observer, RawEvent
 
-_COLORS = {"red": "31", "green": "32", "yellow": "33", "bold": "1", "dim": "2"}
-_OF_DEVICES = (32, 166, 29, 168, 244, 136, 30, 131)
-"""Colors of the devices: the hues of window and page, legible in a light and a dark terminal."""
+_ANSI_CODES = {"red": "31", "green": "32", "yellow": "33", "bold": "1", "dim": "2"}
+_DEVICE_COLORS = (32, 166, 29, 168, 244, 136, 30, 131)
+"""The colors of the devices in the 256-color palette. They match the hues of the window and the web
+page, and are legible in both light and dark terminals.
+"""
 
 DEVICE_EVENT_PHRASES = {
     "ask": "wants to enter the critical section",
@@ -26,11 +28,11 @@ DEVICE_EVENT_PHRASES = {
     "resume": "resumes",
     "timeout": "times out early",
 }
-"""What a device does at events that concern no message."""
+"""What a device does, for the kinds of events that involve no message."""
 
 
 def supports_color(stream: TextIO) -> bool:
-    """Return whether to print colors: only on a terminal, and only without ``NO_COLOR``."""
+    """Return whether a stream is a terminal that shows colors, and ``NO_COLOR`` is not set."""
     isatty = getattr(stream, "isatty", None)
     if not isatty or not isatty():
         return False
@@ -38,57 +40,69 @@ def supports_color(stream: TextIO) -> bool:
 
 
 def colorize(text: str, color: str, stream: TextIO) -> str:
-    """Return `text` with the control codes of a color if `stream` is a terminal."""
-    return f"\x1b[{_COLORS[color]}m{text}\x1b[0m" if supports_color(stream) else text
+    """Wrap `text` in the escape codes for a color, if `stream` supports colors."""
+    if not supports_color(stream):
+        return text
+    return f"\x1b[{_ANSI_CODES[color]}m{text}\x1b[0m"
 
 
 def colorize_for_device(text: str, device: int, stream: TextIO) -> str:
-    """Return `text` in the color of a device if `stream` is a terminal."""
-    code = _OF_DEVICES[device % len(_OF_DEVICES)]
-    return f"\x1b[38;5;{code}m{text}\x1b[0m" if supports_color(stream) else text
+    """Wrap `text` in the escape codes for a device's color, if `stream` supports colors."""
+    color = _DEVICE_COLORS[device % len(_DEVICE_COLORS)]
+    if not supports_color(stream):
+        return text
+    return f"\x1b[38;5;{color}m{text}\x1b[0m"
 
 
 def format_refusal(reason: str | None) -> str:
-    """Return what happens to a client, or an operation, that is refused for a reason."""
+    """Return the phrase for a refused client or operation, with the reason if there is one."""
     return f"is refused: {replace_unprintable(reason)}" if reason else "is refused"
 
 
 def format_fault_reason(envelope: object) -> str:
-    """Return why a message is lost or delayed, in parentheses after a space, or nothing."""
+    """Return why a message was lost or delayed as `` (reason)``, or else an empty string."""
     reason = getattr(envelope, "reason", "")
-    if reason == "on its way":  # recordings store these words, and a replay compares them
+    # Recordings store this wording and a replay compares it, so it is reworded only for display.
+    if reason == "on its way":
         reason = "in transit"
     return f" ({reason})" if reason else ""
 
 
 def format_groups(groups: list[list[int]]) -> str:
-    """Return the groups of a partition as text: ``0 1 | 2``."""
+    """Return the groups of a partition as text, such as ``0 1 | 2``."""
     return " | ".join(" ".join(map(str, group)) for group in groups)
 
 
 BYZANTINE_LABEL = "(byzantine)"
-"""The mark of a device that the scenario lets lie."""
+"""The label that follows the index of a Byzantine device."""
 
 
 def format_device_index(device: int, liars: Collection[int]) -> str:
-    """Return the index of a device, with a mark if it lies."""
+    """Return the index of a device, labeled if it is one of the Byzantine devices in `liars`."""
     return f"{device} {BYZANTINE_LABEL}" if device in liars else str(device)
 
 
 def byzantine_sender_note(envelope: RawEnvelope, liars: Collection[int]) -> str:
-    """Return the mark to put behind a message if its sender lies, or else an empty text."""
-    return f" (device {envelope[2]} is byzantine)" if envelope[2] in liars else ""
+    """Return a note to append to a message if its sender is in `liars`, or else an empty string."""
+    _, _, sender, *_ = envelope
+    return f" (device {sender} is byzantine)" if sender in liars else ""
 
 
 class ConsolePrinter(Observer):
-    """Prints the events of a run to the terminal while it runs.
+    """An observer that prints the events of a run to the terminal as they happen.
 
-    Without `messages` only log lines, missing parts and failures are printed, without `logs` no log
-    lines. Without `reports` a failure of a device is one line, for programs that print the reports
-    at the end. The `liars` are marked. With `operations`, those of clients are printed too.
+    Unfinished parts of an exercise and failures of devices are always printed. The arguments select
+    the rest:
+
+    - `messages`: print messages, rounds, faults and the other events of the run.
+    - `reports`: print the full report of each failure. Otherwise a device's failure gets only its
+      headline and any other failure nothing, for programs that print the reports at the end.
+    - `logs`: print the lines that devices log.
+    - `operations`: along with `messages`, print the operations of clients.
     """
 
     byzantine_devices: Collection[int] = ()
+    """The devices to label as Byzantine."""
 
     def __init__(
         self,
@@ -97,93 +111,132 @@ class ConsolePrinter(Observer):
         logs: bool = True,
         operations: bool = False,
     ) -> None:
-        self._reports = reports
-        if messages and operations:
-            self.on_invoke = self.on_respond = self._on_operation
-            self.on_refuse = self._on_refuse
+        self._prints_reports = reports
+        # An observer gets only the events for which it has a method, so the options decide which
+        # methods exist.
         if logs:
             self.on_log = self._on_log
+        if messages and operations:
+            self.on_invoke = self._on_invoke
+            self.on_respond = self._on_respond
+            self.on_refuse = self._on_refuse
         if messages:
             self.on_send = self.on_receive = self.on_pick = self.on_delay = self._on_message
             self.on_lose = self.on_duplicate = self.on_corrupt = self._on_message
-            self.on_enter = self.on_leave = self.on_crash = self.on_restart = self._on_device
-            self.on_pause = self.on_resume = self.on_timeout = self._on_device
-            self.on_request, self.on_idle = self._on_request, self._on_idle
+            self.on_enter = self.on_leave = self.on_crash = self.on_restart = self._on_device_event
+            self.on_pause = self.on_resume = self.on_timeout = self._on_device_event
+            self.on_partition = self.on_heal = self._on_partition_or_heal
+            self.on_request = self._on_request
+            self.on_idle = self._on_idle
             self.on_live = self._on_live
             self.on_round = self._on_round
-            self.on_partition = self.on_heal = self._on_groups
             self.on_swap = self._on_swap
-            self.on_cut, self.on_switch = self._on_cut, self._on_switch
+            self.on_cut = self._on_cut
+            self.on_switch = self._on_switch
 
-    def _who(self, device: int) -> str:
+    def _device_name(self, device: int) -> str:
         return f"Device {format_device_index(device, self.byzantine_devices)}"
 
+    def _print_action(self, device: int, action: str) -> None:
+        """Print what a device does, such as ``Device 2 crashes``."""
+        _print_in_device_color(device, f"{self._device_name(device)} {action}")
+
     def _on_message(self, event: RawEvent) -> None:
+        """Print what happens to a message, such as ``Send Ping 0 -> 1``."""
         kind, _, device, envelope = event
-        text, why = safe_str(open_envelope(envelope)), format_fault_reason(envelope)
-        _say(
-            device,
-            f"{kind.capitalize()} {text}{why}{byzantine_sender_note(envelope, self.byzantine_devices)}",
-        )
+        message = safe_str(open_envelope(envelope))
+        reason = format_fault_reason(envelope)
+        note = byzantine_sender_note(envelope, self.byzantine_devices)
+        _print_in_device_color(device, f"{kind.capitalize()} {message}{reason}{note}")
 
-    def _on_device(self, event: RawEvent) -> None:
-        kind, _, device, how = event
-        deed = f"is {how}" if how and kind != "timeout" else DEVICE_EVENT_PHRASES[kind]
-        _say(device, f"{self._who(device)} {deed}")
+    def _on_device_event(self, event: RawEvent) -> None:
+        """Print an event that involves one device and no message, such as a crash."""
+        kind, _, device, detail = event
+        # The detail describes the device, such as how slow it is. A timeout's names its cause.
+        if detail and kind != "timeout":
+            self._print_action(device, f"is {detail}")
+        else:
+            self._print_action(device, DEVICE_EVENT_PHRASES[kind])
 
-    def _on_operation(self, event: RawEvent) -> None:
-        kind, _, device, subject = event
-        result = "is done" if subject is None else f"gets the result {safe_str(subject)}"
-        deed = f"invokes {safe_str(subject)}" if kind == "invoke" else result
-        _say(device, f"{self._who(device)} {deed}")
+    def _on_invoke(self, event: RawEvent) -> None:
+        _, _, device, invocation = event
+        self._print_action(device, f"invokes {safe_str(invocation)}")
+
+    def _on_respond(self, event: RawEvent) -> None:
+        _, _, device, result = event
+        if result is None:
+            self._print_action(device, "is done")
+        else:
+            self._print_action(device, f"gets the result {safe_str(result)}")
 
     def _on_refuse(self, event: RawEvent) -> None:
-        _say(event[2], f"{self._who(event[2])} {format_refusal(event[3])}")
+        _, _, device, reason = event
+        self._print_action(device, format_refusal(reason))
 
     def _on_request(self, event: RawEvent) -> None:
-        _say(event[2], f"{self._who(event[2])} is asked to {replace_unprintable(event[3])}")
+        _, _, device, request = event
+        self._print_action(device, f"is asked to {replace_unprintable(request)}")
 
     def _on_idle(self, event: RawEvent) -> None:
-        print(f"\t{event[3][:1].upper()}{event[3][1:]}")
+        """Print why a live run is waiting for the user."""
+        _, _, _, reason = event
+        sentence = reason[:1].upper() + reason[1:]  # `capitalize` would lowercase the rest
+        print(f"\t{sentence}")
 
     def _on_live(self, event: RawEvent) -> None:
-        print(colorize("## LIVE ##" if event[3] else "## ON TO THE END ##", "bold", sys.stdout))
+        _, _, _, is_live = event
+        _print_heading("LIVE" if is_live else "ON TO THE END")
 
     def _on_cut(self, event: RawEvent) -> None:
-        _say(event[2], f"{self._who(event[2])} records its state for snapshot {event[3]}")
+        _, _, device, snapshot_number = event
+        self._print_action(device, f"records its state for snapshot {snapshot_number}")
 
     def _on_switch(self, event: RawEvent) -> None:
-        _say(event[2], f"{self._who(event[2])} switches threads: {event[3]}")
+        _, _, device, description = event
+        self._print_action(device, f"switches threads: {description}")
 
     def _on_round(self, event: RawEvent) -> None:
-        print(colorize(f"## ROUND {event[3]} ##", "bold", sys.stdout))
+        _, _, _, round_number = event
+        _print_heading(f"ROUND {round_number}")
 
-    def _on_groups(self, event: RawEvent) -> None:
-        what = "PARTITION" if event[0] == "partition" else "HEALED"
-        print(colorize(f"## {what} {format_groups(event[3])} ##", "bold", sys.stdout))
+    def _on_partition_or_heal(self, event: RawEvent) -> None:
+        kind, _, _, groups = event
+        label = "PARTITION" if kind == "partition" else "HEALED"
+        _print_heading(f"{label} {format_groups(groups)}")
 
     def _on_swap(self, event: RawEvent) -> None:
-        print(colorize(f"## NOW {event[3].upper()} ##", "bold", sys.stdout))
+        """Print that the run has changed between sync and async."""
+        _, _, _, timing_model = event
+        _print_heading(f"NOW {timing_model.upper()}")
 
     def _on_log(self, event: RawEvent) -> None:
-        name = getattr(event[3], "name", "")
-        _say(event[2], f"{self._who(event[2])}{f' [{name}]' if name else ''}: {event[3]}")
+        _, _, device, line = event
+        prefix = self._device_name(device)
+        log_name = getattr(line, "name", "")  # only a `LogLine` has one
+        if log_name:
+            prefix += f" [{log_name}]"
+        _print_in_device_color(device, f"{prefix}: {line}")
 
     def on_todo(self, event: RawEvent) -> None:
         """Print which part of an exercise is not implemented yet."""
-        text, file, line = event[3]
+        _, _, _, (text, file, line) = event
         print(colorize(f"Not implemented yet: {text} ({file}, line {line})", "yellow", sys.stdout))
 
     def on_fail(self, event: RawEvent) -> None:
-        """Print why a device failed, to the standard error."""
-        if not self._reports and event[2] is None:
+        """Print a failure to standard error: its full report, or only its headline."""
+        _, _, device, failure = event
+        if not self._prints_reports and device is None:
             return
-        sys.stdout.flush()
-        text = event[3].text if self._reports else event[3].headline
+        sys.stdout.flush()  # so that the failure appears after the events that led to it
+        text = failure.text if self._prints_reports else failure.headline
         print(colorize(text, "red", sys.stderr), file=sys.stderr)
 
     on_fault = on_fail
 
 
-def _say(device: int, text: str) -> None:
+def _print_in_device_color(device: int, text: str) -> None:
     print(f"\t{colorize_for_device(text, device, sys.stdout)}")
+
+
+def _print_heading(text: str) -> None:
+    print(colorize(f"## {text} ##", "bold", sys.stdout))

@@ -1,10 +1,11 @@
-"""Actions: what a person has done to a run in steps, as plain data from which it is repeated.
+"""Actions: what the user has done while stepping, as plain data from which the run is replayed.
 
 An action is stored with the number of its step. A recording with actions therefore says whether
-operations count as steps (``operation_steps``); if it does not say so, only messages count.
+operations count as steps (``operation_steps``). If it does not say so, only messages count.
 
 A new action also needs its syntax in runs/stepping/action_syntax.py, its effect in
-simulation/faults/interventions.py or simulation/live/, and a menu entry in visualization/device_menu.py.
+simulation/faults/interventions.py or simulation/live/, and a menu entry in
+visualization/device_menu.py.
 """
 
 from __future__ import annotations
@@ -19,20 +20,31 @@ from emulators.base.usage_error import UsageError
 from emulators.scenarios.fault_kinds import FAULT_BY_ACTION
 
 Scalar = bool | int | float | str | None
-"""A value that can be put into a message, or given to a device."""
+"""A value that can be put into a message, or passed to a device."""
 LINK_BASE = 1_000_000
-"""The link between devices 2 and 5 is the subject 2 * LINK + 5 of an action."""
+"""Packs a link into the subject of an action: between devices 2 and 5 it is 2 * LINK_BASE + 5."""
 ACTION_KINDS = (
-    *("pick", "swap", *FAULT_BY_ACTION, "isolate", "release", "resume", "heal"),
-    *("cue", "request", "live", "end"),
+    "pick",
+    "swap",
+    *FAULT_BY_ACTION,
+    "isolate",
+    "release",
+    "resume",
+    "heal",
+    "cue",
+    "request",
+    "live",
+    "end",
 )
-"""The faults, what ends them, and the actions that are no fault."""
-_STORED = {*ACTION_KINDS, "deliver"} - {"isolate"}
-"""``deliver`` is the ``pick`` of a run that a search has found; ``isolate`` is a ``partition``."""
-_RULE = ("sender", "destination", "message", "seconds")
-_DETAILS = {
-    "lose": _RULE,
-    "hold": _RULE,
+"""The actions that cause a fault, those that end one, and those that have nothing to do with it."""
+_STORED_KINDS = {*ACTION_KINDS, "deliver"} - {"isolate"}
+"""The kinds that a recording may contain. ``deliver`` is the ``pick`` of a run that a search has
+found, and ``isolate`` is stored as a ``partition``.
+"""
+_RULE_DETAILS = ("sender", "destination", "message", "seconds")
+_DETAILS_BY_KIND: dict[str, tuple[str, ...]] = {
+    "lose": _RULE_DETAILS,
+    "hold": _RULE_DETAILS,
     "change": ("field", "value"),
     "crash": ("seconds",),
     "pause": ("seconds",),
@@ -41,120 +53,182 @@ _DETAILS = {
     "request": ("method", "arguments"),
     "move": ("destination",),
 }
+"""The optional fields of `Action` that each kind accepts."""
 
 
 @dataclass(frozen=True)
 class Action:
-    """An action of a person after `step` steps. Its `subject` is a message, a device or a link.
+    """Something that the user does to a run while stepping.
 
-    ``lose`` and ``hold`` without a subject are rules for what is sent from then on: by a `sender`,
-    to a `destination`, of the class `message`. After `seconds` a fault ends by itself. A `field`
-    may be the way to a part of one, as ``entries.0.term``.
-    The `method` of a ``request`` is its name.
+    ``lose`` and ``hold`` without a subject are rules. They apply to all messages sent from then on
+    that match `sender`, `destination` and `message`.
     """
 
     step: int
+    """The number of steps that come before the action."""
     kind: str
     subject: int = 0
+    """The message, device or link that the action applies to."""
     groups: tuple[tuple[int, ...], ...] = ()
     seconds: float | None = None
+    """How long the fault lasts until it ends by itself."""
     sender: int | None = None
     destination: int | None = None
     message: str = ""
+    """The name of the message class that a rule matches."""
     field: str = ""
+    """The field that ``change`` sets to `value`, or a path into one, as in ``entries.0.term``."""
     value: Scalar = None
     method: str = ""
+    """The method that a ``cue`` calls, or the name of a ``request``."""
     arguments: tuple[Scalar | tuple[Scalar, ...], ...] = ()
 
     @classmethod
     def create(cls, step: int, kind: str, subject: int = 0, **details: Any) -> Action:
-        """Create an action in the spelling in which it is stored. Raises `UsageError`."""
+        """Create an action, translating the user's word for it into the kind that is stored.
+
+        Raises `UsageError` for an unknown kind or invalid details.
+        """
         if kind not in ACTION_KINDS:
             raise UsageError(f"there is no action {kind!r}; choose from {', '.join(ACTION_KINDS)}")
-        if kind == "lose" and subject:
+        if kind == "lose" and subject:  # one message, rather than a rule
             kind = "drop"
         elif kind == "isolate":
-            kind, subject, details = "partition", 0, {"groups": [[subject]]} | details
-        elif kind == "cut" and details:
+            kind = "partition"
+            details = {"groups": [[subject]], **details}
+            subject = 0
+        elif kind == "cut" and details:  # groups of devices, rather than one link
             kind = "partition"
         return cls.parse((step, kind, subject, details))
 
     @classmethod
     def parse(cls, stored: Sequence[Any]) -> Action:
-        """Create an action from its entry in a recording. Raises `UsageError`."""
-        step, kind, subject, details = (*stored, {})[:4]
-        if kind not in _STORED:
+        """Create an action from its entry in a recording. Raises `UsageError` if it is invalid."""
+        step, kind, subject, *optional = stored
+        details = optional[0] if optional else {}
+        if kind not in _STORED_KINDS:
             raise UsageError(f"there is no action {kind!r}")
-        known = ("seconds",) if kind == "hold" and subject else _DETAILS.get(kind, ())
-        if unknown := [name for name in details if name not in known]:
-            raise UsageError(f"{kind} takes no {unknown[0]} here")
-        return cls(step, kind, subject, **(_checked(kind, details) if details else {}))
+
+        allowed = _DETAILS_BY_KIND.get(kind, ())
+        if kind == "hold" and subject:  # one message, rather than a rule
+            allowed = ("seconds",)
+        for name in details:
+            if name not in allowed:
+                raise UsageError(f"{kind} takes no {name} here")
+        if not details:
+            return cls(step, kind, subject)
+        return cls(step, kind, subject, **_normalize_details(kind, details))
 
     @property
     def details(self) -> dict[str, Any]:
-        """What the action has besides its subject, by name."""
-        given = ((name, getattr(self, name)) for name in _DETAILS.get(self.kind, ()))
-        return {name: value for name, value in given if value != getattr(Action, name)}
+        """The optional fields that this kind of action accepts and that are set, by name."""
+        details = {}
+        for name in _DETAILS_BY_KIND.get(self.kind, ()):
+            value = getattr(self, name)
+            default = getattr(Action, name)
+            if value != default:
+                details[name] = value
+        return details
 
     def to_json(self) -> tuple[Any, ...]:
         """Return the entry for a recording: step, kind, subject, and the details if it has any."""
         details = self.details
-        return (self.step, self.kind, self.subject, *([details] if details else []))
+        if details:
+            return (self.step, self.kind, self.subject, details)
+        return (self.step, self.kind, self.subject)
 
     @property
     def fault_name(self) -> str:
-        """The fault that an algorithm has to survive in this action, or an empty text."""
-        if self.kind == "pause":  # to the others, the messages of that device are late
+        """The fault that an algorithm must tolerate to survive this action, or an empty string."""
+        if self.kind == "pause":  # to the others, a paused device's messages are just late
             return "delay"
         if self.kind == "crash" and self.seconds is not None:
             return "restart"
-        return FAULT_BY_ACTION[self.kind].name if self.kind in FAULT_BY_ACTION else ""
+        if self.kind in FAULT_BY_ACTION:
+            return FAULT_BY_ACTION[self.kind].name
+        return ""
 
 
-def _checked(kind: str, details: dict[str, Any]) -> dict[str, Any]:
-    """Return the details of an action with the types that they have when they are read again."""
+def _normalize_details(kind: str, details: dict[str, Any]) -> dict[str, Any]:
+    """Validate the details of an action, and give them the types that they will have in a replay.
+
+    Raises `UsageError` for a detail of the wrong type, or one that a recording could not store.
+    """
     import msgspec
 
     try:
-        if "groups" in details:
-            details = details | {"groups": [[*group] for group in details["groups"]]}
+        if "groups" in details:  # these may be any iterables
+            details = {**details, "groups": [list(group) for group in details["groups"]]}
         action = msgspec.convert({"step": 0, "kind": kind, **details}, Action)
     except (msgspec.ValidationError, TypeError) as error:
         raise UsageError(f"{kind} cannot take that: {error}") from None
-    if not 0 <= (action.seconds or 0) <= MAX_DURATION:
+
+    if action.seconds is not None and not 0 <= action.seconds <= MAX_DURATION:
         raise UsageError(f"{kind} lasts from 0 to {MAX_DURATION:,} seconds, not {action.seconds:g}")
-    if not all(map(is_recordable, (action.value, *action.arguments))) or has_large_number(details):
+    values = (action.value, *action.arguments)
+    if not all(map(is_recordable, values)) or has_large_number(details):
         raise UsageError(f"{kind} cannot take such a large number")
     return action.details
 
 
 def is_recordable(value: object) -> bool:
-    """Return whether a value comes out of a recording as it went in."""
-    return all(map(_is_word, value)) if type(value) is tuple else _is_word(value)
+    """Return whether a value is a JSON scalar or a tuple of them, which a recording preserves."""
+    if type(value) is tuple:
+        return all(map(_is_json_scalar, value))
+    return _is_json_scalar(value)
 
 
-def _is_word(value: object) -> bool:
-    return isfinite(value) if type(value) is float else type(value) in (bool, int, str, type(None))
+def _is_json_scalar(value: object) -> bool:
+    if type(value) is float:
+        return isfinite(value)
+    return type(value) in (bool, int, str, type(None))
 
 
 def partition_sides(groups: Iterable[Iterable[int]], devices: Iterable[int]) -> list[list[int]]:
-    """Return the sides of a partition into groups; a single group is cut off from all others."""
+    """Return the sides of a partition. A single group is cut off from all the other `devices`."""
     sides = [sorted(group) for group in groups]
     if len(sides) == 1:
-        sides.append([device for device in devices if device not in sides[0]])
+        others = [device for device in devices if device not in sides[0]]
+        sides.append(others)
     return sides
 
 
 def combine_partitions(splits: Iterable[Sequence[Sequence[int]]]) -> list[list[int]]:
-    """Return the groups that some partitions make together. A device that none names is in none."""
-    sides = [{device: at for at, side in enumerate(split) for device in side} for split in splits]
-    left, groups = sorted({device for side in sides for device in side}), []
-    while left:
-        group = [left.pop(0)]
-        for member in group:
-            own = [(side, side[member]) for side in sides if member in side]
-            near = {other for other in left if all(side.get(other, at) == at for side, at in own)}
-            group += near
-            left = [other for other in left if other not in near]
+    """Return the groups of devices that remain connected under several simultaneous partitions.
+
+    Each item of `splits` is the list of sides of one partition. Two devices are in the same group
+    if they can reach each other, directly or through others. Devices that no partition names are
+    left out.
+    """
+    side_tables = [_index_sides(sides) for sides in splits]
+    ungrouped = sorted({device for side_of in side_tables for device in side_of})
+    groups = []
+    while ungrouped:
+        group = [ungrouped.pop(0)]
+        for member in group:  # breadth first: the group grows during the loop
+            reachable = _find_reachable(member, ungrouped, side_tables)
+            group.extend(reachable)
+            ungrouped = [device for device in ungrouped if device not in reachable]
         groups.append(sorted(group))
     return groups
+
+
+def _index_sides(sides: Sequence[Sequence[int]]) -> dict[int, int]:
+    """Map each device that a partition names to the index of its side."""
+    return {device: index for index, side in enumerate(sides) for device in side}
+
+
+def _find_reachable(
+    device: int, candidates: Iterable[int], side_tables: list[dict[int, int]]
+) -> set[int]:
+    """Return the `candidates` that no partition separates from `device`.
+
+    Each of `side_tables` maps the devices of one partition to their sides. A partition does not
+    affect the devices that it does not name.
+    """
+    reachable = set(candidates)
+    for side_of in side_tables:
+        if device in side_of:
+            side = side_of[device]
+            reachable = {other for other in reachable if side_of.get(other, side) == side}
+    return reachable

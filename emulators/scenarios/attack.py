@@ -1,4 +1,8 @@
-"""Attack: what an adversary has done to a run, as plain data from which the run is repeated."""
+"""Attacks: what an adversary has done to a run, as plain data from which the run is replayed.
+
+Recordings store the parts of an attack as arrays, so the order of their fields is part of the
+format. All times are in ticks.
+"""
 
 from __future__ import annotations
 
@@ -10,92 +14,108 @@ from emulators.scenarios.actions import Scalar
 from emulators.scenarios.fault_kinds import FAULT_BY_ATTACK
 
 _Count = Annotated[int, msgspec.Meta(ge=0)]
-_Kind = Annotated[str, msgspec.Meta(pattern=rf"\A(?:{'|'.join(FAULT_BY_ATTACK)})\Z")]
+_FaultKindName = Annotated[str, msgspec.Meta(pattern=rf"\A(?:{'|'.join(FAULT_BY_ATTACK)})\Z")]
 PartPath = tuple[str | int, ...]
-"""The way to a part of a message: a field, then attributes, keys or places in lists."""
+"""The path to a part of a message: a field, followed by attributes, keys or list indices."""
 CueArguments = tuple[Scalar | tuple[Scalar, ...], ...]
-"""What a cue may hand to a method."""
+"""The arguments that a cue can pass to a method."""
+
+_OMITTED_WHEN_UNSET = ("cues", "alarms", "stays_open", "latency", "recovery")
+"""The fields of an `Attack` that a recording leaves out if they have their default value."""
 
 
 class MessageName(NamedTuple):
-    """Name of a message that stays when others are left out: the third `Vote` from 0 to 1."""
+    """Identifies a message, such as the third `Vote` from device 0 to device 1.
+
+    Unlike a serial number, this stays valid when unrelated messages are removed from a run.
+    """
 
     sender: _Count
     destination: _Count
     kind: str
+    """The name of the message's class."""
     number: _Count
 
 
 class ForgedMessage(NamedTuple):
-    """A message of a `kind` that a liar makes up: its `parts` are the fields, each with its value.
-
-    One that is `like` a message of the run has the fields of that, but for these `parts`, and for
-    the lists that are `shortened` by their last item.
-    """
+    """A message that a Byzantine device makes up, from scratch or from a real message."""
 
     sender: _Count
     destination: _Count
     kind: str
+    """The name of the message's class."""
     parts: tuple[tuple[PartPath, Scalar], ...] = ()
+    """The fields with their values. With `like`, only the parts that differ from that message."""
     like: MessageName | None = None
+    """The message of the run whose fields are copied."""
     shortened: tuple[PartPath, ...] = ()
+    """The lists in the copied fields that lose their last item."""
 
 
 class Fault(NamedTuple):
-    """One fault. It happens `at` a time in ticks, or else when its `message` is sent.
+    """One fault of an attack. It happens `at` a certain time, or else when `message` is sent."""
 
-    After `lasts` ticks a held message goes on, a partition heals, a crashed device restarts;
-    with `NEVER`, that happens when the attack has healed. ``time_out`` is at most `lasts` early.
-    ``change`` puts a `value` into the part at `path`; ``shorten`` drops the last item of that part.
-    ``invent`` sends an `invention`. ``switch`` happens at a switch `point` of the device's threads.
-    """
-
-    kind: _Kind
+    kind: _FaultKindName
     at: _Count | None = None
     lasts: _Count | None = None
+    """How long until a held message moves on, a partition heals, or a crashed device restarts. With
+    `NEVER`, that happens when the whole attack heals. A ``time_out`` is at most this much early.
+    """
     message: MessageName | None = None
     device: _Count = 0
     groups: tuple[tuple[_Count, ...], ...] = ()
     path: PartPath = ()
+    """The part of the message that ``change`` sets to `value`, or whose last item ``shorten``
+    drops.
+    """
     value: Scalar = None
     invention: ForgedMessage | None = None
+    """The message that ``invent`` sends."""
     point: _Count = 0
+    """The switch point of the device's threads at which a ``switch`` happens."""
 
     @property
     def is_complete(self) -> bool:
-        """Whether it says when it happens, and to what."""
+        """Whether the fault has the fields that say when it happens, and to what."""
         if self.kind == "invent":
             return self.at is not None and self.invention is not None
         if self.kind == "switch":
             return self.point > 0
-        is_timed = self.at is not None and not FAULT_BY_ATTACK[self.kind].affects_message
-        return is_timed or self.message is not None
+        if self.message is not None:
+            return True
+        return self.at is not None and not FAULT_BY_ATTACK[self.kind].affects_message
 
 
 class AttackStep(NamedTuple):
-    """One step of a device with a clock of its own, on which `wait` ticks pass first.
+    """One step of a device, in a run where each device has a clock of its own.
 
-    ``receive``: the `messages` arrive, by their numbers; one that has arrived before is repeated.
-    ``wake``: the wait is over as soon as the device does something.
-    ``cue``: the device calls a `method` of its own, as for a `Cue`.
-    With `sends`, the device crashes right after it has sent so many messages.
-    An `invention` is sent first, and arrives before the `messages`. Each of the `switches` between
-    threads has its switch point, counted from the beginning of the step, and the ticks it lasts.
+    These kinds need an explanation:
+
+    - ``receive``: the `messages` arrive.
+    - ``wake``: the `wait` ends as soon as the device does something.
+    - ``cue``: the device calls its `method` with the `arguments`, as for a `Cue`.
     """
 
     kind: Literal["receive", "wake", "crash", "restart", "cue"]
     device: _Count
     wait: _Count = 0
+    """The time that passes on the device's clock before the step."""
     messages: tuple[_Count, ...] = ()
+    """The numbers of the messages that arrive. One that has arrived before is duplicated."""
     sends: _Count = 0
+    """If not 0, the device crashes right after it has sent this many messages."""
     invention: ForgedMessage | None = None
+    """A forged message that is sent first, and arrives before the `messages`."""
     switches: tuple[tuple[_Count, _Count], ...] = ()
+    """For each switch between threads, its switch point, counted from the start of the step, and
+    its duration.
+    """
     method: str = ""
     arguments: CueArguments = ()
 
 
 class Cue(NamedTuple):
-    """One cue: `at` a time in ticks, a device calls a `method` of its own."""
+    """Makes a device call one of its own methods at a certain time."""
 
     at: _Count
     device: _Count
@@ -104,54 +124,74 @@ class Cue(NamedTuple):
 
 
 class Attack(NamedTuple):
-    """The `faults` of a run with one clock, or all `steps` of a run with a clock for each device.
+    """Everything that an adversary does to a run.
 
-    At `healed` all faults end, but for lies and for crashes without a restart. At `end` the run is
-    cut off; one that `stays_open` does not end before. At the `alarms` nothing happens, but rounds
-    go on. Until it has healed, each message takes the same `latency`, if that is set. The run
-    reaches its limit of time `recovery` ticks after that, unless its own limit comes sooner.
+    If all devices share one clock, the attack lists its `faults`. If each device has a clock of its
+    own, the attack lists all `steps` of the run.
     """
 
     faults: tuple[Fault, ...] = ()
     steps: tuple[AttackStep, ...] | None = None
     healed: _Count | None = None
+    """When all faults end, except for lies and for crashes without a restart."""
     end: _Count | None = None
+    """When the run is cut off."""
     cues: tuple[Cue, ...] = ()
     alarms: tuple[_Count, ...] = ()
+    """Times at which nothing happens, but up to which the rounds go on."""
     stays_open: bool = False
+    """Whether the run is kept from finishing before `end`."""
     latency: _Count = 0
+    """If not 0, how long every message takes until the attack has healed."""
     recovery: _Count = 0
+    """How long after the healing the run reaches its time limit, unless its own comes sooner."""
 
     def to_json(self) -> dict[str, Any]:
-        """Return this attack as values for a recording."""
-        fields = self._asdict() | {"faults": tuple(map(_trimmed, self.faults))}
-        fields["steps"] = self.steps and tuple(map(_trimmed, self.steps))
-        return {name: value for name, value in fields.items() if value or name not in _ONLY_IF_SET}
+        """Return this attack in the form in which a recording stores it."""
+        stored = self._asdict()
+        stored["faults"] = tuple(map(_trim_unused_fields, self.faults))
+        if self.steps is not None:
+            stored["steps"] = tuple(map(_trim_unused_fields, self.steps))
+        for name in _OMITTED_WHEN_UNSET:
+            if not stored[name]:
+                del stored[name]
+        return stored
 
     @classmethod
     def parse(cls, plain: dict[str, Any]) -> Attack:
-        """Create an attack from the values in a recording. Raises `msgspec.ValidationError`."""
+        """Create an attack from the result of `to_json`. Raises `msgspec.ValidationError`."""
+        # msgspec reads a named tuple from a list, not from a dictionary.
         values = [plain.get(name, default) for name, default in cls._field_defaults.items()]
         return msgspec.convert(values, cls)
 
     def is_valid_for(self, number_of_devices: int) -> bool:
-        """Return whether the attack is complete, and names only devices that there are."""
-        if self.steps is not None and (self.cues or self.alarms or self.stays_open):
+        """Return whether the attack is consistent and complete, and names only existing devices."""
+        needs_shared_clock = self.cues or self.alarms or self.stays_open
+        if self.steps is not None and needs_shared_clock:
             return False
-        named = [step.device for step in self.steps or ()] + [cue.device for cue in self.cues]
+        if not all(fault.is_complete for fault in self.faults):
+            return False
+        return max(self._named_devices(), default=0) < number_of_devices
+
+    def _named_devices(self) -> list[int]:
+        """Return the devices that this attack's cues, faults, steps and forged messages name."""
+        devices = [cue.device for cue in self.cues]
         for fault in self.faults:
-            named += [fault.device, *(device for group in fault.groups for device in group)]
-        inventions = [fault.invention for fault in self.faults]
-        inventions += [step.invention for step in self.steps or ()]
-        named += [device for made in inventions if made for device in made[:2]]
-        is_complete = all(fault.is_complete for fault in self.faults)
-        return is_complete and max(named, default=0) < number_of_devices
+            for group in fault.groups:
+                devices.extend(group)
+
+        steps = self.steps or ()
+        faults_and_steps: list[Fault | AttackStep] = [*self.faults, *steps]
+        for item in faults_and_steps:
+            devices.append(item.device)
+            if item.invention is not None:
+                devices += [item.invention.sender, item.invention.destination]
+        return devices
 
 
-def _trimmed(part: Fault | AttackStep) -> tuple[Any, ...]:
-    """Return a fault or a step without its last fields, if it has nothing in them."""
-    usual = part._fields.index("invention")
-    return part if any(part[usual:]) else part[:usual]
-
-
-_ONLY_IF_SET = ("cues", "alarms", "stays_open", "latency", "recovery")
+def _trim_unused_fields(fault_or_step: Fault | AttackStep) -> tuple[Any, ...]:
+    """Drop the trailing fields, from `invention` on, if none of them is set."""
+    first_optional = fault_or_step._fields.index("invention")
+    if any(fault_or_step[first_optional:]):
+        return fault_or_step
+    return fault_or_step[:first_optional]

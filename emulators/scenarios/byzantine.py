@@ -1,4 +1,8 @@
-"""Byzantine devices: they send wrong messages, or run a class of the instructor."""
+"""The behaviors of Byzantine devices, which drop, alter or forge messages.
+
+Most extend `Liar`, which sits between a student's unchanged device and the network. A scenario
+selects one in its ``[[byzantine]]`` table, either by a name in `BEHAVIOURS` or as a class.
+"""
 
 from __future__ import annotations
 
@@ -51,16 +55,20 @@ class Liar:
 
 
 class _Silent(Liar):
-    """Byzantine device that omits messages."""
+    """A Byzantine device that omits messages."""
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
-        return [] if self.choices.random() < self.probability else [message]
+        """Drop the message with the scenario's probability."""
+        if self.choices.random() < self.probability:
+            return []
+        return [message]
 
 
 class _Corrupter(Liar):
-    """Byzantine device that replaces one field of a message by another value of the same type."""
+    """A Byzantine device that gives one field of a message another value of the same type."""
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
+        """Corrupt a random field of the message with the scenario's probability."""
         if self.choices.random() < self.probability:
             names = [name for name in vars(message) if name not in ("_source", "_destination")]
             if names:
@@ -70,31 +78,42 @@ class _Corrupter(Liar):
 
 
 class _Equivocator(_Corrupter):
-    """Byzantine device that sends corrupted messages to odd indices, correct ones to the others."""
+    """A Byzantine device that tells different devices different things."""
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
-        to = message.destination
-        return super().sends(message) if isinstance(to, int) and to % 2 else [message]
+        """Corrupt messages to odd-numbered devices, and leave the others as they are."""
+        destination = message.destination
+        if isinstance(destination, int) and destination % 2 == 1:
+            return super().sends(message)
+        return [message]
 
 
 class _Anything(Liar):
-    """Byzantine device that sends each message unchanged, changed, or not at all.
+    """A Byzantine device that sends each message unchanged, changed, or not at all.
 
-    With this behaviour the model checker explores all lies.
+    Every option is a random decision, so the model checker explores all possible lies.
     """
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
+        """Drop the message, or give any of its fields one of the scenario's `values`."""
         if message.destination == self.index:
             return [message]
         if self.choices.below(2):
             return []
         for name, value in list(vars(message).items()):
-            known = self.values.get(f"{type(message).__name__}.{name}", ())
-            others = [other for other in known if type(other) is not type(value) or other != value]
-            chosen = self.choices.below(1 + len(others)) if others else 0
-            if chosen:
-                setattr(message, name, others[chosen - 1])
+            alternatives = self._find_alternatives(message, name, value)
+            if not alternatives:
+                continue
+            choice = self.choices.below(1 + len(alternatives))  # 0 keeps the true value
+            if choice > 0:
+                setattr(message, name, alternatives[choice - 1])
         return [message]
+
+    def _find_alternatives(self, message: MessageStub, name: str, value: Any) -> list[Any]:
+        """Return the values that the scenario lists for a field, except its current `value`."""
+        candidates = self.values.get(f"{type(message).__name__}.{name}", ())
+        # Types are compared too, because 1 == True.
+        return [other for other in candidates if type(other) is not type(value) or other != value]
 
 
 ANYTHING = "anything"
@@ -106,44 +125,63 @@ BEHAVIOURS: dict[str, type[Liar]] = {
 }
 
 
-_NAMES = ("value", "_value")
-_NO_CONTENT = re.compile(
+_PAYLOAD_NAMES = ("value", "_value")
+_METADATA_NAME = re.compile(
     r"source|destination|sender|round|phase|step|stage|type|kind|tag|king$|id$"
 )
-"""Names of fields that say where a message belongs."""
-_PATIENCE = 3
+"""Matches the names of fields that say where a message belongs, rather than what it says."""
+_MAX_QUIET_ROUNDS = 3
+"""After this many rounds in a row without a message, a `Pretender` stops."""
 
 
 def set_payload(
     message: MessageStub, word: int, values: Mapping[str, tuple[Any, ...]] = Liar.values
 ) -> MessageStub:
-    """Set what a message is about, such as its vote, to `word`, which is 0 or 1.
+    """Set the payload of a message, such as a vote, to `word`, which is 0 or 1. Return the message.
 
-    With `values`, each field that they name gets the first or the last of its values. Otherwise it
-    is the field `value`, or else the only number that does not say where the message belongs.
+    If the scenario lists `values` for some fields, those fields are the payload. Each gets the
+    first of its values for 0, and the last for 1. Otherwise the payload field is guessed.
     """
     fields = vars(message)
-    if values:
-        for name, value in fields.items():
-            if known := values.get(f"{type(message).__name__}.{name}"):
-                fields[name] = _replaced(value, known[-word])
+    if not values:
+        for name in _guess_payload_fields(fields):
+            setattr(message, name, _substitute(fields[name], word))
         return message
-    names = [name for name in _NAMES if name in fields]
-    if not names and not is_replaying_first_release():
-        numbers = [
-            one for one in fields if type(fields[one]) is int and not _NO_CONTENT.search(one)
-        ]
-        names = numbers if len(numbers) == 1 else []
-    for name in names:
-        setattr(message, name, _replaced(fields[name], word))
+
+    for name, value in fields.items():
+        candidates = values.get(f"{type(message).__name__}.{name}")
+        if candidates:
+            replacement = candidates[-1] if word else candidates[0]
+            fields[name] = _substitute(value, replacement)
     return message
 
 
-def _replaced(value: Any, word: Any) -> Any:
-    """Return `word` in place of a value of its type; in a list or tuple, replace the last item."""
+def _guess_payload_fields(fields: dict[str, Any]) -> list[str]:
+    """Return the names of the fields that hold a message's payload.
+
+    That is the field `value`, or else the only integer that is not metadata such as a round number.
+    """
+    names = [name for name in _PAYLOAD_NAMES if name in fields]
+    if names or is_replaying_first_release():  # that release knew only the field `value`
+        return names
+    integer_fields = [
+        name
+        for name, value in fields.items()
+        if type(value) is int and not _METADATA_NAME.search(name)
+    ]
+    return integer_fields if len(integer_fields) == 1 else []
+
+
+def _substitute(value: Any, replacement: Any) -> Any:
+    """Return `replacement` if it has the type of `value`, and otherwise `value` itself.
+
+    In a non-empty list or tuple, the substitution applies to the last item.
+    """
     if isinstance(value, (list, tuple)) and value:
-        return type(value)((*value[:-1], _replaced(value[-1], word)))
-    return word if type(value) is type(word) else value
+        *leading_items, last_item = value
+        items = (*leading_items, _substitute(last_item, replacement))
+        return type(value)(items)
+    return replacement if type(value) is type(replacement) else value
 
 
 class TwoFaced(Liar):
@@ -160,20 +198,21 @@ class Stubborn(Liar):
     """A Byzantine device that sends 1 to all devices, regardless of what it receives."""
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
-        """Return the message with the value 1."""
-        return [
-            message if message.destination == self.index else set_payload(message, 1, self.values)
-        ]
+        """Return the message, with the value 1 if it is for another device."""
+        if message.destination != self.index:
+            set_payload(message, 1, self.values)
+        return [message]
 
 
 class Divider(Liar):
     """A Byzantine device that sends 0 to even-numbered devices and 1 to odd-numbered ones."""
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
-        """Return the message with the value that its destination is to hear."""
-        to = message.destination
-        is_other = isinstance(to, int) and to != self.index
-        return [set_payload(message, to % 2, self.values) if is_other else message]
+        """Return the message; for another device, its value becomes the parity of that index."""
+        destination = message.destination
+        if isinstance(destination, int) and destination != self.index:
+            set_payload(message, destination % 2, self.values)
+        return [message]
 
 
 class DoubleVoter(Divider):
@@ -182,8 +221,11 @@ class DoubleVoter(Divider):
     """
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
-        """Return the lie of a `Divider` twice."""
-        return super().sends(message) * (1 if message.destination == self.index else 2)
+        """Return the message of a `Divider`, twice if it is for another device."""
+        messages = super().sends(message)
+        if message.destination == self.index:
+            return messages
+        return messages * 2
 
 
 class Pretender(Device):
@@ -192,24 +234,33 @@ class Pretender(Device):
     """
 
     def run(self) -> None:
-        """Send false messages until nothing has arrived for some rounds."""
-        quiet = 0
-        while quiet < _PATIENCE:
+        """Answer each round's messages with lies, until nothing has arrived for a few rounds."""
+        quiet_rounds = 0
+        while quiet_rounds < _MAX_QUIET_ROUNDS:
             self.medium.wait_for_next_round()
-            heard = self.medium.receive_all()
-            quiet = 0 if heard else quiet + 1
-            for other in self.medium.ids if heard else ():
+            received = self.medium.receive_all()
+            if not received:
+                quiet_rounds += 1
+                continue
+            quiet_rounds = 0
+            for other in self.medium.ids:
                 if other != self.index:
-                    self.lie_to(other, heard[-1])
+                    self.lie_to(other, received[-1])
 
     def lie_to(self, other: int, message: MessageStub) -> None:
-        """Send a copy of a received message with this device as its source and a random value."""
-        message.source, message.destination = self.index, other
-        self.medium.send(set_payload(message, self.medium._emulator.draw(2), self._values()))
+        """Send a received message on to `other`, as this device's own and with a random value."""
+        message.source = self.index
+        message.destination = other
+        set_payload(message, self.medium._emulator.draw(2), self._scenario_values())
+        self.medium.send(message)
 
-    def _values(self) -> dict[str, tuple[Any, ...]]:
-        """Return the `values` that the scenario has for this class."""
+    def _scenario_values(self) -> dict[str, tuple[Any, ...]]:
+        """Return the `values` of the scenario's ``[[byzantine]]`` tables that name this class."""
         injector = getattr(self.medium._emulator, "fault_injector", None)
-        failures = injector.network.byzantine if injector is not None else ()
-        own = (failure for failure in failures if failure.kind is type(self))
-        return {name: known for failure in own for name, known in failure.values}
+        if injector is None:
+            return {}
+        values: dict[str, tuple[Any, ...]] = {}
+        for table in injector.network.byzantine:
+            if table.kind is type(self):
+                values.update(table.values)
+        return values

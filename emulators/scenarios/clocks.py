@@ -1,4 +1,4 @@
-"""The table ``[[clock]]`` of a scenario, and the clocks that it gives to the devices of a run."""
+"""The ``[[clock]]`` table of a scenario, which gives devices clocks that are off or drift."""
 
 from __future__ import annotations
 
@@ -16,41 +16,50 @@ from emulators.scenarios.config_table import (
     read_devices,
 )
 
-_MOST_DRIFT = 0.9
+_MAX_DRIFT = 0.9
 
 _read_offset = number_or_range(MAX_DURATION, "seconds up to a billion either way", "[-1, 1]")
 _read_drift = number_or_range(
-    _MOST_DRIFT, f"a rate from -{_MOST_DRIFT} to {_MOST_DRIFT} (0.02 is 2 % fast)", "[-0.02, 0.02]"
+    _MAX_DRIFT, f"a rate from -{_MAX_DRIFT} to {_MAX_DRIFT} (0.02 is 2 % fast)", "[-0.02, 0.02]"
 )
 
 
 @dataclass(frozen=True)
 class ClockRule(ConfigTable):
-    """Clocks of some `devices` (None: all), `offset` seconds ahead and too fast by `drift`."""
+    """How the clocks of some devices deviate. From a range, each device draws its own value."""
 
     devices: tuple[int, ...] | None = config_field(read_devices, None, key="device")
+    """The devices that get such a clock, or None for all."""
     offset: float | NumberRange = config_field(_read_offset, 0.0)
+    """How many seconds the clock is ahead."""
     drift: float | NumberRange = config_field(_read_drift, 0.0)
+    """How much too fast the clock runs: 0.02 is 2 percent."""
 
     def draw_clock(self, seed: int, device: int) -> DriftingClock:
-        """Return the clock of a device in a run.
+        """Return the clock that a device has in the run with this seed.
 
-        It follows from the seed alone: it takes no decision of the run, and each process of a run
-        and each replay find the same one.
+        The clock depends only on the seed and the device, and takes none of the run's random
+        decisions. Every process of a run, and every replay, therefore gets the same one.
         """
-        luck = Random(f"clock {seed} {device}")
-        offset, drift = (
-            luck.uniform(*value) if isinstance(value, tuple) else value
-            for value in (self.offset, self.drift)
-        )
+        rng = Random(f"clock {seed} {device}")
+        offset = _draw_number(self.offset, rng)
+        drift = _draw_number(self.drift, rng)
         return DriftingClock(offset, drift)
 
 
+def _draw_number(value: float | NumberRange, rng: Random) -> float:
+    """Draw a number from a range. A single number is returned as it is."""
+    if isinstance(value, tuple):
+        low, high = value
+        return rng.uniform(low, high)
+    return value
+
+
 def draw_clocks(rules: Sequence[ClockRule], devices: int, seed: int) -> dict[int, DriftingClock]:
-    """Return the clocks of the devices that the rules name; the last rule that fits counts."""
-    named = {
-        device: rule
-        for rule in rules
-        for device in (range(devices) if rule.devices is None else rule.devices)
-    }
-    return {device: rule.draw_clock(seed, device) for device, rule in named.items()}
+    """Return the clocks of the devices that the rules cover, by index. The last rule wins."""
+    rule_by_device = {}
+    for rule in rules:
+        covered = range(devices) if rule.devices is None else rule.devices
+        for device in covered:
+            rule_by_device[device] = rule
+    return {device: rule.draw_clock(seed, device) for device, rule in rule_by_device.items()}

@@ -1,13 +1,14 @@
-"""Typed fields of a scenario file: each value is checked while it is read.
+"""Reads the tables of a scenario file into dataclasses, validating each value on the way.
 
-A table of the file becomes a frozen dataclass that extends `ConfigTable` and declares each key with
-`config_field`: the function that reads its value, and the default. Such a function raises
-`InvalidValue` with what is allowed; the user sees one line with the place, the value and that text.
+A table becomes a frozen dataclass that extends `ConfigTable`. It declares each key with
+`config_field`, which takes a default and a reader: a function that validates and converts the
+value. A reader raises `InvalidValue` to say what is allowed. The user then sees one line with the
+location, the value and that text.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import MISSING, Field, field, fields
 from typing import TYPE_CHECKING, Any
 
@@ -20,15 +21,21 @@ if TYPE_CHECKING:
 
 
 ValueReader = Callable[[Any], Any]
-"""Checks a value of a scenario file and returns it in the type of its field."""
+"""A function that validates a value from a scenario file, and converts it to its field's type."""
+
+_MAX_REPR_LENGTH = 60
 
 
 class InvalidValue(ValueError):
-    """Raised for a value that its key does not allow; the text says what is allowed."""
+    """Raised for a value that its key does not allow. The text completes "VALUE is not …"."""
 
 
 def config_field(read: ValueReader, default: Any = MISSING, key: str = "") -> Any:
-    """Declare a dataclass field that is read from the key `key` of a scenario file."""
+    """Declare a field of a `ConfigTable`, whose value is validated and converted by `read`.
+
+    Without a `default`, the key is required. `key` is its name in the file, if that differs from
+    the name of the field.
+    """
     return field(default=default, metadata={"read": read, "key": key})
 
 
@@ -38,87 +45,111 @@ def config_key(declared: Field[Any]) -> str:
 
 
 class ConfigTable:
-    """Base class for a table of a scenario file: a frozen dataclass of hashable values."""
+    """The base class for the tables of a scenario file: frozen dataclasses of hashable values."""
 
     @classmethod
     def read(cls, table: Any, where: str) -> Self:
-        """Create the object from a table of a scenario file; check all keys and values.
+        """Create an instance from a table of a scenario file, validating all keys and values.
 
-        Raises `UsageError`, which names the table as `where` does.
+        Raises `UsageError` for an invalid table. The error message calls the table `where`.
         """
         if isinstance(table, cls):
             return table
         if not isinstance(table, Mapping):
             raise UsageError(f"{where}: {short_repr(table)} is not a table of keys and values")
-        known = {config_key(declared): declared for declared in _keys_of(cls)}
-        for key in table:
-            if key not in known:
-                hint = closest_match(str(key), known)
-                advice = f" (did you mean {hint}?)" if hint else f"; choose from {', '.join(known)}"
-                raise UsageError(f"{where}: unknown key {key}{advice}")
+
+        field_by_key = _fields_by_key(cls)
+        _reject_unknown_keys(table, field_by_key, where)
         values = {
             declared.name: _read_field(declared, table[key], f"{where}, {key}")
-            for key, declared in known.items()
+            for key, declared in field_by_key.items()
             if key in table
         }
-        for key, declared in known.items():
+        for key, declared in field_by_key.items():
             if key not in table and declared.default is MISSING:
                 raise UsageError(f"{where}: the key {key} is missing")
-        made = cls(**values)
-        problem = made.validation_error()
+
+        instance = cls(**values)
+        problem = instance.validation_error()
         if problem:
             raise UsageError(f"{where}: {problem}")
-        return made
+        return instance
 
     def validation_error(self) -> str:
-        """Return an error if values of this table contradict each other, or an empty text."""
+        """Return an error if the values contradict each other, or else an empty string.
+
+        Subclasses override this for checks that involve more than one key.
+        """
         return ""
 
     def plain(self) -> dict[str, Any]:
         """Return the keys and values as a dictionary for JSON or TOML, omitting keys that have
         their default value.
         """
-        return {
-            config_key(declared): _plain(getattr(self, declared.name))
-            for declared in _keys_of(type(self))
-            if getattr(self, declared.name) != declared.default
-        }
+        table = {}
+        for key, declared in _fields_by_key(type(self)).items():
+            value = getattr(self, declared.name)
+            if value != declared.default:
+                table[key] = _serialize(value)
+        return table
 
 
-def _keys_of(table: type) -> list[Field[Any]]:
-    """Return the fields of a table that a file can have."""
-    return [declared for declared in fields(table) if declared.metadata]
+def _fields_by_key(table_class: type) -> dict[str, Field[Any]]:
+    """Return the fields that a class declares with `config_field`, by their key in the file."""
+    return {config_key(declared): declared for declared in fields(table_class) if declared.metadata}
+
+
+def _reject_unknown_keys(table: Mapping[Any, Any], known_keys: Collection[str], where: str) -> None:
+    """Raise `UsageError` for the first key of a table that is not among `known_keys`."""
+    for key in table:
+        if key not in known_keys:
+            hint = closest_match(str(key), known_keys)
+            if hint:
+                raise UsageError(f"{where}: unknown key {key} (did you mean {hint}?)")
+            raise UsageError(f"{where}: unknown key {key}; choose from {', '.join(known_keys)}")
 
 
 def _read_field(declared: Field[Any], value: Any, where: str) -> Any:
-    if isinstance(value, ConfigTable):
+    """Apply a field's reader to a value. Its errors become a `UsageError` that says `where`."""
+    if isinstance(value, ConfigTable):  # it has been read already
         return value
+    read = declared.metadata["read"]
     try:
-        return declared.metadata["read"](value)
+        return read(value)
     except InvalidValue as error:
         raise UsageError(f"{where}: {short_repr(value)} is not {error}") from None
     except UsageError as error:
         raise UsageError(f"{where}: {error}") from None
 
 
-def _plain(value: Any) -> Any:
+def _serialize(value: Any) -> Any:
+    """Convert the value of a field for JSON or TOML: tables to dictionaries, tuples to lists."""
     if isinstance(value, ConfigTable):
         return value.plain()
-    return [_plain(item) for item in value] if isinstance(value, tuple) else value
+    if isinstance(value, tuple):
+        return [_serialize(item) for item in value]
+    return value
 
 
 def short_repr(value: Any) -> str:
-    """Return a value as text of at most 60 characters, for error messages."""
+    """Return the `repr` of a value, shortened if necessary to fit into an error message."""
     text = repr(value)
-    return text if len(text) <= 60 else f"{text[:57]}..."
+    if len(text) <= _MAX_REPR_LENGTH:
+        return text
+    return text[: _MAX_REPR_LENGTH - len("...")] + "..."
 
 
-# -- functions that read one value
+# -- readers of single values
+
+
+def _is_number(value: object) -> bool:
+    """Return whether a value is an int or a float. Python's bool is an int, but does not count."""
+    return isinstance(value, (int, float)) and not isinstance(value, bool)
 
 
 def read_probability(value: Any) -> float:
     """Check that a value is a probability, and return it."""
-    if isinstance(value, bool) or not isinstance(value, (int, float)) or not 0 <= value <= 1:
+    if not _is_number(value) or not 0 <= value <= 1:
         raise InvalidValue("a probability from 0 to 1")
     return float(value)
 
@@ -138,52 +169,56 @@ def read_string(value: Any) -> str:
 
 
 def one_of(*names: str) -> ValueReader:
-    """Return a function that checks that a value is one of these words."""
+    """Return a reader that accepts only these words."""
 
     def read(value: Any) -> str:
-        if value in names and isinstance(value, str):
-            return value
-        hint = closest_match(value, names) if isinstance(value, str) else ""
-        advice = f" (did you mean {hint}?)" if hint else ""
+        advice = ""
+        if isinstance(value, str):
+            if value in names:
+                return value
+            hint = closest_match(value, names)
+            if hint:
+                advice = f" (did you mean {hint}?)"
         raise InvalidValue(f"one of {', '.join(names)}{advice}")
 
     return read
 
 
 def number_between(low: float, high: float = float("inf")) -> ValueReader:
-    """Return a function that checks that a value is a number within these bounds."""
+    """Return a reader for numbers from `low` to `high` inclusive, but never above `MAX_NUMBER`."""
 
     def read(value: Any) -> float:
-        is_number = not isinstance(value, bool) and isinstance(value, (int, float))
-        if not is_number or not low <= value <= min(high, MAX_NUMBER):
-            upper = "up" if high == float("inf") else f"to {high:g}"
-            raise InvalidValue(f"a number from {low:g} {upper}")
-        return float(value)
+        if _is_number(value) and low <= value <= min(high, MAX_NUMBER):
+            return float(value)
+        if high == float("inf"):
+            raise InvalidValue(f"a number from {low:g} up")
+        raise InvalidValue(f"a number from {low:g} to {high:g}")
 
     return read
 
 
 NumberRange = tuple[float, float]
-"""The lowest and the highest value of a number that is drawn."""
+"""The lowest and the highest value of a number that is drawn at random."""
 
 
 def number_or_range(most: float, allowed: str, example: str) -> ValueReader:
-    """Return a function that reads a number or ``[low, high]``, within `most` on either side of 0.
+    """Return a reader for a number or a range ``[low, high]``, each from `-most` to `most`.
 
-    `allowed` says that in words, and `example` shows a range.
+    For the error message, `allowed` describes the valid numbers, and `example` shows a valid range.
     """
     read_number = number_between(-most, most)
+    expected = f"{allowed}, or a range from low to high, such as {example}"
 
     def read(value: Any) -> float | NumberRange:
         try:
             if not isinstance(value, (list, tuple)):
                 return float(read_number(value))
             low, high = map(read_number, value)
-            if low <= high:
-                return low, high
-        except ValueError:
-            pass
-        raise InvalidValue(f"{allowed}, or a range from low to high, such as {example}")
+        except ValueError:  # an invalid number, or a list that is not a pair
+            raise InvalidValue(expected) from None
+        if low > high:
+            raise InvalidValue(expected)
+        return low, high
 
     return read
 
@@ -210,28 +245,33 @@ def read_device(value: Any) -> DeviceChoice:
 
 
 def read_devices(value: Any) -> tuple[int, ...] | None:
-    """Read some devices: an index, a list of them, or ``all``, which becomes None."""
+    """Read a selection of devices: an index, a list of indices, or ``all``, which becomes None."""
     if value == "all":
         return None
+    indices = value if isinstance(value, (list, tuple)) else [value]
     try:
-        several = value if isinstance(value, (list, tuple)) else (value,)
-        return tuple(map(read_index, several))
+        return tuple(map(read_index, indices))
     except InvalidValue:
         raise InvalidValue('the index of a device, a list of them, or "all"') from None
 
 
 def list_of(read_table: Callable[[Any, str], Any], name: str) -> ValueReader:
-    """Return a function that reads all tables with the header ``[[name]]``."""
+    """Return a reader for the list of tables with the header ``[[name]]``.
+
+    `read_table` gets each table, and what to call it in error messages.
+    """
 
     def read(value: Any) -> tuple[Any, ...]:
         if not isinstance(value, (list, tuple)):
             raise InvalidValue(f"a list of tables, each under [[{name}]]")
-        return tuple(read_table(item, f"[[{name}]] {at}") for at, item in enumerate(value, start=1))
+        return tuple(
+            read_table(table, f"[[{name}]] {number}") for number, table in enumerate(value, start=1)
+        )
 
     return read
 
 
-# -- times, with a unit or without
+# -- times, with or without a unit
 
 
 TimeSpec = int | float | str
@@ -243,39 +283,49 @@ TIME_FORMAT_HELP = (
 
 
 def read_time(value: Any) -> TimeSpec:
-    """Check that a value is a time or a duration, and return it."""
+    """Check that a value is a time or a duration, and return it unchanged.
+
+    It is converted only later, because the default unit depends on the type of the run.
+    """
     try:
-        _number_and_unit(value)
+        _split_time(value)
     except ValueError:
         raise InvalidValue(TIME_FORMAT_HELP) from None
     time: TimeSpec = value
     return time
 
 
-def _number_and_unit(value: object) -> tuple[float, str]:
-    """Split a time such as ``3r`` into its number and its unit. Raises ValueError."""
-    if isinstance(value, bool) or not isinstance(value, (int, float, str)):
-        raise ValueError
+def _split_time(value: Any) -> tuple[float, str]:
+    """Split a time such as ``3r`` into its number and its unit, which is ``s``, ``r`` or empty.
+
+    Raises `ValueError` if the value is not a time, or is out of range.
+    """
     unit = ""
     if isinstance(value, str):
-        value = value.strip()
-        if value[-1:] in ("s", "r"):
-            value, unit = value[:-1], value[-1]
-    number = float(value) if isinstance(value, str) else value
+        text = value.strip()
+        if text.endswith(("s", "r")):
+            text, unit = text[:-1], text[-1]
+        number = float(text)
+    elif _is_number(value):
+        number = value
+    else:
+        raise ValueError
     if not 0 <= number <= MAX_DURATION:
         raise ValueError
     return float(number), unit
 
 
 def to_ticks(value: TimeSpec, in_rounds: bool) -> int:
-    """Convert a time to ticks; without a unit it is in rounds or seconds."""
-    number, unit = _number_and_unit(value)
-    if unit == "r" or (not unit and in_rounds):
+    """Convert a time to ticks. Without a unit, it is in rounds if `in_rounds`, else in seconds."""
+    number, unit = _split_time(value)
+    if unit == "r" or (in_rounds and not unit):
         return round(number * ROUND)
     return ticks(number)
 
 
 def is_in_rounds(value: TimeSpec, in_rounds: bool) -> bool:
-    """Return whether a time is in rounds; one without a unit is if `in_rounds`."""
-    unit = _number_and_unit(value)[1]
-    return unit == "r" or (in_rounds and not unit)
+    """Return whether a time is counted in rounds. If it has no unit, `in_rounds` decides."""
+    _, unit = _split_time(value)
+    if not unit:
+        return in_rounds
+    return unit == "r"

@@ -1,4 +1,4 @@
-"""Corner cases of a workload, such as a long backlog. Those of one run are its mix."""
+"""Corner cases of a workload, such as a long backlog. The ones that a run has are its *mix*."""
 
 from __future__ import annotations
 
@@ -9,14 +9,17 @@ from typing import Any, NamedTuple
 
 from emulators.kernel.time_units import Limits
 
-LONG_BACKLOG, SHORT_BACKLOG = "long_backlog", "short_backlog"
-EQUAL_VALUES, EMPTY_VALUES = "equal_values", "empty_values"
-EQUAL_TIMES, ONE_NODE = "equal_times", "one_node"
+LONG_BACKLOG = "long_backlog"
+SHORT_BACKLOG = "short_backlog"
+EQUAL_VALUES = "equal_values"
+EMPTY_VALUES = "empty_values"
+EQUAL_TIMES = "equal_times"
+ONE_NODE = "one_node"
 STANDARD_CORNERS = (LONG_BACKLOG, SHORT_BACKLOG, EQUAL_VALUES, EMPTY_VALUES, EQUAL_TIMES, ONE_NODE)
-"""Those that the functions for given clients know. Any program can be run with them."""
+"""The corner cases that the helpers for provided clients know. Any program can run with them."""
 NO_MIX = "none"
-"""As the only name of a mix: no run draws one."""
-_NOTHING: Mapping[str, Any] = MappingProxyType({})
+"""A mix that consists of just this name keeps runs from drawing a mix of their own."""
+_EMPTY_MAPPING: Mapping[str, Any] = MappingProxyType({})
 
 
 class Corner(NamedTuple):
@@ -33,9 +36,9 @@ class Corner(NamedTuple):
     timeouts need no declaration, because the adversary causes them where the assumptions allow it.
     """
 
-    constants: Mapping[str, Any] = _NOTHING
+    constants: Mapping[str, Any] = _EMPTY_MAPPING
     """Values for constants of the exercise, unless they are set in another way."""
-    network: Mapping[str, Any] = _NOTHING
+    network: Mapping[str, Any] = _EMPTY_MAPPING
     """Scenario keys that override the lecture's network settings. For example, `{"clock": []}`
     makes all clocks agree.
     """
@@ -52,14 +55,19 @@ class Corner(NamedTuple):
 
 
 def draw_mix(corners: Mapping[str, Corner], seed: object) -> tuple[str, ...]:
-    """Return the names of the corners of the run with a seed."""
-    names = [
-        name for name, corner in corners.items() if Random(f"{name} {seed}").random() < corner.share
-    ]
-    return tuple(name for name in names if name != SHORT_BACKLOG or LONG_BACKLOG not in names)
+    """Draw the corner cases of the run with this seed, and return their names."""
+    names = []
+    for name, corner in corners.items():
+        # Each corner case has its own generator, so that none affects the draws of the others.
+        rng = Random(f"{name} {seed}")
+        if rng.random() < corner.share:
+            names.append(name)
+    if LONG_BACKLOG in names and SHORT_BACKLOG in names:  # these exclude each other
+        names.remove(SHORT_BACKLOG)
+    return tuple(names)
 
 
 def format_mix(mix: Iterable[str]) -> str:
-    """Return a mix as in ``workload: long backlog, equal values``, or else an empty text."""
+    """Return a text such as ``workload: long backlog, equal values``, which is empty for no mix."""
     names = [name.replace("_", " ") for name in mix if name != NO_MIX]
     return f"workload: {', '.join(names)}" if names else ""

@@ -1,8 +1,8 @@
-"""The table of fault kinds: their names, their wording, and how each engine spells them.
+"""The table of all kinds of faults: their names, their wording, and what each engine calls them.
 
-Declarations, `stress` and verdicts use the name. Events, attacks, the actions of a person and the
-moves of a search are stored, so each keeps its own spelling. An engine without a spelling for a
-kind cannot cause it. A scenario can cause them all.
+Declarations, `stress` and verdicts use the name. Events, attacks, the user's actions and the moves
+of a search are stored in files, so each of them keeps its own spelling. An engine that has no
+spelling for a kind cannot cause it. A scenario can cause them all.
 """
 
 from typing import NamedTuple
@@ -13,58 +13,137 @@ class FaultKind(NamedTuple):
 
     name: str
     singular: str
+    """How a report counts one such fault."""
     plural: str
-    """With `singular`: how such faults are counted in a report."""
+    """How a report counts several."""
     label: str
-    """What an algorithm is said to survive, or not."""
+    """What an algorithm is said to survive, or not to survive."""
     events: tuple[str, ...]
-    """The event with which it begins, and the one with which it ends, if any."""
+    """The event that begins the fault, and the one that ends it, if any."""
     attacks: tuple[str, ...] = ()
-    """The faults of an adversary: a story, or `stress`. The first is also the story's method."""
+    """What the adversary of a story or of `stress` calls it. The first is also a story's method."""
     actions: tuple[str, ...] = ()
-    """The actions by which a person causes it while stepping."""
+    """The actions with which the user causes it while stepping."""
     move: str = ""
-    """The move of a search."""
+    """What a search calls it."""
     affects_message: bool = False
-    """Whether it happens to single messages, and not to devices."""
+    """Whether it happens to single messages, rather than to devices."""
     is_always_allowed: bool = False
-    """Whether it is a part of any real run, so that no algorithm may assume its absence."""
+    """Whether it is part of any real run, so that no algorithm may assume its absence."""
     implied_by: str = ""
-    """The kind that allows it, if it is not allowed by its own name."""
+    """The kind of fault that allows this one too, if it is not allowed under its own name."""
 
 
-# fmt: off
-FAULT_KINDS = {kind.name: kind for kind in (
-    FaultKind("loss", "a lost message", "lost messages", "lost messages",
-              ("lose",), ("lose",), ("lose", "drop"), "lose", affects_message=True),
-    FaultKind("duplicate", "a duplicate", "duplicates", "duplicates",
-              ("duplicate",), ("repeat",), ("repeat", "duplicate"), "duplicate", affects_message=True),
-    FaultKind("delay", "a late message", "late messages", "delays",
-              ("delay",), ("hold",), ("hold", "delay"), affects_message=True),
-    FaultKind("partition", "a partition", "partitions", "partitions",
-              ("partition", "heal"), ("cut",), ("cut", "partition", "move")),
-    FaultKind("crash", "a crash", "crashes", "crashes",
-              ("crash",), ("crash",), ("crash",), "crash"),
-    FaultKind("restart", "a restart", "restarts", "restarts",
-              ("restart",), ("restart",), ("restart",), "restart"),
-    FaultKind("byzantine", "a lie", "lies", "liars",
-              ("corrupt",), ("change", "shorten", "invent"), ("change",), affects_message=True),
-    FaultKind("pause", "a pause", "pauses", "pauses", ("pause", "resume"), actions=("pause",)),
-    FaultKind("timeout", "an early timeout", "early timeouts", "early timeouts",
-              ("timeout",), ("time_out",), ("timeout",), implied_by="delay"),
-    FaultKind("switch", "a thread switch", "thread switches", "thread switches",
-              ("switch",), ("switch",), is_always_allowed=True),
-)}
-# fmt: on
+_ALL_KINDS = (
+    FaultKind(
+        name="loss",
+        singular="a lost message",
+        plural="lost messages",
+        label="lost messages",
+        events=("lose",),
+        attacks=("lose",),
+        actions=("lose", "drop"),
+        move="lose",
+        affects_message=True,
+    ),
+    FaultKind(
+        name="duplicate",
+        singular="a duplicate",
+        plural="duplicates",
+        label="duplicates",
+        events=("duplicate",),
+        attacks=("repeat",),
+        actions=("repeat", "duplicate"),
+        move="duplicate",
+        affects_message=True,
+    ),
+    FaultKind(
+        name="delay",
+        singular="a late message",
+        plural="late messages",
+        label="delays",
+        events=("delay",),
+        attacks=("hold",),
+        actions=("hold", "delay"),
+        affects_message=True,
+    ),
+    FaultKind(
+        name="partition",
+        singular="a partition",
+        plural="partitions",
+        label="partitions",
+        events=("partition", "heal"),
+        attacks=("cut",),
+        actions=("cut", "partition", "move"),
+    ),
+    FaultKind(
+        name="crash",
+        singular="a crash",
+        plural="crashes",
+        label="crashes",
+        events=("crash",),
+        attacks=("crash",),
+        actions=("crash",),
+        move="crash",
+    ),
+    FaultKind(
+        name="restart",
+        singular="a restart",
+        plural="restarts",
+        label="restarts",
+        events=("restart",),
+        attacks=("restart",),
+        actions=("restart",),
+        move="restart",
+    ),
+    FaultKind(
+        name="byzantine",
+        singular="a lie",
+        plural="lies",
+        label="liars",
+        events=("corrupt",),
+        attacks=("change", "shorten", "invent"),
+        actions=("change",),
+        affects_message=True,
+    ),
+    FaultKind(
+        name="pause",
+        singular="a pause",
+        plural="pauses",
+        label="pauses",
+        events=("pause", "resume"),
+        actions=("pause",),
+    ),
+    FaultKind(
+        name="timeout",
+        singular="an early timeout",
+        plural="early timeouts",
+        label="early timeouts",
+        events=("timeout",),
+        attacks=("time_out",),
+        actions=("timeout",),
+        implied_by="delay",
+    ),
+    FaultKind(
+        name="switch",
+        singular="a thread switch",
+        plural="thread switches",
+        label="thread switches",
+        events=("switch",),
+        attacks=("switch",),
+        is_always_allowed=True,
+    ),
+)
+FAULT_KINDS = {kind.name: kind for kind in _ALL_KINDS}
 
 MODEL_FAULTS = tuple(
     kind.name
-    for kind in FAULT_KINDS.values()
-    if kind.attacks and not (kind.is_always_allowed or kind.implied_by)
+    for kind in _ALL_KINDS
+    if kind.attacks and not kind.is_always_allowed and not kind.implied_by
 )
-"""What an algorithm can be asked to survive: the faults that a model may allow."""
-FAULT_MOVES = tuple(kind.move for kind in FAULT_KINDS.values() if kind.move)
-"""The faults of a search."""
-FAULT_BY_EVENT = {event: kind for kind in FAULT_KINDS.values() for event in kind.events}
-FAULT_BY_ATTACK = {attack: kind for kind in FAULT_KINDS.values() for attack in kind.attacks}
-FAULT_BY_ACTION = {action: kind for kind in FAULT_KINDS.values() for action in kind.actions}
+"""The faults that a fault model can allow, and that an algorithm can be asked to survive."""
+FAULT_MOVES = tuple(kind.move for kind in _ALL_KINDS if kind.move)
+"""The faults that a search can cause."""
+FAULT_BY_EVENT = {event: kind for kind in _ALL_KINDS for event in kind.events}
+FAULT_BY_ATTACK = {attack: kind for kind in _ALL_KINDS for attack in kind.attacks}
+FAULT_BY_ACTION = {action: kind for kind in _ALL_KINDS for action in kind.actions}

@@ -1,18 +1,17 @@
-"""Faults of a network: crashes, pauses, partitions, unreliable channels, corrupted messages.
+"""The faults in a scenario: crashes, pauses, partitions, unreliable links, corrupted messages.
 
-Each class is one kind of table in a scenario file and holds plain data. The simulation makes the
-faults happen (`emulators/simulation/faults/fault_injector.py`).
+Each class is one kind of table in a scenario file, and holds plain data. The faults are carried out
+by `emulators.simulation.faults.fault_injector`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
 from emulators.base.usage_error import UsageError
-from emulators.events.copies import all_immutable
 from emulators.events.envelopes import RawEnvelope
+from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.kernel.decisions import DecisionSource
 from emulators.scenarios.config_table import (
     ConfigTable,
@@ -35,34 +34,33 @@ from emulators.scenarios.latency import Latency, read_latency
 
 @dataclass(frozen=True)
 class Crash(ConfigTable):
-    """Crash of a `device` at a time; with `recovery`, it restarts after that duration.
-
-    `inbox`: what has not been received is ``lost`` or ``kept`` for the recovery. `storage`: the
-    attributes that the class declares as `stable` survive (``stable``), or nothing does (``none``).
-    """
+    """A device crashes, and may restart later."""
 
     device: DeviceChoice = config_field(read_device)
     at: TimeSpec = config_field(read_time)
     recovery: TimeSpec | None = config_field(read_time, None)
+    """How long after the crash the device restarts, or None if it never does."""
     inbox: str = config_field(one_of("lost", "kept"), "lost")
+    """Whether the messages that it has not received are ``lost``, or ``kept`` for the restart."""
     storage: str = config_field(one_of("stable", "none"), "stable")
+    """What survives the crash: the attributes that its class declares ``stable``, or ``none``."""
 
 
 @dataclass(frozen=True)
 class Pause(ConfigTable):
-    """Pause of a `device` from `start` to `end`; with `factor` it is only that many times slower.
+    """A device stands still, or runs slowly, from `start` to `end`.
 
-    The device stops where it next uses its medium. A slow device needs `factor` times as long for
-    each wait for the next round.
+    A paused device stops where it next uses its medium.
     """
 
     device: DeviceChoice = config_field(read_device)
     start: TimeSpec = config_field(read_time, 0, key="from")
     end: TimeSpec | None = config_field(read_time, None, key="to")
     factor: float | None = config_field(number_between(1, 1000), None)
+    """If set, the device keeps going, but each wait for the next round grows by this factor."""
 
     def validation_error(self) -> str:
-        """Return an error if the pause never ends, or an empty text."""
+        """Return an error if the device would stand still forever, or else an empty string."""
         if self.factor is None and self.end is None:
             return "it needs the key to (when the device resumes) or factor (how slow it is)"
         return ""
@@ -72,181 +70,229 @@ DeviceGroups = tuple[tuple[int, ...], ...]
 
 
 def _read_groups(value: Any) -> str | DeviceGroups:
+    """Read the groups of a partition: ``halves``, ``random``, or disjoint lists of devices."""
     if value in ("halves", "random"):
         return str(value)
+    allowed = '"halves", "random", or a list of groups of devices, such as [[0, 1], [2]]'
     try:
         groups = tuple(tuple(map(read_index, group)) for group in value)
     except (TypeError, InvalidValue):
-        groups = ()
-    if not groups or isinstance(value, str) or not all(groups):
-        raise InvalidValue(
-            '"halves", "random", or a list of groups of devices, such as [[0, 1], [2]]'
-        )
-    named = [device for group in groups for device in group]
-    if len(set(named)) < len(named):
+        raise InvalidValue(allowed) from None
+    if not groups or not all(groups):
+        raise InvalidValue(allowed)
+
+    devices = [device for group in groups for device in group]
+    if len(set(devices)) < len(devices):
         raise UsageError("a device can be in only one group")
     return groups
 
 
 def _read_link(value: Any) -> tuple[int, int]:
-    if isinstance(value, (list, tuple)) and len(value) == 2 and value[0] != value[1]:
-        return read_index(value[0]), read_index(value[1])
+    """Read a pair of two different devices."""
+    if isinstance(value, (list, tuple)) and len(value) == 2:
+        first, second = value
+        if first != second:
+            return read_index(first), read_index(second)
     raise InvalidValue("two devices, such as [0, 9]")
 
 
 @dataclass(frozen=True)
 class Partition(ConfigTable):
-    """Partition of the network into `groups` from `start` to `heal` (None: for ever).
-
-    With `link` in place of groups, only the channel between two devices is cut. Otherwise devices
-    that no group names are a group of their own. A message between two groups is lost, or
-    with `hold` arrives after the healing. ``halves`` are the lower and the upper half of the
-    devices, ``random`` are two groups that are drawn.
-    """
+    """The network splits into groups of devices that cannot reach each other, or one link fails."""
 
     groups: str | DeviceGroups = config_field(_read_groups, ())
+    """The groups. Devices that are in none of them form one more group. ``halves`` stands for the
+    lower and the upper half of the devices, and ``random`` for two groups drawn at random.
+    """
     link: tuple[int, int] | None = config_field(_read_link, None)
+    """Instead of `groups`: two devices between which the channel is cut."""
     start: TimeSpec = config_field(read_time, 0)
     heal: TimeSpec | None = config_field(read_time, None)
+    """When the partition ends, or None if it never does."""
     hold: bool = config_field(read_flag, False)
+    """Whether messages between the groups arrive after the healing, rather than being lost."""
 
     def validation_error(self) -> str:
-        """Return an error if nothing is divided or held messages never arrive, or an empty text."""
-        if bool(self.groups) == bool(self.link):
+        """Return an error for a missing or contradictory key, or else an empty string."""
+        has_groups = bool(self.groups)
+        has_link = self.link is not None
+        if has_groups == has_link:
             return "it needs either the key groups or the key link"
-        return "hold needs the key heal" if self.hold and self.heal is None else ""
+        if self.hold and self.heal is None:
+            return "hold needs the key heal"
+        return ""
 
     def resolve_sides(self, number_of_devices: int, choices: DecisionSource) -> list[list[int]]:
-        """Return the groups of devices, drawn at random if the scenario says so."""
-        devices = range(number_of_devices)
+        """Return the devices on each side of the partition, drawing them if it is ``random``."""
         if self.link is not None:
-            return [[self.link[0]], [self.link[1]]]
+            first, second = self.link
+            return [[first], [second]]
+
+        devices = range(number_of_devices)
         if self.groups == "halves":
             middle = number_of_devices // 2
-            return [[*devices[:middle]], [*devices[middle:]]]
-        if isinstance(self.groups, str):
-            upper = [device for device in devices if choices.below(2)]
-            return [upper, sorted({*devices} - {*upper})]
-        named = {device for group in self.groups for device in group}
-        rest = [device for device in devices if device not in named]
-        return [sorted(group) for group in self.groups] + ([rest] if rest else [])
+            return [list(devices[:middle]), list(devices[middle:])]
+        if isinstance(self.groups, str):  # "random"
+            drawn = [device for device in devices if choices.below(2)]
+            return [drawn, sorted(set(devices) - set(drawn))]
+
+        sides = [sorted(group) for group in self.groups]
+        grouped = {device for group in self.groups for device in group}
+        ungrouped = [device for device in devices if device not in grouped]
+        if ungrouped:
+            sides.append(ungrouped)
+        return sides
 
 
-def _is_between(rule: LinkRule | Corruption, source: int, destination: int) -> bool:
-    """Return whether a rule of the scenario applies to a channel, by its two ends."""
-    return (rule.source is None or source in rule.source) and (
-        rule.destination is None or destination in rule.destination
-    )
+def _matches_channel(rule: LinkRule | Corruption, source: int, destination: int) -> bool:
+    """Return whether a rule covers both ends of a channel. None in a rule stands for any device."""
+    if rule.source is not None and source not in rule.source:
+        return False
+    return rule.destination is None or destination in rule.destination
+
+
+_CHANNEL_SETTINGS = ("loss", "duplicate", "latency", "fifo")
 
 
 @dataclass(frozen=True)
 class LinkRule(ConfigTable):
-    """Probabilities of faults and latency for the channels from `source` to `destination`.
+    """Overrides the network's settings for the channels from `source` to `destination`.
 
-    An end that is None means all devices; any other value that is None stays as the network has it.
+    An end that is None stands for all devices. A setting that is None is not overridden.
     """
 
     source: tuple[int, ...] | None = config_field(read_devices, None, key="from")
     destination: tuple[int, ...] | None = config_field(read_devices, None, key="to")
     both: bool = config_field(read_flag, False)
+    """Whether the rule also applies in the opposite direction."""
     loss: float | None = config_field(read_probability, None)
     duplicate: float | None = config_field(read_probability, None)
     latency: Latency | None = config_field(read_latency, None)
     fifo: bool | None = config_field(read_flag, None)
 
     def validation_error(self) -> str:
-        """Return an error if the rule changes nothing, or an empty text."""
-        changes = {"loss", "duplicate", "latency", "fifo"} & set(self.plain())
-        return "" if changes else "it has no effect: it needs loss, duplicate, latency or fifo"
+        """Return an error if the rule changes nothing, or else an empty string."""
+        if all(getattr(self, name) is None for name in _CHANNEL_SETTINGS):
+            return "it has no effect: it needs loss, duplicate, latency or fifo"
+        return ""
 
     def applies_to(self, source: int, destination: int) -> bool:
-        """Return whether the rule applies to a channel."""
-        return _is_between(self, source, destination) or (
-            self.both and _is_between(self, destination, source)
-        )
+        """Return whether the rule applies to the channel from `source` to `destination`."""
+        if _matches_channel(self, source, destination):
+            return True
+        return self.both and _matches_channel(self, destination, source)
 
     def override(self, usual: dict[str, Any]) -> dict[str, Any]:
-        """Return the `usual` behaviour of a channel with the changes of this rule."""
-        own = {name: getattr(self, name) for name in ("loss", "duplicate", "latency", "fifo")}
-        return {**usual, **{name: value for name, value in own.items() if value is not None}}
+        """Return a copy of a channel's `usual` settings, with those of this rule applied."""
+        settings = dict(usual)
+        for name in _CHANNEL_SETTINGS:
+            value = getattr(self, name)
+            if value is not None:
+                settings[name] = value
+        return settings
 
 
-# -- messages whose content changes on the way
+# -- messages whose content changes in transit
 
 
-def _hashable(value: Any) -> Any:
+def _make_hashable(value: Any) -> Any:
+    """Turn the lists in a value into tuples. Raises `InvalidValue` if it contains a table."""
     if isinstance(value, (list, tuple)):
-        return tuple(map(_hashable, value))
+        return tuple(map(_make_hashable, value))
     if isinstance(value, dict):
         raise InvalidValue("a number, a string, true, false or a list of these")
     return value
 
 
 def _read_values(value: Any) -> tuple[Any, ...]:
+    """Read the non-empty list of values that a corrupted field can get."""
     if not isinstance(value, (list, tuple)) or not value:
         raise InvalidValue("a list of at least one value")
-    return tuple(map(_hashable, value))
+    return tuple(map(_make_hashable, value))
 
 
 @dataclass(frozen=True)
 class Corruption(ConfigTable):
-    """Corruption of messages: with `probability`, one `field` gets another value on the way.
+    """With some `probability`, one field of a message gets a different value in transit.
 
-    The new value is one of `values`, or without these another value of the same type. Without
-    `field` the field is drawn, without `message` (the name of a class) messages of all classes are
-    concerned. It happens on the channels from `source` to `destination`, where None means all.
+    This applies to the channels from `source` to `destination`, where None stands for all devices.
     """
 
     probability: float = config_field(read_probability)
     message: str = config_field(read_string, "")
+    """The name of the class whose messages are affected. By default, all messages are."""
     field: str = config_field(read_string, "")
+    """The field to change. By default, one is drawn at random."""
     values: tuple[Any, ...] = config_field(_read_values, ())
+    """The new values to choose from. By default, the field gets another value of the same type."""
     source: tuple[int, ...] | None = config_field(read_devices, None, key="from")
     destination: tuple[int, ...] | None = config_field(read_devices, None, key="to")
 
     def applies_to(self, source: int, destination: int) -> bool:
-        """Return whether this corruption applies to a channel."""
-        return _is_between(self, source, destination)
+        """Return whether this corruption applies to the channel from `source` to `destination`."""
+        return _matches_channel(self, source, destination)
 
     def corrupt(self, envelope: RawEnvelope, choices: DecisionSource) -> RawEnvelope | None:
-        """Return the message with one field changed, or None if it stays as it is."""
-        cls, fields = envelope[4], envelope[5]
+        """Return a copy of an envelope with one field changed, or None if the message is spared."""
+        arrives, serial, sender, destination, cls, fields, has_immutable_fields, sent = envelope
         if self.message and all(base.__name__ != self.message for base in cls.__mro__):
             return None
         if choices.random() >= self.probability:
             return None
+        name = self._choose_field(fields, choices)
+        if name is None:
+            return None
+
+        old_value = fields[name]
+        new_value = self._choose_value(old_value, choices)
+        if new_value is old_value:
+            return None
+        if type(new_value) is type(old_value) and new_value == old_value:
+            return None
+
+        fields = {**fields, name: new_value}
+        if type(new_value) not in IMMUTABLE_TYPES:
+            has_immutable_fields = False
+        return (arrives, serial, sender, destination, cls, fields, has_immutable_fields, sent)
+
+    def _choose_field(self, fields: dict[str, Any], choices: DecisionSource) -> str | None:
+        """Return the name of the field to corrupt, or None if the message has no such field."""
         if self.field:
-            names = [name for name in (self.field, f"_{self.field}") if name in fields][:1]
-        else:
-            names = [name for name in fields if name not in ("_source", "_destination")]
-            names = [names[choices.below(len(names))]] if names else []
+            for name in (self.field, f"_{self.field}"):
+                if name in fields:
+                    return name
+            return None
+        names = [name for name in fields if name not in ("_source", "_destination")]
         if not names:
             return None
-        before = fields[names[0]]
-        if self.values:
-            value = self.values[choices.below(len(self.values)) if len(self.values) > 1 else 0]
-            value = list(value) if isinstance(value, tuple) else value
-        else:
-            value = corrupt_value(before, choices)
-        if value is before or (type(value) is type(before) and value == before):
-            return None
-        changed = {**fields, names[0]: value}
-        plain = envelope[6] and all_immutable([type(value)])
-        return (*envelope[:5], changed, plain, envelope[7])
+        return names[choices.below(len(names))]
+
+    def _choose_value(self, old_value: Any, choices: DecisionSource) -> Any:
+        """Return one of the scenario's `values`, or without these a variation of `old_value`."""
+        if not self.values:
+            return corrupt_value(old_value, choices)
+        # A single value takes no random decision, and recordings depend on that.
+        index = choices.below(len(self.values)) if len(self.values) > 1 else 0
+        value = self.values[index]
+        # The scenario's lists were stored as tuples, to be hashable.
+        return list(value) if isinstance(value, tuple) else value
 
 
 def corrupt_value(value: Any, choices: DecisionSource) -> Any:
-    """Return another value of the same type, or the same value for unknown types."""
-    change = _CHANGES.get(type(value))
-    return value if change is None else change(value, choices)
-
-
-_CHANGES: dict[type, Callable[[Any, DecisionSource], Any]] = {
-    bool: lambda value, choices: not value,
-    int: lambda value, choices: value + (1 + choices.below(3)) * (1 if choices.below(2) else -1),
-    float: lambda value, choices: value + (choices.random() - 0.5) * max(1.0, abs(value)),
-    str: lambda value, choices: f"{value}{'?!#'[choices.below(3)]}",
-    bytes: lambda value, choices: value + bytes([choices.below(256)]),
-    list: lambda value, choices: value[:-1] if value else [None],
-    tuple: lambda value, choices: value[:-1] if value else (None,),
-}
+    """Return a slightly different value of the same type, or `value` if its type is unsupported."""
+    cls = type(value)  # subclasses, such as enums, are left alone
+    if cls is bool:
+        return not value
+    if cls is int:
+        distance = 1 + choices.below(3)
+        return value + distance if choices.below(2) else value - distance
+    if cls is float:
+        return value + (choices.random() - 0.5) * max(1.0, abs(value))
+    if cls is str:
+        suffixes = "?!#"
+        return value + suffixes[choices.below(len(suffixes))]
+    if cls is bytes:
+        return value + bytes([choices.below(256)])
+    if cls is list or cls is tuple:
+        return value[:-1] if value else cls([None])
+    return value

@@ -1,7 +1,8 @@
-"""Latency of messages: constant, uniform, exponential or normal, or sometimes very long."""
+"""The latency of messages: constant, uniform, exponential, normal, or occasionally long."""
 
 from __future__ import annotations
 
+import contextlib
 import math
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -22,9 +23,9 @@ from emulators.scenarios.config_table import (
 )
 
 LatencySampler = Callable[[], int]
-"""Draws one latency, in ticks."""
+"""A function that draws the latency of one message, in ticks."""
 
-_PARAMETERS = {
+_KEYS_BY_MODEL = {
     "constant": ("value",),
     "uniform": ("low", "high"),
     "exponential": ("mean",),
@@ -36,14 +37,20 @@ _PARAMETERS = {
 
 @dataclass(frozen=True)
 class Latency(ConfigTable):
-    """Probability distribution of the latency of messages, as a scenario describes it.
+    """The probability distribution of the latency of messages, as a scenario describes it.
 
-    ``constant``: `value`. ``uniform``: from `low` to `high`; whole rounds, both included, in sync.
-    ``exponential``: `mean`. ``normal``: `mean`, `deviation`, cut at 0. ``sometimes``: `delay` with
-    `probability`, else `otherwise`. A message takes at least one round in sync.
+    The `model` decides which of the other fields apply:
+
+    - ``constant``: always `value`.
+    - ``uniform``: from `low` to `high`. In sync, this is in whole rounds and includes both ends.
+    - ``exponential``: with the given `mean`.
+    - ``normal``: with the given `mean` and `deviation`, but never below 0.
+    - ``sometimes``: `delay` with the given `probability`, and `otherwise` the rest of the time.
+
+    In sync, a message takes at least one round.
     """
 
-    model: str = config_field(one_of(*_PARAMETERS))
+    model: str = config_field(one_of(*_KEYS_BY_MODEL))
     value: TimeSpec | None = config_field(read_time, None)
     low: TimeSpec | None = config_field(read_time, None)
     high: TimeSpec | None = config_field(read_time, None)
@@ -54,10 +61,8 @@ class Latency(ConfigTable):
     otherwise: TimeSpec | None = config_field(read_time, None)
 
     def validation_error(self) -> str:
-        """Return an error for a missing or superfluous key of the distribution, or an empty
-        text.
-        """
-        needed = _PARAMETERS[self.model]
+        """Return an error if the keys do not suit the model, or else an empty string."""
+        needed = _KEYS_BY_MODEL[self.model]
         present = [name for name in self.plain() if name != "model"]
         missing = [name for name in needed if name not in present]
         superfluous = [name for name in present if name not in needed]
@@ -65,38 +70,54 @@ class Latency(ConfigTable):
             return f"the model {self.model} needs the key {missing[0]}"
         if superfluous:
             return f"the model {self.model} has no key {superfluous[0]}; it has {', '.join(needed)}"
-        if self.model == "uniform" and self._ticks("low", True) > self._ticks("high", True):
-            return "low is above high"
+        if self.model == "uniform":
+            low = self._field_in_ticks("low", in_rounds=True)
+            high = self._field_in_ticks("high", in_rounds=True)
+            if low > high:
+                return "low is above high"
         return ""
 
-    def _ticks(self, name: str, in_rounds: bool) -> int:
+    def _field_in_ticks(self, name: str, in_rounds: bool) -> int:
+        """Return the time in the field `name` in ticks. `in_rounds` is as for `to_ticks`."""
         return to_ticks(getattr(self, name), in_rounds)
 
     def make_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        """Return a function that draws one latency in ticks; whole rounds if `in_rounds`."""
-        draw = _SAMPLERS[self.model](self, choices, in_rounds)
-        if not in_rounds or self.model == "uniform":
+        """Return a function that draws a latency in ticks, as whole rounds if `in_rounds`."""
+        make_model_sampler = _SAMPLER_FACTORIES[self.model]
+        draw = make_model_sampler(self, choices, in_rounds)
+        if not in_rounds or self.model == "uniform":  # that model draws whole rounds itself
             return draw
-        return lambda: max(1, (draw() + ROUND // 2) // ROUND) * ROUND
 
-    def _constant(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        value = self._ticks("value", in_rounds)
+        def draw_whole_rounds() -> int:
+            nearest_round_count = (draw() + ROUND // 2) // ROUND
+            return max(1, nearest_round_count) * ROUND
+
+        return draw_whole_rounds
+
+    def _make_constant_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
+        value = self._field_in_ticks("value", in_rounds)
         return lambda: value
 
-    def _uniform(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        low, high = self._ticks("low", in_rounds), self._ticks("high", in_rounds)
+    def _make_uniform_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
+        """Return a sampler for the range from `low` to `high`, in whole rounds if `in_rounds`."""
+        low = self._field_in_ticks("low", in_rounds)
+        high = self._field_in_ticks("high", in_rounds)
         if not in_rounds:
             return choices.between(low, high)
-        first, last = max(1, math.ceil(low / ROUND)), max(1, high // ROUND)
-        return lambda: (first + choices.below(max(1, last - first + 1))) * ROUND
+        min_rounds = max(1, math.ceil(low / ROUND))
+        max_rounds = max(min_rounds, high // ROUND)  # the range may contain no whole round
+        outcome_count = max_rounds - min_rounds + 1
+        return lambda: (min_rounds + choices.below(outcome_count)) * ROUND
 
-    def _exponential(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        mean = self._ticks("mean", in_rounds)
+    def _make_exponential_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
+        """Return a sampler for an exponential distribution, by inverse transform sampling."""
+        mean = self._field_in_ticks("mean", in_rounds)
         return lambda: round(-mean * math.log(1.0 - choices.random()))
 
-    def _normal(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        """Return a function that draws from a normal distribution (Box and Muller, 1958)."""
-        mean, deviation = self._ticks("mean", in_rounds), self._ticks("deviation", in_rounds)
+    def _make_normal_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
+        """Return a sampler for a normal distribution, cut off at 0 (Box and Muller, 1958)."""
+        mean = self._field_in_ticks("mean", in_rounds)
+        deviation = self._field_in_ticks("deviation", in_rounds)
 
         def draw() -> int:
             radius = math.sqrt(-2.0 * math.log(1.0 - choices.random()))
@@ -105,39 +126,43 @@ class Latency(ConfigTable):
 
         return draw
 
-    def _sometimes(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
-        late, usual = self._ticks("delay", in_rounds), self._ticks("otherwise", in_rounds)
-        chance = self.probability or 0.0
-        return lambda: late if choices.random() < chance else usual
+    def _make_sometimes_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
+        """Return a sampler that gives `delay` with some `probability`, and else `otherwise`."""
+        delay = self._field_in_ticks("delay", in_rounds)
+        usual_latency = self._field_in_ticks("otherwise", in_rounds)
+        probability = self.probability or 0.0
+        return lambda: delay if choices.random() < probability else usual_latency
 
 
-_SAMPLERS: dict[str, Callable[[Latency, DecisionSource, bool], LatencySampler]] = {
-    "constant": Latency._constant,
-    "uniform": Latency._uniform,
-    "exponential": Latency._exponential,
-    "normal": Latency._normal,
-    "sometimes": Latency._sometimes,
+_SAMPLER_FACTORIES: dict[str, Callable[[Latency, DecisionSource, bool], LatencySampler]] = {
+    "constant": Latency._make_constant_sampler,
+    "uniform": Latency._make_uniform_sampler,
+    "exponential": Latency._make_exponential_sampler,
+    "normal": Latency._make_normal_sampler,
+    "sometimes": Latency._make_sometimes_sampler,
 }
 
 
 def read_latency(value: Any) -> Latency:
-    """Read a latency: a table, a constant, or a range such as ``"1:3"``."""
+    """Read a latency from a scenario: a table, a constant, or a range such as ``"1:3"``."""
     if isinstance(value, dict):
+        # A table with the key `value` need not name its model.
         table = {"model": "constant", **value} if "value" in value else value
         return Latency.read(table, "latency")
-    low, colon, high = value.partition(":") if isinstance(value, str) else (value, "", "")
+    if isinstance(value, str) and ":" in value:
+        low, _, high = value.partition(":")
+        table = {"model": "uniform", "low": _read_duration(low), "high": _read_duration(high)}
+        return Latency.read(table, "latency")
+    return Latency("constant", value=_read_duration(value))
+
+
+def _read_duration(value: Any) -> TimeSpec:
+    """Read a constant latency or one end of a range. A string without a unit becomes a number."""
+    if isinstance(value, str):
+        with contextlib.suppress(ValueError):
+            value = float(value)
     try:
-        ends = [read_time(_as_number(part)) for part in ((low, high) if colon else (low,))]
+        return read_time(value)
     except InvalidValue:
         allowed = f'{TIME_FORMAT_HELP}, a range of these such as "1:3", or a table with a model'
         raise InvalidValue(allowed) from None
-    if not colon:
-        return Latency("constant", value=ends[0])
-    return Latency.read({"model": "uniform", "low": ends[0], "high": ends[1]}, "latency")
-
-
-def _as_number(part: Any) -> Any:
-    try:
-        return float(part) if isinstance(part, str) else part
-    except ValueError:
-        return part

@@ -1,4 +1,4 @@
-"""Parts of a message, however deep: finds them, and changes one."""
+"""Lists the parts of a message, including nested ones, and replaces one of them in a copy."""
 
 from __future__ import annotations
 
@@ -16,44 +16,55 @@ from emulators.inspection.attributes import (
 from emulators.scenarios.attack import PartPath
 
 SCALAR_TYPES = frozenset({bool, int, float, str, type(None)})
-_ROUTE = ("_source", "_destination")
-_DEEPEST = 6
+_ADDRESS_FIELDS = ("_source", "_destination")
+_MAX_PATH_LENGTH = 6
 
 
 def iter_message_parts(fields: dict[str, Any]) -> Iterator[tuple[PartPath, Any]]:
-    """Return all parts of a message with the ways to them; its sender and destination are none."""
+    """Yield the path and value of each part of a message, except its sender and destination."""
     for name, value in fields.items():
-        if name not in _ROUTE:
-            yield from _parts(value, (name,))
+        if name not in _ADDRESS_FIELDS:
+            yield from _walk(value, (name,))
 
 
-def _parts(value: Any, path: PartPath) -> Iterator[tuple[PartPath, Any]]:
+def _walk(value: Any, path: PartPath) -> Iterator[tuple[PartPath, Any]]:
+    """Yield a value with its path, and then the values nested in it, down to a maximum depth."""
     yield path, value
-    if len(path) < _DEEPEST:
-        for key, item in _items(value).items():
-            yield from _parts(item, (*path, key))
+    if len(path) < _MAX_PATH_LENGTH:
+        for key, child in _children(value).items():
+            yield from _walk(child, (*path, key))
 
 
-def _items(value: Any) -> dict[Any, Any]:
+def _children(value: Any) -> dict[Any, Any]:
+    """Return the values directly inside a value, by index, key or attribute name."""
     if isinstance(value, (list, tuple)):
         return dict(enumerate(value))
-    if isinstance(value, dict):
+    if isinstance(value, dict):  # a `PartPath` cannot hold other types of keys
         return {key: item for key, item in value.items() if type(key) in (int, str)}
-    return {} if isinstance(value, Enum) or callable(value) else variables_of(value)
+    if isinstance(value, Enum) or callable(value):
+        return {}
+    return variables_of(value)
 
 
 def replace_part(whole: Any, path: PartPath, change: Callable[[Any], Any]) -> Any:
-    """Return a copy of a value in which one part is changed. Raises `KeyError` if it has none."""
+    """Return a copy of `whole` in which the part at `path` is replaced by `change(part)`.
+
+    Only the containers along the path are copied. Raises `KeyError` if there is no such part.
+    """
     if not path:
         return change(whole)
-    key, items = path[0], _items(whole)
-    part = replace_part(items[key], path[1:], change)
+    key = path[0]
+    children = _children(whole)
+    new_child = replace_part(children[key], path[1:], change)
+
+    cls = type(whole)
     if isinstance(whole, tuple):
-        return tuple.__new__(type(whole), {**items, key: part}.values())
+        children[key] = new_child
+        return tuple.__new__(cls, children.values())  # this works for named tuples too
     if isinstance(whole, (list, dict)):
-        copied = copy.copy(whole)
-        copied[key] = part  # type: ignore[index]
-        return copied
-    made = object.__new__(type(whole)) if is_written_in_python(type(whole)) else copy.copy(whole)
-    set_attributes(made, {**attributes_of(whole), str(key): part})
-    return made
+        container = copy.copy(whole)
+        container[key] = new_child  # type: ignore[index]
+        return container
+    copied = object.__new__(cls) if is_written_in_python(cls) else copy.copy(whole)
+    set_attributes(copied, {**attributes_of(whole), str(key): new_child})
+    return copied

@@ -1,11 +1,12 @@
 """Scenarios: everything that a network does to a run, from a TOML file, options or a script.
 
-`Network` is plain data. The scenarios that come with the framework are in the folder `scenarios`.
+`Network` is plain data. A scenario can be loaded by name if it is built in (`SCENARIO_FOLDER`), or
+lies in the `networks` folder of a lecture.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -30,7 +31,6 @@ from emulators.scenarios.topology import Topology, read_edge_file, read_topology
 
 SCENARIO_FOLDER = Path(__file__).resolve().parents[1] / "network" / "scenarios"
 """The built-in scenario files. They lie outside this package, because their path is published."""
-"""The folder of the scenarios that come with the framework."""
 
 
 @dataclass(frozen=True)
@@ -62,7 +62,7 @@ class Network(ConfigTable):
     byzantine: tuple[Byzantine, ...] = config_field(list_of(Byzantine.read, "byzantine"), ())
     clocks: tuple[ClockRule, ...] = config_field(list_of(ClockRule.read, "clock"), (), key="clock")
     explicit_keys: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
-    """The keys that were given, even with their default: they overrule a lecture's network."""
+    """The keys that the user has set. Even with a default value, they override a lecture's."""
 
     @classmethod
     def parse(cls, mapping: Mapping[str, Any], where: str = "the network") -> Network:
@@ -75,16 +75,22 @@ class Network(ConfigTable):
         if input_limits.is_nested_deeper_than(mapping, input_limits.MAX_NESTING):
             raise UsageError(f"{where} is nested too deeply")
         network = cls.read(mapping, where)
-        return (
-            network
-            if isinstance(mapping, cls)
-            else replace(network, explicit_keys=frozenset(mapping))
-        )
+        if isinstance(mapping, cls):  # it already knows its explicit keys
+            return network
+        return replace(network, explicit_keys=frozenset(mapping))
 
     def as_overrides(self, other: Collection[str]) -> dict[str, Any]:
-        """Return this network as a table, with the stated defaults among some `other` keys."""
-        keys = [key for key in _SWITCHED_OFF if key in self.explicit_keys and key in other]
-        return {**{key: _SWITCHED_OFF[key] for key in keys}, **self.plain()}
+        """Return this network as a table that can be merged over a table with the `other` keys.
+
+        `plain` omits default values. But if the user has explicitly set one, such as ``loss = 0``,
+        it has to override the other table's value, so it is included here.
+        """
+        explicit_defaults = {
+            key: default
+            for key, default in _DEFAULT_BY_KEY.items()
+            if key in self.explicit_keys and key in other
+        }
+        return {**explicit_defaults, **self.plain()}
 
     @classmethod
     def load(cls, path: Path | str) -> Network:
@@ -93,13 +99,16 @@ class Network(ConfigTable):
         Raises `UsageError` for an invalid scenario. The error message names the file, the key, the
         value, and what is allowed.
         """
-        file = _file_of(str(path))
+        file = _find_scenario_file(str(path))
         table = input_limits.read_toml(file, "network")
-        shape = table.get("topology")
-        if isinstance(shape, dict) and set(shape) == {"file"}:
-            if shape["file"] == "":
+
+        # The edges may be in a separate file, whose path is relative to the scenario.
+        topology = table.get("topology")
+        if isinstance(topology, dict) and set(topology) == {"file"}:
+            edge_file = str(topology["file"])
+            if not edge_file:
                 raise UsageError(f"{path}, topology: file is empty; name a file with the edges")
-            table["topology"] = read_edge_file(file.parent / str(shape["file"]))
+            table["topology"] = read_edge_file(file.parent / edge_file)
         return cls.parse(table, str(path))
 
     def validate(self, devices: int) -> None:
@@ -108,88 +117,115 @@ class Network(ConfigTable):
         """
         if self.topology is not None:
             self.topology.validate(devices)
-        for where, indices in self._indices():
+        for where, indices in self._devices_by_table():
             highest = max(indices, default=0)
             if highest >= devices:
                 raise UsageError(
                     f"{where} names device {highest}; the devices are 0 to {devices - 1}"
                 )
 
-    def _indices(self) -> Iterator[tuple[str, list[int]]]:
-        """Return the device indices that each table of the scenario names."""
-        edges = self.topology.edges if self.topology is not None else ()
-        yield "the topology", [device for edge in edges for device in edge]
-        of_one_device: dict[str, Sequence[Crash | Pause | Byzantine]] = {
-            "crash": self.crashes,
-            "pause": self.pauses,
-            "byzantine": self.byzantine,
-        }
-        for name, tables in of_one_device.items():
-            chosen = [table.device for table in tables]
-            yield f"[[{name}]]", [device for device in chosen if isinstance(device, int)]
-        for name, rules in (("link", self.links), ("corrupt", self.corruptions)):
-            for rule in rules:
-                yield f"[[{name}]]", [*(rule.source or ()), *(rule.destination or ())]
+    def _devices_by_table(self) -> Iterator[tuple[str, Sequence[int]]]:
+        """Yield the names of the scenario's tables, with the device indices that they mention."""
+        edges = () if self.topology is None else self.topology.edges
+        yield "the topology", _flatten(edges)
+        yield "[[crash]]", _fixed_devices(self.crashes)
+        yield "[[pause]]", _fixed_devices(self.pauses)
+        yield "[[byzantine]]", _fixed_devices(self.byzantine)
+        for link in self.links:
+            yield "[[link]]", _flatten([link.source, link.destination])
+        for corruption in self.corruptions:
+            yield "[[corrupt]]", _flatten([corruption.source, corruption.destination])
         for clock in self.clocks:
-            yield "[[clock]]", [*(clock.devices or ())]
+            yield "[[clock]]", clock.devices or ()
         for partition in self.partitions:
-            if not isinstance(partition.groups, str):
-                named = [device for group in partition.groups for device in group]
-                yield "[[partition]]", [*named, *(partition.link or ())]
+            if not isinstance(partition.groups, str):  # "halves" and "random" name no devices
+                yield "[[partition]]", _flatten([*partition.groups, partition.link])
 
     def __bool__(self) -> bool:
-        """Return whether this differs from a reliable network of all devices."""
+        """Return whether this differs from a reliable, fully connected network."""
         return replace(self, title="") != _RELIABLE
 
 
 _RELIABLE = Network()
-_SWITCHED_OFF = {
+_DEFAULT_BY_KEY = {
     "loss": 0.0,
     "duplicate": 0.0,
     "fifo": False,
     "delay_self": True,
-    **dict.fromkeys(("link", "corrupt", "partition", "crash", "pause", "byzantine", "clock"), ()),
+    "link": (),
+    "corrupt": (),
+    "partition": (),
+    "crash": (),
+    "pause": (),
+    "byzantine": (),
+    "clock": (),
 }
+"""The defaults that a scenario can state explicitly, to switch off a setting of a lecture."""
+
+
+def _flatten(groups: Iterable[Sequence[int] | None]) -> list[int]:
+    """Return the devices of several groups in one list, skipping groups that are None."""
+    return [device for group in groups if group is not None for device in group]
+
+
+def _fixed_devices(tables: Iterable[Crash | Pause | Byzantine]) -> list[int]:
+    """Return the devices that these tables name by index, rather than as ``any`` or ``last``."""
+    return [table.device for table in tables if isinstance(table.device, int)]
+
+
+# -- finding scenarios
 
 
 def to_network(given: object) -> Network:
-    """Return the scenario with a name, in a file, or in a table. Raises `UsageError`."""
+    """Convert a scenario's name, path or table to a `Network`. Raises `UsageError` if invalid."""
+    if isinstance(given, Network):
+        return given
     if isinstance(given, Mapping):
         return Network.parse(dict(given), "network=")
-    return given if isinstance(given, Network) else Network.load(str(given))
+    return Network.load(str(given))
 
 
-def _file_of(name: str) -> Path:
-    """Return the path of a scenario, given as a path or as the name of a built-in one."""
-    path = Path(name)
+def _find_scenario_file(name_or_path: str) -> Path:
+    """Return the file of a scenario, given its path or its name.
+
+    Raises `UsageError` for an unknown name. A path is returned even if the file is missing.
+    """
+    path = Path(name_or_path)
     if path.is_file():
         return path
-    names = scenario_files()
-    if path.suffix == ".toml" or path.parent != Path():
-        was_there = path.resolve().parent == SCENARIO_FOLDER  # those of lectures lay there, too
-        return names.get(path.stem, path) if was_there else path
-    if name in names:
-        return names[name]
-    hint = closest_match(name, names)
-    advice = f"did you mean {hint}?" if hint else f"choose from {', '.join(names)}"
-    raise UsageError(f"there is no file or scenario {name}; {advice}")
+
+    file_by_name = scenario_files()
+    looks_like_path = path.suffix == ".toml" or path.parent != Path()
+    if looks_like_path:
+        # Earlier releases kept the lectures' scenarios in the built-in folder too.
+        if path.resolve().parent == SCENARIO_FOLDER:
+            return file_by_name.get(path.stem, path)
+        return path
+
+    if name_or_path in file_by_name:
+        return file_by_name[name_or_path]
+    hint = closest_match(name_or_path, file_by_name)
+    advice = f"did you mean {hint}?" if hint else f"choose from {', '.join(file_by_name)}"
+    raise UsageError(f"there is no file or scenario {name_or_path}; {advice}")
 
 
 def scenario_files() -> dict[str, Path]:
-    """Return the scenarios of the framework and of the course's lectures, by their names."""
-    files = [*SCENARIO_FOLDER.glob("*.toml")]
+    """Return the files of the built-in scenarios and of the lectures' scenarios, sorted by name."""
+    # Of two files with the same name, the later one in this list wins.
+    files = list(SCENARIO_FOLDER.glob("*.toml"))
     for folder in reversed(declaration_folders()):
         files += sorted(Path(folder).glob("*/networks/*.toml"))
-    return {file.stem: file for file in sorted(files, key=lambda file: file.stem)}
+    file_by_name = {file.stem: file for file in files}
+    return dict(sorted(file_by_name.items()))
 
 
 def scenario_names() -> list[str]:
-    """Return the names of the scenarios that need no path."""
+    """Return the names of the scenarios that can be loaded without a path."""
     return list(scenario_files())
 
 
 def print_scenarios() -> None:
-    """Print the names and titles of the scenarios that need no path."""
+    """Print the names and titles of the scenarios that can be loaded without a path."""
     files = scenario_files()
     width = max(map(len, files), default=0)
     for name, file in files.items():
@@ -200,14 +236,14 @@ def print_scenarios() -> None:
 
 
 def without_timing(network: Network | None) -> Network | None:
-    """Return a network without latencies, clocks and timed faults, or None if nothing remains.
+    """Return only the parts of a network that matter in a schedule without time, or None if none.
 
-    Topology, FIFO channels and byzantine devices remain: they matter also where schedules have no
-    time, as in the model checker.
+    These are the topology, the FIFO channels and the Byzantine devices. The model checker, for
+    example, has no use for latencies, clocks, or faults that are random or timed.
     """
     if network is None:
         return None
-    links = tuple(
+    fifo_rules = tuple(
         replace(rule, loss=None, duplicate=None, latency=None)
         for rule in network.links
         if rule.fifo is not None
@@ -216,46 +252,74 @@ def without_timing(network: Network | None) -> Network | None:
         title=network.title,
         topology=network.topology,
         fifo=network.fifo,
-        links=links,
+        links=fifo_rules,
         byzantine=network.byzantine,
     )
-    return remaining or None
+    if not remaining:  # it is an ordinary reliable network
+        return None
+    return remaining
 
 
 def only_clocks(network: Network | None) -> Network | None:
-    """Return a reliable network with the clocks of another one, or None if that has none."""
-    return Network(clocks=network.clocks) if network is not None and network.clocks else None
+    """Return a reliable network with the clocks of `network`, or None if that has no clocks."""
+    if network is None or not network.clocks:
+        return None
+    return Network(clocks=network.clocks)
 
 
 def resolve_random_parts(network: Network, devices: int, choices: DecisionSource) -> Network:
-    """Draw the random topology and byzantine devices of a network; return it with the results."""
+    """Return a copy of a network with a fixed topology and fixed Byzantine devices.
+
+    A random topology is drawn and becomes a list of edges. ``any`` and ``last`` become indices.
+    """
     topology = network.topology
     if topology is not None and topology.shape in ("random", "geometric"):
         graph = topology.build_graph(devices, choices)
-        topology = Topology("edges", edges=() if graph is None else graph.edges)
-    indices = {"any": lambda: choices.below(devices), "last": lambda: devices - 1}
-    byzantine = tuple(
-        replace(one, device=indices[one.device]()) if isinstance(one.device, str) else one
-        for one in network.byzantine
-    )
-    return replace(network, topology=topology, byzantine=byzantine)
+        assert graph is not None  # only a complete topology has no graph
+        topology = Topology("edges", edges=graph.edges)
+
+    byzantine = []
+    for table in network.byzantine:
+        if table.device == "any":
+            byzantine.append(replace(table, device=choices.below(devices)))
+        elif table.device == "last":
+            byzantine.append(replace(table, device=devices - 1))
+        else:
+            byzantine.append(table)
+    return replace(network, topology=topology, byzantine=tuple(byzantine))
 
 
 def fixed_byzantine_devices(network: Network | None, devices: int) -> set[int]:
-    """Return the devices that are byzantine in every run, without those drawn at random."""
-    chosen = {failure.device for failure in network.byzantine} if network is not None else set()
-    return {devices - 1 if one == "last" else int(one) for one in chosen if one != "any"}
+    """Return the devices that are Byzantine in every run, leaving out those drawn at random."""
+    if network is None:
+        return set()
+    indices = set()
+    for table in network.byzantine:
+        if table.device == "last":
+            indices.add(devices - 1)
+        elif table.device != "any":
+            indices.add(int(table.device))
+    return indices
 
 
 def fifo_mode(fifo: bool, network: Network | None) -> bool | str:
-    """Return which channels are FIFO: all, none, or ``links`` for those that rules name."""
-    if fifo or network is None or network.fifo:
-        return fifo or network is not None
-    return "links" if any(rule.fifo for rule in network.links) else False
+    """Return True if all channels are FIFO, False if none is, or ``links`` if link rules decide.
+
+    `fifo` is the option of the run, which makes all channels FIFO whatever the network says.
+    """
+    if fifo:
+        return True
+    if network is None:
+        return False
+    if network.fifo:
+        return True
+    if any(rule.fifo for rule in network.links):
+        return "links"
+    return False
 
 
 def is_fifo_channel(network: Network | None, source: int, destination: int) -> bool:
-    """Return whether a channel of the network is FIFO."""
+    """Return whether the channel from `source` to `destination` is FIFO. The last rule wins."""
     if network is None:
         return False
     fifo = network.fifo

@@ -1,4 +1,4 @@
-"""The network that options of the command line describe."""
+"""Builds a `Network` from command-line options such as ``--loss``, ``--crash`` and ``--cut``."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from typing import Any
 from emulators.base.usage_error import UsageError
 from emulators.scenarios.config_table import (
     InvalidValue,
+    TimeSpec,
     read_device,
     read_time,
     short_repr,
@@ -29,30 +30,40 @@ def network_from_options(
     crashes: Sequence[str] = (),
     cuts: Sequence[str] = (),
 ) -> Network | None:
-    """Return the network that command-line options describe, or None without such options.
+    """Return the scenario `network` with the other options applied, or None if none is set.
 
-    `rounds` is a latency in rounds. Raises `UsageError` that names the option.
+    `rounds` is the lowest and the highest latency, in rounds. `crashes` and `cuts` are the texts of
+    ``--crash`` and ``--cut``, which add to the scenario's own. Raises a `UsageError` that names the
+    option if one is invalid.
     """
     scenario = Network() if network is None else to_network(network)
-    changes: dict[str, Any] = {"loss": loss, "duplicate": duplicate}
-    changes = {name: value for name, value in changes.items() if value is not None}
+    changes: dict[str, Any] = {}
+    if loss is not None:
+        changes["loss"] = loss
+    if duplicate is not None:
+        changes["duplicate"] = duplicate
     if topology is not None:
-        changes["topology"] = _topology_from_option(topology)
+        changes["topology"] = _parse_topology(topology)
     if rounds is not None:
-        changes["latency"] = Latency("uniform", low=rounds[0], high=rounds[1])
+        low, high = rounds
+        changes["latency"] = Latency("uniform", low=low, high=high)
     if crashes:
-        changes["crashes"] = (*scenario.crashes, *map(_crash_from_option, crashes))
+        changes["crashes"] = (*scenario.crashes, *map(_parse_crash, crashes))
     if cuts:
-        changes["partitions"] = (*scenario.partitions, *map(_cut_from_option, cuts))
-    if not changes and network is None:
+        changes["partitions"] = (*scenario.partitions, *map(_parse_cut, cuts))
+
+    if network is None and not changes:
         return None
     return replace(scenario, **changes, explicit_keys=scenario.explicit_keys.union(changes))
 
 
-def _topology_from_option(text: str) -> Topology:
-    """Return the topology that ``--topology`` names: a shape, or a file of channels."""
+def _parse_topology(text: str) -> Topology:
+    """Parse the value of ``--topology``, which is either a shape or a file of channels."""
     path = Path(text)
-    if path.is_file() or (path.suffix and text.partition(":")[0] not in TOPOLOGY_SHAPES):
+    shape, _, _ = text.partition(":")
+    # A shape such as "random:0.3" seems to have a file suffix too.
+    looks_like_file = path.suffix != "" and shape not in TOPOLOGY_SHAPES
+    if path.is_file() or looks_like_file:
         return read_edge_file(path)
     try:
         return read_topology(text)
@@ -60,41 +71,54 @@ def _topology_from_option(text: str) -> Topology:
         raise UsageError(f"--topology: {short_repr(text)} is not {error}, nor a file") from None
 
 
-def _crash_from_option(text: str) -> Crash:
-    """Parse ``--crash DEVICE@WHEN[:RECOVERY]`` into a crash."""
-    who, at, when = text.partition("@")
-    moment, colon, recovery = when.partition(":")
+def _parse_crash(text: str) -> Crash:
+    """Parse the value of ``--crash DEVICE@WHEN[:RECOVERY]``."""
+    device_text, _, times = text.partition("@")
     try:
-        if not at:
-            raise InvalidValue("DEVICE@WHEN[:RECOVERY]")
-        device = read_device(int(who) if who.isdecimal() else who)
-        return Crash(device, _time(moment), _time(recovery) if colon else None)
+        crash_time, recovery = _parse_times(times)
+        device = read_device(int(device_text) if device_text.isdecimal() else device_text)
     except InvalidValue:
         raise UsageError(
             f"--crash: {short_repr(text)} is not DEVICE@WHEN[:RECOVERY], as in 2@5 (device 2 in "
             "round 5, or after 5 virtual seconds), 2@0.5s, 2@5:10 (restarts 10 later)"
         ) from None
+    return Crash(device, crash_time, recovery)
 
 
-def _cut_from_option(text: str) -> Partition:
-    """Parse ``--cut A-B@WHEN[:HEAL]`` into a partition of two devices."""
-    who, at, when = text.partition("@")
-    one, _, other = who.partition("-")
-    moment, colon, heal = when.partition(":")
+def _parse_cut(text: str) -> Partition:
+    """Parse the value of ``--cut A-B@WHEN[:HEAL]`` into a partition of the link from A to B."""
+    link_text, _, times = text.partition("@")
     try:
-        if not at or not one.isdecimal() or not other.isdecimal() or int(one) == int(other):
-            raise InvalidValue("A-B@WHEN[:HEAL]")
-        link = int(one), int(other)
-        return Partition(link=link, start=_time(moment), heal=_time(heal) if colon else None)
+        start, heal = _parse_times(times)
+        link = _parse_link(link_text)
     except InvalidValue:
         raise UsageError(
             f"--cut: {short_repr(text)} is not A-B@WHEN[:HEAL], as in 0-9@50 (the link between "
             "devices 0 and 9 in round 50, or after 50 virtual seconds), 0-9@50:80 (restored at 80)"
         ) from None
+    return Partition(link=link, start=start, heal=heal)
 
 
-def _time(text: str) -> Any:
+def _parse_link(text: str) -> tuple[int, int]:
+    """Parse two different device indices, written as ``A-B``. Raises `InvalidValue`."""
+    first, _, second = text.partition("-")
+    if not first.isdecimal() or not second.isdecimal() or int(first) == int(second):
+        raise InvalidValue("two different devices, such as 0-9")
+    return int(first), int(second)
+
+
+def _parse_times(text: str) -> tuple[TimeSpec, TimeSpec | None]:
+    """Parse ``TIME[:TIME]``, with None for a missing second time. Raises `InvalidValue`."""
+    first, colon, second = text.partition(":")
+    if not colon:
+        return _parse_time(first), None
+    return _parse_time(first), _parse_time(second)
+
+
+def _parse_time(text: str) -> TimeSpec:
+    """Parse a time: a number, or a text with a unit, such as ``0.5s``. Raises `InvalidValue`."""
     try:
-        return read_time(float(text))
+        number = float(text)
     except ValueError:
         return read_time(text)
+    return read_time(number)

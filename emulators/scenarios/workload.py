@@ -1,4 +1,4 @@
-"""Workload of a lecture: the requests that a person can make, and its automatic clients."""
+"""The workload of a lecture: the requests that the user can make, and its automatic clients."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from collections.abc import Callable, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
-_NOTHING: Mapping[str, Any] = MappingProxyType({})
+_EMPTY_MAPPING: Mapping[str, Any] = MappingProxyType({})
 
 DeviceSelector = tuple[str, ...] | Callable[[Any], bool]
-"""Some devices: the names of their classes, or a function that says whether a device is one."""
+"""Selects devices, either by the names of their classes or with a predicate."""
 Suggestions = Sequence[int | float | str] | Callable[[Any], Sequence[int | float | str]]
-"""Values to offer one after the other, or a function that returns them for a device."""
+"""Values to offer to the user in turn, or a function that returns them for a device."""
 
 
 class ClientRequest(NamedTuple):
@@ -26,7 +26,7 @@ class ClientRequest(NamedTuple):
     """A function of the device and the values that carries out the request. It runs as a thread of
     the device, and may send and wait. If it returns a string, the device logs it.
     """
-    values: Mapping[str, Suggestions] = _NOTHING
+    values: Mapping[str, Suggestions] = _EMPTY_MAPPING
     """Suggestions for each value, as in `{"key": ("x", "y"), "amount": (10, 20)}`. Instead of a
     sequence, you can pass a function of the device that returns a sequence. Suggestions are offered
     in turn, and the user's input must have the same type as the suggestions: `str`, `int` or
@@ -59,12 +59,12 @@ class ClientRequest(NamedTuple):
 
     @property
     def must_precede_run(self) -> bool:
-        """Whether it is too late for it once the run has begun."""
+        """Whether the request is accepted only while the run is still waiting to start."""
         return self.begins_run if self.before_run is None else self.before_run
 
 
 class StartedRequest(NamedTuple):
-    """A request that a device has begun to carry out for a person."""
+    """A request of the user that a device has begun to carry out."""
 
     device: int
     name: str
@@ -80,7 +80,7 @@ class Workload(NamedTuple):
     twice, and for a partition that never heals.
     """
 
-    requests: Mapping[str, ClientRequest] = _NOTHING
+    requests: Mapping[str, ClientRequest] = _EMPTY_MAPPING
     """The requests, by the word that the user types. A `WorkerDevice` that reads `has_work` accepts
     `enter` without a declaration.
     """
@@ -93,7 +93,7 @@ class Workload(NamedTuple):
     each device of a live run, and again after a restart. The `live` namespace has helpers for this
     purpose.
     """
-    constants: Mapping[str, Any] = _NOTHING
+    constants: Mapping[str, Any] = _EMPTY_MAPPING
     """Constant values that stop the program from generating work, as in `{"OPERATIONS": 0}`. The
     run then has to start over to become live.
     """
@@ -118,18 +118,20 @@ class Workload(NamedTuple):
 
     @property
     def waived_properties(self) -> tuple[str, ...]:
-        """The promises that a live run may break, with ``termination`` if work is switched off."""
-        switches_off = self.clients or self.stop or self.constants
-        return ("termination", *self.waives) if switches_off else self.waives
+        """The properties that a live run does not check."""
+        switches_work_off = self.clients or self.stop or self.constants
+        if switches_work_off:
+            return ("termination", *self.waives)
+        return self.waives
 
     @property
     def needs_restart(self) -> bool:
-        """Whether a run has to begin again to be live."""
+        """Whether a run has to start over to become live."""
         return self.from_start or bool(self.constants)
 
 
 def matches_selector(device: object, devices: DeviceSelector) -> bool:
-    """Return whether a device is one of some."""
+    """Return whether the selector `devices` covers a device. Names of base classes match too."""
     if callable(devices):
         return bool(devices(device))
-    return any(kind.__name__ in devices for kind in type(device).__mro__)
+    return any(cls.__name__ in devices for cls in type(device).__mro__)

@@ -1,15 +1,19 @@
-"""The worker pool of `sweep`, `stress` and `grade`: a `concurrent.futures.Executor`.
+"""The worker pools of `sweep`, `stress` and `grade`. Each is a `concurrent.futures.Executor`.
 
-pool         the interface, and the pools that work in this process
-local        pools of processes on this machine; `process` starts one
-cluster      the pool on a Dask cluster; `file_bundle` takes a program's files there
-worker       the main loop of a worker process, and what a job can ask of it
+Start with `pool`. docs/design/workers.md explains why no existing library is used.
 
-**A worker that dies** costs no result: its job is done once more, by a new process. If that one
-dies too, the job is the cause and raises `WorkerLost`, from which its caller makes a verdict. So
-does a job whose code cannot be interrupted, without a second try. Other jobs are not affected.
+pool         the common interface, and the pools that work inside this process
+local        pools of processes on this machine
+cluster      the pool on a Dask cluster
+file_bundle  takes the files of a program to the machines of a cluster
+process      starts a worker process and talks to it, as the parent
+worker       the main loop inside a worker process, and what a job can ask of it
 
-**Ctrl-C** is for the process that has the pool; workers ignore it. Leaving the pool's `with` block,
-for whatever reason, cancels the jobs that wait, interrupts those that run, and ends all workers.
-They also end when that process is killed.
+**If a worker dies**, no result is lost: its job is retried once in a new process. If that process
+dies too, the job is to blame and raises `WorkerLost`, which its caller turns into a verdict. A job
+whose code cannot be interrupted raises it without a retry. Other jobs are not affected.
+
+**Ctrl-C** is handled by the process that owns the pool, and workers ignore it. Leaving the pool's
+`with` block for any reason cancels the waiting jobs, interrupts the running ones, and ends all
+workers. The workers also end if the owning process is killed.
 """

@@ -1,4 +1,9 @@
-"""The pool on a Dask cluster. A job of a lost machine is done again by another one."""
+"""The pool on a Dask cluster. If a machine is lost, another one repeats its jobs.
+
+A job that runs a student's program does not run in Dask's own process. It is sent with a
+`FileBundle`, and a `WorkerSupervisor` on that machine runs it in a worker process, as a local pool
+would.
+"""
 
 from __future__ import annotations
 
@@ -24,25 +29,28 @@ from emulators.workers.pool import ClusterErrorText, ThreadPool
 from emulators.workers.worker import JobReply, JobRequest, install_bundle
 
 NO_WORKER_TIMEOUT = 60
-"""Seconds for which a cluster may be without a worker."""
-_LOOK = 1.0
-"""Seconds between two looks whether it has one."""
-_MOST_JOBS = 2048
-"""At one time: a thread of this process waits for each."""
+"""How many seconds to wait for a worker if the cluster has none."""
+_WORKER_POLL_SECONDS = 1.0
+_MAX_JOBS = 2048
+"""The limit on simultaneous jobs. For each of them, a thread of this process is waiting."""
+_JOBS_PER_THREAD = 2
 
 _Result = TypeVar("_Result")
 
 
 class _ClusterError(UsageError):
-    """Error for a cluster that is lost, or cannot do a job."""
+    """Raised if a cluster is lost, or cannot run a job."""
 
 
 class ClusterPool(ThreadPool):
-    """Pool on the workers of the Dask scheduler at an address, with at `most` so many jobs.
+    """A pool that runs jobs on the workers of the Dask scheduler at `address`.
 
-    `config_of` gives the run configuration for the arguments of a job. Then the job gets that
-    program's files and a worker process; otherwise it runs in a thread of Dask.
-    Methods and jobs raise `UsageError` where the cluster is not there, lost, or cannot do a job.
+    - `purpose` has the words for error messages.
+    - `config_of` returns the run configuration of a job, given the job's arguments. With it, a job
+      gets that program's files and a worker process. Without it, a job runs in a thread of Dask.
+    - `most` limits the number of simultaneous jobs.
+
+    Methods and jobs raise `UsageError` if the cluster is missing, is lost, or cannot run a job.
     """
 
     def __init__(
@@ -52,152 +60,211 @@ class ClusterPool(ThreadPool):
         config_of: Callable[..., RunConfig] | None = None,
         most: int | None = None,
     ) -> None:
-        self._address, self._purpose, self._config_of = address, purpose, config_of
-        self._name, self._steps = uuid.uuid4().hex, 0
-        self._senders: dict[Hashable, BundleSender] = {}
+        self._address = address
+        self._error_text = purpose
+        self._config_of = config_of
+        self._pool_id = uuid.uuid4().hex  # several pools may share a cluster
+        self._checkpoint_count = 0
+        self._senders: dict[Hashable, BundleSender] = {}  # one for each program
         self._lock = threading.Lock()
+        # A future rather than an event, so that a thread can wait for it and for its job at once.
         self._aborted: Future[Any] = Future()
-        super().__init__(most or _MOST_JOBS, self._abandon)
+        super().__init__(most or _MAX_JOBS, abort=self._abandon_jobs)
         self._connection = contextlib.ExitStack()
-        self._client = self._connection.enter_context(_client(address))
+        self._client = self._connection.enter_context(_connect(address))
         self._executor = self._client.get_executor(pure=False)
 
     @property
     def checkpoint_count(self) -> int:
-        """How often its finished jobs have reached a checkpoint."""
-        return self._steps
+        """How many checkpoints its finished jobs have reached."""
+        return self._checkpoint_count
 
     def capacity(self) -> int:
-        """Return how many jobs keep the cluster busy, once it has a worker; say if it has none."""
-        if not (threads := self._count_threads()):
-            waiting = f"The cluster at {self._address} has no worker; waiting {NO_WORKER_TIMEOUT} s for one"
-            print(waiting, file=sys.stderr)
-            end = time.monotonic() + NO_WORKER_TIMEOUT
-            while not (threads := self._count_threads()):
-                if time.monotonic() > end:
-                    raise self._loss(f"no worker is left at {self._address}")
-                time.sleep(_LOOK)
-        return min(2 * threads, self._size)
+        """Return how many jobs keep the cluster busy. If it has no worker, wait for one first."""
+        thread_count = self._count_threads()
+        if thread_count == 0:
+            thread_count = self._wait_for_worker()
+        return min(_JOBS_PER_THREAD * thread_count, self._size)
+
+    def _wait_for_worker(self) -> int:
+        """Wait until the cluster has a worker, and return the number of its threads.
+
+        Raises `UsageError` if none appears in time.
+        """
+        print(
+            f"The cluster at {self._address} has no worker; waiting {NO_WORKER_TIMEOUT} s for one",
+            file=sys.stderr,
+        )
+        deadline = time.monotonic() + NO_WORKER_TIMEOUT
+        while True:
+            thread_count = self._count_threads()
+            if thread_count > 0:
+                return thread_count
+            if time.monotonic() > deadline:
+                raise self._cluster_lost_error(f"no worker is left at {self._address}")
+            time.sleep(_WORKER_POLL_SECONDS)
 
     def stop(self, pending: Iterable[Future[Any]]) -> None:
-        """Cancel jobs. Those that are running learn it at their next checkpoint."""
-        if numbers := self._stopped(pending):
-            self._tell_all(_stop, numbers)
+        """Cancel jobs. Those that are running stop at their next checkpoint."""
+        running_numbers = self._cancel_waiting(pending)
+        if running_numbers:
+            self._broadcast(_stop_jobs, running_numbers)
 
     def fall_back(self, error: BaseException) -> None:
-        """Raise the error for a job that has failed only on the cluster."""
-        raise error if isinstance(error, _ClusterError) else self._inability(error)
+        """Raise a `UsageError` for a job that has failed only because it ran on the cluster."""
+        if isinstance(error, _ClusterError):
+            raise error
+        raise self._job_failed_error(error)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Wait for all jobs, or with `cancel_futures` end them; then leave the cluster."""
+        """Wait for all jobs, or end them if `cancel_futures` is set. Then leave the cluster."""
         with self._connection:
             super().shutdown(cancel_futures=cancel_futures)
-            if self._senders:
-                self._tell_all(_close)
+            if self._senders:  # only jobs with a bundle have started worker processes
+                self._broadcast(_close_supervisor)
 
-    def _abandon(self) -> None:
+    def _abandon_jobs(self) -> None:
+        """Make all threads stop waiting for the results of their jobs."""
         if not self._aborted.done():
             self._aborted.set_result(None)
 
-    def _task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
+    def _make_task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
+        """Return a function that runs a job on the cluster, with its program's files if any."""
         if self._config_of is None:
-            return partial(self._result, job)
+            return partial(self._run_on_dask, job)
         config = self._config_of(*job.args, **job.keywords)
-        program = config.exercises, config.lecture, config.algorithm, config.checks
-        if program not in self._senders:
-            self._senders[program] = BundleSender(config)
-        return partial(self._result_with_files, number, job, program)
+        program_key = (config.exercises, config.lecture, config.algorithm, config.checks)
+        if program_key not in self._senders:
+            self._senders[program_key] = BundleSender(config)
+        return partial(self._run_with_bundle, number, job, program_key)
 
-    def _result_with_files(self, number: int, job: partial[Any], program: Hashable) -> Any:
-        """Return the result of a job, which is repeated until it has had the right files."""
-        order, sender = JobRequest(number, pickle.dumps(job)), self._senders[program]
+    def _run_with_bundle(self, number: int, job: partial[Any], program_key: Hashable) -> Any:
+        """Run a job on the cluster with its program's bundle of files, and return the result.
+
+        If the job has used a file that the bundle lacked, the file is added and the job repeated.
+        """
+        request = JobRequest(number, pickle.dumps(job))
+        sender = self._senders[program_key]
         while True:
             bundle = sender.bundle
-            reply = self._result(partial(_do, self._name, order, bundle, program))
+            call = partial(_run_job, self._pool_id, request, bundle, program_key)
+            reply = self._run_on_dask(call)
             with self._lock:
-                if sender.verify_or_extend(bundle, reply.used_files):
-                    self._steps += reply.checkpoint_count
+                had_right_files = sender.verify_or_extend(bundle, reply.used_files)
+                if had_right_files:
+                    self._checkpoint_count += reply.checkpoint_count
                     return reply.result()
 
-    def _result(self, call: Callable[[], _Result], is_retry: bool = False) -> _Result:
-        """Return what a call gives in a thread of Dask."""
+    def _run_on_dask(self, call: Callable[[], _Result], is_retry: bool = False) -> _Result:
+        """Run a function in a thread of a Dask worker, and return its result.
+
+        Raises `CancelledError` if the pool is aborted first, and `UsageError` if the call fails.
+        """
         try:
             future: Future[_Result] = self._executor.submit(call)
             futures.wait([future, self._aborted], return_when=futures.FIRST_COMPLETED)
             if future.done():
                 return future.result()
         except Exception as error:
-            if isinstance(error, TypeError) and not is_retry:  # Dask's, if a worker leaves just now
-                return self._result(call, is_retry=True)
-            self._count_threads()
-            raise self._inability(error) from None
+            # Dask itself raises a TypeError if a worker leaves at just this moment.
+            if isinstance(error, TypeError) and not is_retry:
+                return self._run_on_dask(call, is_retry=True)
+            self._check_connection()  # if that is lost, it is the better explanation
+            raise self._job_failed_error(error) from None
         raise CancelledError
 
-    def _tell_all(self, function: Callable[..., object], *arguments: object) -> None:
-        """Call a function on each Dask worker that can be reached, beside its jobs."""
-        with contextlib.suppress(Exception):  # the jobs tell what is wrong
-            self._count_threads()
-            self._client.run(function, self._name, *arguments, on_error="ignore")
+    def _broadcast(self, function: Callable[..., object], *arguments: object) -> None:
+        """Call `function(pool_id, *arguments)` on each reachable Dask worker, beside its jobs."""
+        with contextlib.suppress(Exception):  # the jobs will report what is wrong
+            self._check_connection()
+            self._client.run(function, self._pool_id, *arguments, on_error="ignore")
+
+    def _check_connection(self) -> None:
+        """Raise `UsageError` if the scheduler no longer answers."""
+        self._count_threads()
 
     def _count_threads(self) -> int:
+        """Return the number of threads of all Dask workers. Raises `UsageError` if disconnected."""
         with contextlib.suppress(Exception):
             if self._client.status == "running":
                 return sum(self._client.nthreads().values())
-        raise self._loss(f"the connection to the Dask scheduler at {self._address} was lost")
+        raise self._cluster_lost_error(
+            f"the connection to the Dask scheduler at {self._address} was lost"
+        )
 
-    def _inability(self, error: BaseException) -> UsageError:
-        verb, manual, _ = self._purpose
-        cluster = f"the cluster at {self._address}"
-        return _ClusterError(f"{cluster} cannot {verb}, see {manual}: {describe(error)}")
+    def _job_failed_error(self, cause: BaseException) -> UsageError:
+        """Return the error that says that the cluster cannot do the command's work, and why."""
+        text = self._error_text
+        return _ClusterError(
+            f"the cluster at {self._address} cannot {text.verb}, see {text.manual_page}: "
+            f"{describe(cause)}"
+        )
 
-    def _loss(self, problem: str) -> UsageError:
-        return _ClusterError("; ".join(filter(None, [problem, self._purpose.recovery_hint])))
+    def _cluster_lost_error(self, problem: str) -> UsageError:
+        """Return the error for a lost cluster, with the command's hint on how to recover."""
+        hint = self._error_text.recovery_hint
+        return _ClusterError(f"{problem}; {hint}" if hint else problem)
 
 
 @contextlib.contextmanager
-def _client(address: str) -> Iterator[Any]:
-    """Context manager: a client of Dask that prints no tracebacks; one line of ours says it."""
+def _connect(address: str) -> Iterator[Any]:
+    """Connect to a Dask scheduler, and yield the client. Raises `UsageError` if that fails."""
     try:
         from distributed import Client
     except ImportError:
         raise UsageError(
             f"--cluster needs Dask here and on every worker: {format_pip_command('distributed')}"
         ) from None
-    with contextlib.ExitStack() as stack:
-        stack.callback(logging.disable, logging.root.manager.disable)
-        logging.disable()
+
+    client_class: Any = Client  # its constructor has no type annotations
+    # Dask logs tracebacks for problems that we report in one line of our own.
+    with _logging_disabled():
         try:
-            make: Any = Client
-            client = make(address, timeout="10s")
+            client = client_class(address, timeout="10s")
         except (OSError, ValueError, TimeoutError) as error:
             raise UsageError(f"there is no Dask scheduler at {address}: {error}") from None
         try:
             yield client
         finally:
-            with contextlib.suppress(Exception):  # its scheduler is gone
+            with contextlib.suppress(Exception):  # the scheduler may be gone
                 client.close()
 
 
-# -- on a worker of Dask
-
-_pools: dict[str, WorkerSupervisor] = {}
-"""The worker processes on this machine, by the name of their pool."""
-
-
-def _workers(pool: str) -> WorkerSupervisor:
-    return _pools.setdefault(pool, WorkerSupervisor())
-
-
-def _do(pool: str, order: JobRequest, bundle: FileBundle, program: Hashable) -> JobReply:
-    """Do a job. A process keeps to one bundle, since it remembers what it has imported."""
-    return _workers(pool).run_job(
-        order, partial(install_bundle, bundle), (program, bundle.added_paths)
-    )
+@contextlib.contextmanager
+def _logging_disabled() -> Iterator[None]:
+    """Switch off all logging for the duration of the block."""
+    previous_level = logging.root.manager.disable
+    logging.disable()
+    try:
+        yield
+    finally:
+        logging.disable(previous_level)
 
 
-def _stop(pool: str, numbers: list[int]) -> None:
-    _workers(pool).stop(numbers)
+# -- these functions run on a Dask worker
+
+_supervisors: dict[str, WorkerSupervisor] = {}
+"""The supervisors of the worker processes on this machine, by the id of their pool."""
 
 
-def _close(pool: str) -> None:
-    _workers(pool).close()
+def _supervisor_of(pool_id: str) -> WorkerSupervisor:
+    """Return the supervisor of a pool's processes on this machine, creating it on first use."""
+    return _supervisors.setdefault(pool_id, WorkerSupervisor())
+
+
+def _run_job(
+    pool_id: str, request: JobRequest, bundle: FileBundle, program_key: Hashable
+) -> JobReply:
+    """Run a job in a worker process on this machine that has the files of `bundle`."""
+    # A process remembers what it has imported, so it can serve only one version of one bundle.
+    group = (program_key, bundle.added_paths)
+    initializer = partial(install_bundle, bundle)
+    return _supervisor_of(pool_id).run_job(request, initializer, group)
+
+
+def _stop_jobs(pool_id: str, numbers: list[int]) -> None:
+    _supervisor_of(pool_id).stop(numbers)
+
+
+def _close_supervisor(pool_id: str) -> None:
+    _supervisor_of(pool_id).close()

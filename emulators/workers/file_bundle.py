@@ -1,14 +1,17 @@
-"""File bundle: the files of a run that a worker on another machine needs, and their places there.
+"""File bundles, which take the files that a run needs to a worker on another machine.
 
-A worker that has the same files in the same places runs them there. Any other runs copies of the
-program, among empty files with the names of the sender's others. It reports which files a job has
-used. If one of them differs from the sender's, the sender adds it and the job is done again.
+If the worker has the same files at the same paths, it uses them. Otherwise it unpacks the program
+into a temporary folder, among empty placeholders with the names of the sender's other files.
+
+Nobody can know in advance which of those a program reads. So the worker reports the files that a
+job has used. If one differs from the sender's, the sender adds it and the job is run again.
 """
 
 from __future__ import annotations
 
 import contextlib
 import os
+from collections import deque
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cache
@@ -23,198 +26,283 @@ from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
 from emulators.bootstrap.version import __version__
 from emulators.course.catalog import current_course, using_course
 from emulators.course.used_files import FileUse, changed_paths, path_fingerprint
-from emulators.properties.property_files import parse_reference
+from emulators.properties.property_files import PropertyReference, parse_reference
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.prepared_run import prepared
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 
-_MOST_NAMES = 1000
-"""Of each folder: a program may lie in a home folder."""
+_MAX_NEARBY_PATHS = 1000
+"""How many paths are listed below each folder. A program may lie in a huge one, such as a home."""
 
 
 @dataclass(frozen=True)
 class FileBundle:
-    """The `files` of a program and its properties, by their paths; on the same machine, none.
+    """The files of a program and of its properties. A worker on the same machine has an empty one.
 
-    `exercises` and `checks` say by such paths what a configuration names. The folder of a `course`
-    is not sent: the other machine must have it in the same place. `directory` is the working
-    directory, unless the lecture makes its data there. `nearby_paths` are the paths around the program,
-    those of folders with a separator at the end. `added_paths` are paths that a worker has lacked.
+    All paths are those on the sender's machine.
     """
 
     files: Mapping[Path, bytes] = field(default_factory=dict)
+    """The contents of the files."""
     exercises: Path = Path()
-    checks: Mapping[str, tuple[Path, str]] = field(default_factory=dict)
+    """The exercise file or folder that the configuration names."""
+    checks: Mapping[str, PropertyReference] = field(default_factory=dict)
+    """The file and name of each property that the configuration refers to, by the user's text."""
     course: str = ""
+    """The folder of the course, unless it is the provided one. It is not sent, so the other machine
+    must have it at the same path.
+    """
     version: str = __version__
     directory: Path | None = None
+    """The working directory, or None if the lecture generates its data there."""
     nearby_paths: frozenset[str] = frozenset()
+    """The paths around the program, which get placeholders. Folders end with a separator."""
     added_paths: frozenset[Path] = frozenset()
+    """The paths that were added because a worker lacked them."""
 
     @classmethod
     def pack(cls, config: RunConfig) -> FileBundle:
-        """Return the bundle for the runs of a configuration. Raises `UsageError`."""
-        program, own = ProgramCode(), exercise_file(config).resolve()
-        with capture_output(), prepared(config, quiet=True, program=program):
-            pass  # now the program has all its files
-        checks = {text: found for text in config.checks if (found := parse_reference(text))}
-        paths = {path for path in program if own.parent in path.parents}
-        named = {own, *(reference.path for reference in checks.values())}
-        directory = None if _makes_data(config) else Path.cwd()
-        folders = filter(None, {directory, *(path.parent for path in named)})
+        """Return the bundle for the runs of a configuration.
+
+        Raises `UsageError` if the program or one of its properties cannot be loaded.
+        """
+        main_file = exercise_file(config).resolve()
+        program_files = _find_program_files(config, main_file.parent)
+        checks = _parse_file_checks(config)
+        named_files = {main_file} | {reference.path for reference in checks.values()}
+
+        directory = None if _generates_data(config) else Path.cwd()
+        folders = {path.parent for path in named_files}
+        if directory is not None:
+            folders.add(directory)
+        nearby_paths: set[str] = set()
+        for folder in folders:
+            nearby_paths.update(islice(_walk_breadth_first(folder), _MAX_NEARBY_PATHS))
+
         course = Path(current_course().folder).resolve()
+        is_provided_course = course == Path(PROVIDED_COURSE_DIR).resolve()
         return cls(
-            {path: path.read_bytes() for path in paths | named},
-            own if config.exercises.is_file() else own.parent,
-            checks,
-            "" if course == Path(PROVIDED_COURSE_DIR).resolve() else str(course),
+            files={path: path.read_bytes() for path in program_files | named_files},
+            exercises=main_file if config.exercises.is_file() else main_file.parent,
+            checks=checks,
+            course="" if is_provided_course else str(course),
             directory=directory,
-            nearby_paths=frozenset(
-                name for top in folders for name in islice(_names(top), _MOST_NAMES)
-            ),
+            nearby_paths=frozenset(nearby_paths),
         )
 
     @contextlib.contextmanager
     def unpacked(self) -> Iterator[BundlePaths]:
-        """Context manager: work with the files, or with copies of them. Raises `UsageError`."""
+        """Make the files available on this machine during the block, and yield where they are.
+
+        The block runs with the sender's course and working directory. Raises `UsageError` if this
+        machine has another version of the framework.
+        """
         if self.version != __version__:
             raise UsageError(f"it has version {__version__} of the framework, not {self.version}")
         with contextlib.ExitStack() as stack:
             if self.course:
                 stack.enter_context(using_course(self.course))
-            copies = None if self._is_here() else stack.enter_context(temporary_folder("bundle-"))
-            places = BundlePaths(self, copies)
-            if copies is not None:
-                self._write(places)
+            if self._is_present_locally():
+                paths = BundlePaths(self)
+            else:
+                copy_root = stack.enter_context(temporary_folder("bundle-"))
+                paths = BundlePaths(self, copy_root)
+                self._write_copies(paths)
             if self.directory is not None:
                 stack.callback(os.chdir, os.getcwd())
-                os.chdir(places.to_local(self.directory))
-            yield places
+                os.chdir(paths.to_local(self.directory))
+            yield paths
 
-    def _is_here(self) -> bool:
-        """Return whether this machine has all files in the same places, as far as is known."""
+    def _is_present_locally(self) -> bool:
+        """Return whether this machine has the same files at the same paths, as far as we know."""
+        if self.added_paths:  # some worker has lacked these
+            return False
         try:
-            is_same = all(path.read_bytes() == content for path, content in self.files.items())
+            if any(path.read_bytes() != content for path, content in self.files.items()):
+                return False
         except OSError:
             return False
-        return is_same and not self.added_paths and all(map(os.path.exists, self.nearby_paths))
+        return all(map(os.path.exists, self.nearby_paths))
 
-    def _write(self, places: BundlePaths) -> None:
+    def _write_copies(self, paths: BundlePaths) -> None:
+        """Create empty placeholders for the nearby paths, and then write the files themselves."""
         for name in self.nearby_paths:
-            place = places.to_local(Path(name))
-            (place if name.endswith(os.sep) else place.parent).mkdir(parents=True, exist_ok=True)
-            place.touch()
+            placeholder = paths.to_local(Path(name))
+            if name.endswith(os.sep):
+                placeholder.mkdir(parents=True, exist_ok=True)
+            else:
+                placeholder.parent.mkdir(parents=True, exist_ok=True)
+                placeholder.touch()
         for path, content in self.files.items():
-            places.to_local(path).parent.mkdir(parents=True, exist_ok=True)
-            places.to_local(path).write_bytes(content)
+            copy = paths.to_local(path)
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            copy.write_bytes(content)
+
+
+def _find_program_files(config: RunConfig, folder: Path) -> set[Path]:
+    """Return the files below `folder` that are loaded when the program is prepared for a run."""
+    program = ProgramCode()
+    with capture_output(), prepared(config, quiet=True, program=program):
+        pass  # preparing the run has entered all its files in `program`
+    return {path for path in program if folder in path.parents}
+
+
+def _parse_file_checks(config: RunConfig) -> dict[str, PropertyReference]:
+    """Return the checks of a configuration that refer to a file, such as ``safety.py:name``."""
+    references = {}
+    for text in config.checks:
+        reference = parse_reference(text)
+        if reference is not None:
+            references[text] = reference
+    return references
+
+
+def _generates_data(config: RunConfig) -> bool:
+    """Return whether the lecture of a configuration generates data files before it runs."""
+    course = current_course()
+    return config.lecture in course and course[config.lecture].prepare is not None
+
+
+def _walk_breadth_first(root: Path) -> Iterator[str]:
+    """Yield the paths of a folder and of everything below it, the shallowest first.
+
+    Folders end with a separator. Hidden entries, caches and unreadable contents are skipped.
+    """
+    pending = deque([root])
+    while pending:
+        folder = pending.popleft()
+        yield os.path.join(folder, "")
+        with contextlib.suppress(OSError):
+            for path in sorted(folder.iterdir()):
+                if path.name.startswith((".", "__pycache__")):
+                    continue
+                if path.is_dir():
+                    pending.append(path)
+                elif path.is_file():
+                    yield str(path)
 
 
 class BundleSender:
     """Keeps the `bundle` of a configuration, and adds the files that workers turn out to lack."""
 
     def __init__(self, config: RunConfig) -> None:
-        self.bundle = bundle = FileBundle.pack(config)
-        named = [exercise_file(config).resolve(), *(path for path, _ in bundle.checks.values())]
-        self._roots = {Path.cwd(), Path(current_course().folder), *(path.parent for path in named)}
+        self.bundle = FileBundle.pack(config)
+        # Only files below these folders are ever sent.
+        self._roots = {
+            Path.cwd(),
+            Path(current_course().folder),
+            exercise_file(config).resolve().parent,
+        }
+        self._roots.update(reference.path.parent for reference in self.bundle.checks.values())
         self._fingerprint = cache(path_fingerprint)
-        self._warn = cache(warn)
+        self._warn_once = cache(warn)
 
     def verify_or_extend(self, sent: FileBundle, uses: Collection[FileUse]) -> bool:
-        """Return whether a job with a bundle has had the files of this machine, as far as possible.
+        """Return whether a job has seen the same files as on this machine, as far as possible.
 
-        If not, it must be done again with the present `bundle`. Raises `UsageError`.
+        The job ran with the bundle `sent`, and used the files in `uses`. If the result is False,
+        `bundle` has been extended, and the job must run again with it. Raises `UsageError` if the
+        missing files are unreadable or too large.
         """
-        differing = [*map(Path, changed_paths(uses, self._fingerprint))]
-        lacking = {path for path in differing if not self._roots.isdisjoint([path, *path.parents])}
-        if lacking - sent.added_paths:
-            listed = {Path(path) for path, _ in uses} & {path.parent for path in lacking}
-            self._add(
-                (lacking | listed) - self.bundle.added_paths
-            )  # a folder is mostly read as a whole
+        differing = [Path(path) for path in changed_paths(uses, self._fingerprint)]
+        missing = {path for path in differing if self._may_send(path)}
+        if not missing.issubset(sent.added_paths):
+            # A job that has listed a folder and read one file in it will usually read the others.
+            used_paths = {Path(path) for path, _ in uses}
+            listed_folders = {path.parent for path in missing if path.parent in used_paths}
+            self._extend_bundle((missing | listed_folders) - self.bundle.added_paths)
             return False
+
+        # Sending cannot help with what still differs.
         for path in differing:
             is_template = path.suffix == ".py" and path.parent.name == "exercises"
             if path.is_file() and not is_template:
-                self._warn(f"{display_path(str(path))} differs on a worker; copy it there")
+                self._warn_once(f"{display_path(str(path))} differs on a worker; copy it there")
         return True
 
-    def _add(self, paths: set[Path]) -> None:
+    def _may_send(self, path: Path) -> bool:
+        """Return whether a path lies in one of the folders whose files may be sent to workers."""
+        return path in self._roots or not self._roots.isdisjoint(path.parents)
+
+    def _extend_bundle(self, paths: set[Path]) -> None:
+        """Add files to the bundle, and for a folder, everything that lies directly in it.
+
+        Raises `UsageError` if a file cannot be read, or if the bundle would become too large.
+        """
         bundle = self.bundle
         try:
-            listed = (inner for path in paths if path.is_dir() for inner in path.iterdir())
-            wanted = {*paths, *listed}
-            files = {*bundle.files, *filter(Path.is_file, wanted)}
-            size = sum(file.stat().st_size for file in files)
+            wanted = set(paths)
+            for path in paths:
+                if path.is_dir():
+                    wanted.update(path.iterdir())
+            new_files = {path for path in wanted if path.is_file()} - bundle.files.keys()
+            size = sum(file.stat().st_size for file in new_files.union(bundle.files))
             input_limits.check_limit(
                 size, input_limits.MAX_BUNDLE_BYTES, "bytes to send to the workers"
             )
-            contents = {file: file.read_bytes() for file in files - bundle.files.keys()}
+            new_contents = {file: file.read_bytes() for file in new_files}
         except OSError as error:
             raise UsageError(f"cannot read {error.filename}: {error.strerror}") from None
+
+        new_folders = {f"{path}{os.sep}" for path in wanted if path.is_dir()}
         self.bundle = replace(
             bundle,
-            files={**bundle.files, **contents},
-            nearby_paths=bundle.nearby_paths.union(
-                f"{path}{os.sep}" for path in wanted if path.is_dir()
-            ),
+            files={**bundle.files, **new_contents},
+            nearby_paths=bundle.nearby_paths | new_folders,
             added_paths=bundle.added_paths | paths,
         )
 
 
-def _makes_data(config: RunConfig) -> bool:
-    course = current_course()
-    return config.lecture in course and course[config.lecture].prepare is not None
-
-
-def _names(top: Path) -> Iterator[str]:
-    """Return the paths in a folder, the nearest first. A program may test whether they exist."""
-    for folder in (folders := [top]):
-        yield os.path.join(folder, "")
-        with contextlib.suppress(OSError):
-            for path in sorted(folder.iterdir()):
-                if not path.name.startswith((".", "__pycache__")):
-                    folders += [path] * path.is_dir()
-                    yield from [str(path)] * path.is_file()
-
-
 @dataclass(frozen=True)
 class BundlePaths:
-    """Where the files of a `bundle` are for a worker: below a folder of `copy_root`, if it has one."""
+    """Translates between the sender's paths and those of a bundle's files on a worker."""
 
     bundle: FileBundle = field(default_factory=FileBundle)
     copy_root: Path | None = None
+    """The folder that mirrors the sender's file system, or None if the paths are the same."""
 
     def to_local(self, path: Path) -> Path:
-        """Return the place of one of the sender's paths."""
-        return path if self.copy_root is None else self.copy_root.joinpath(*path.parts[1:])
+        """Translate an absolute path of the sender to the path on this machine."""
+        if self.copy_root is None:
+            return path
+        parts_below_root = path.parts[1:]
+        return self.copy_root.joinpath(*parts_below_root)
 
     def localize_config(self, config: RunConfig) -> RunConfig:
-        """Return a configuration that uses these places."""
+        """Return a configuration whose exercises and checks use the paths on this machine."""
         if not self.bundle.files:
             return config
-        checks = tuple(self._checks.get(text, text) for text in config.checks)
+        local_checks = self._localize_checks()
+        checks = tuple(local_checks.get(text, text) for text in config.checks)
         return replace(config, exercises=self.to_local(self.bundle.exercises), checks=checks)
 
     def prepare_lecture_data(self, config: RunConfig) -> None:
-        """Make the data of a lecture, if this is another machine."""
+        """Generate the data files of the lecture, unless the worker is on the sender's machine."""
         if self.bundle.files:
             current_course().prepare(config.lecture, config.settings)
 
     def original_check_name(self, name: str) -> str:
-        """Return the name that a property has for the sender."""
-        return next((text for text, here in self._checks.items() if here == name), name)
+        """Translate the name of a check on this machine back to the name that the sender uses."""
+        for original_name, local_name in self._localize_checks().items():
+            if local_name == name:
+                return original_name
+        return name
 
     def with_original_paths(self, uses: Iterable[FileUse]) -> list[FileUse]:
-        """Return the files that a job has used by the paths that they have for the sender."""
-        return [(str(self._at_home(Path(path))), then) for path, then in uses]
+        """Return the files that a job has used, with their paths translated to the sender's."""
+        return [(str(self._to_original(Path(path))), fingerprint) for path, fingerprint in uses]
 
-    def _at_home(self, path: Path) -> Path:
+    def _to_original(self, path: Path) -> Path:
+        """Translate a path on this machine to the sender's. This is the inverse of `to_local`."""
         if self.copy_root is None or not path.is_relative_to(self.copy_root):
             return path
-        return Path(self.bundle.exercises.anchor, path.relative_to(self.copy_root))
+        sender_root = self.bundle.exercises.anchor
+        return Path(sender_root, path.relative_to(self.copy_root))
 
-    @property
-    def _checks(self) -> dict[str, str]:
-        checks = self.bundle.checks.items()
-        return {text: f"{self.to_local(path)}:{name}" for text, (path, name) in checks}
+    def _localize_checks(self) -> dict[str, str]:
+        """Map each of the sender's ``file:name`` checks to the same check with the local path."""
+        return {
+            text: f"{self.to_local(path)}:{name}"
+            for text, (path, name) in self.bundle.checks.items()
+        }

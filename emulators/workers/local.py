@@ -25,216 +25,304 @@ from emulators.workers.process import ForkedProcess, WorkerProcess
 from emulators.workers.worker import SHUTDOWN_GRACE_SECONDS, JobReply, JobRequest, forked_main
 
 CAN_FORK = sys.platform == "linux"
-"""Whether a worker may be a copy of this process. That costs little, but is safe only on Linux."""
-_COST_OF_FORK, _COST_OF_START = 0.05, 0.3
-"""Seconds that a worker needs to get going."""
+"""Whether a worker may be a copy of this process. That is cheap, but safe only on Linux."""
+_COST_OF_FORK = 0.05
+"""The seconds that a forked worker needs to get going."""
+_COST_OF_START = 0.3
+"""The seconds that a worker in a new interpreter needs to get going."""
+_EXIT_POLL_SECONDS = 0.001
+_JOBS_PER_WORKER = 4
 
 _Result = TypeVar("_Result")
 Initializer = Callable[[], object]
-"""What a worker calls before its first job."""
+"""A function that a worker calls before its first job."""
 
 
-def _nothing() -> None:
-    """Leave a worker as it is."""
+def _do_nothing() -> None:
+    """The default initializer. Unlike a lambda, it can be pickled."""
 
 
 class _Worker(WorkerProcess):
-    """A worker process for the jobs of one `group`. It `has_started` when it first reports."""
+    """A worker process for the jobs of one `group`: a `fork`, or else a new interpreter."""
 
     def __init__(self, fork: ForkedProcess | None, group: Hashable) -> None:
-        super().__init__(fork or worker_module.__name__)
-        self.group, self.has_started, self.is_new = group, fork is not None, fork is None
+        super().__init__(worker_module.__name__ if fork is None else fork)
+        self.group = group
+        self.has_started = fork is not None
+        """Whether it is known to be running. A new interpreter shows that by its first report."""
+        self.needs_initializer = fork is None
+        """Whether it is still waiting for its initializer, which must be its first order."""
         self.job: int | None = None
+        """The number of the job that it is running, or None while it is idle."""
 
 
 class WorkerSupervisor:
-    """The worker processes of one pool on one machine: one for each thread that is in `run_job`."""
+    """Manages the worker processes of one pool on one machine.
+
+    Each thread that is inside `run_job` has one worker to itself. Workers are started as they are
+    needed, and reused afterward.
+    """
 
     def __init__(self) -> None:
         self.checkpoint_count = 0
-        self._lock = threading.Lock()  # also while one starts: a fork must not get half its pipes
-        self._all: list[_Worker] = []
-        self._stopped: set[int] = set()
+        # Also held while a worker starts, so that a fork cannot inherit half of another's pipes.
+        self._lock = threading.Lock()
+        self._workers: list[_Worker] = []
+        self._stopped_jobs: set[int] = set()
         self._is_closed = False
 
     def run_job(
         self, order: JobRequest, initializer: Initializer, group: Hashable = None
     ) -> JobReply:
-        """Return the reply to a job, which gets a second try if its worker dies.
+        """Run a job on a worker and return the reply. If the worker dies, retry once on a new one.
 
-        Only the jobs of one `group` share a worker; they have the same `initializer`.
+        Only jobs of the same `group` share a worker, so they must have the same `initializer`.
         """
-        ending, has_started = "", False
         for is_retry in (False, True):
             try:
-                worker = self._take(order.number, group, is_retry)
+                worker = self._acquire_worker(order.number, group, must_be_new=is_retry)
             except OSError as error:
-                return _cannot_start(error.strerror or str(error))
+                return _cannot_start_reply(error.strerror or str(error))
             if worker is None:
                 return JobReply.from_error(CancelledError())
-            if reply := self._ask(worker, order, initializer):
+            reply = self._run_on_worker(worker, order, initializer)
+            if reply is not None:
                 return reply
-            ending, has_started = describe_exit_status(worker.process.wait()), worker.has_started
-        return JobReply.from_error(WorkerLost(ending)) if has_started else _cannot_start(ending)
+
+        # Both workers have died. The job is to blame only if the last one got as far as starting.
+        assert worker is not None
+        how_it_ended = describe_exit_status(worker.process.wait())
+        if not worker.has_started:
+            return _cannot_start_reply(how_it_ended)
+        return JobReply.from_error(WorkerLost(how_it_ended))
 
     def fork(self, count: int, initializer: Initializer) -> None:
-        """Add a copy of this process as a worker, unless there are `count` workers."""
-        with self._lock, blocking_ctrl_c(), contextlib.suppress(OSError):  # `run_job` will tell
-            if len(self._all) < count:
-                self._all.append(_Worker(ForkedProcess(partial(forked_main, initializer)), None))
+        """Add a copy of this process as a worker, unless there are `count` workers already.
+
+        A failure is ignored, because `run_job` will then try to start a worker and report it.
+        """
+        with self._lock, blocking_ctrl_c(), contextlib.suppress(OSError):
+            if len(self._workers) < count:
+                process = ForkedProcess(partial(forked_main, initializer))
+                self._workers.append(_Worker(process, group=None))
 
     def stop(self, numbers: Collection[int]) -> None:
-        """Let some jobs return at their next checkpoint, or not begin."""
+        """Make the jobs with these numbers return at their next checkpoint, or not start at all."""
         with self._lock:
-            self._stopped.update(numbers)
-            told = [(worker, worker.job) for worker in self._all if worker.job in numbers]
-        for worker, number in told:
-            if not worker.is_new:  # else `_ask` tells it
+            self._stopped_jobs.update(numbers)
+            affected = [(worker, worker.job) for worker in self._workers if worker.job in numbers]
+        for worker, number in affected:
+            if not worker.needs_initializer:  # otherwise `_send_job` sends the number after it
                 worker.send(number)
 
     def resume_all(self) -> None:
-        """Let the workers go on, in case one has obeyed Ctrl-Z only after the command went on."""
+        """Wake all workers, in case one reacted to Ctrl-Z only after the command was resumed."""
         if sys.platform != "win32":
-            for worker in [*self._all]:
+            for worker in list(self._workers):  # a copy, because other threads change the list
                 worker.process.send_signal(signal.SIGCONT)
 
     def close(self) -> None:
-        """Dismiss all workers, and kill those that have not ended after a moment."""
+        """Dismiss all workers, and kill those that have not ended after a grace period."""
         with self._lock:
-            self._is_closed, workers = True, [*self._all]
-            idle = [worker for worker in workers if worker.job is None]
-            self._all.clear()
-        started = [worker for worker in workers if worker.has_started and not worker.is_new]
-        end = time.monotonic() + SHUTDOWN_GRACE_SECONDS
+            self._is_closed = True
+            workers = list(self._workers)
+            idle_workers = [worker for worker in workers if worker.job is None]
+            self._workers.clear()
         try:
-            for worker in started:
-                worker.send(None)
-            while any(one.process.poll() is None for one in started) and time.monotonic() < end:
-                time.sleep(0.001)
+            _dismiss_workers(workers)
         finally:
             for worker in workers:
                 worker.process.kill()
             for worker in workers:
                 worker.process.wait()
-            for worker in idle:  # the pipes of the others are being read
+            # The pipes of a busy worker are still being read by a thread, which will close them.
+            for worker in idle_workers:
                 worker.close()
 
-    def _take(self, number: int, group: Hashable, wants_new: bool) -> _Worker | None:
-        """Return a worker for a job, or None if the job is not wanted any more."""
+    def _acquire_worker(self, number: int, group: Hashable, must_be_new: bool) -> _Worker | None:
+        """Reserve a worker of `group` for the job with this number, starting one if none is idle.
+
+        Returns None if the job has been stopped, or the pool has been closed.
+        """
         with self._lock:
-            if self._is_closed or number in self._stopped:
+            if self._is_closed or number in self._stopped_jobs:
                 return None
-            idle = [worker for worker in self._all if worker.job is None]
-            for dead in [worker for worker in idle if worker.process.poll() is not None]:
-                idle.remove(dead)
-                self._all.remove(dead)
-                dead.close()
-            fitting = [worker for worker in idle if worker.group == group and not wants_new]
-            if not fitting:
-                self._all.append(_Worker(None, group))
-            worker = (fitting or self._all)[-1]
+            self._discard_dead_workers()
+            reusable = [
+                worker for worker in self._workers if worker.job is None and worker.group == group
+            ]
+            if reusable and not must_be_new:
+                worker = reusable[-1]
+            else:
+                worker = _Worker(fork=None, group=group)
+                self._workers.append(worker)
             worker.job = number
             return worker
 
-    def _ask(self, worker: _Worker, order: JobRequest, initializer: Initializer) -> JobReply | None:
-        """Return the reply of a worker to a job, or None if the worker dies."""
-        reply, steps = None, 0
-        try:
-            if worker.is_new:
-                worker.send(initializer)
-                worker.is_new = False
-            worker.send(order, *self._stopped.intersection([order.number]))
-            while isinstance(report := worker.receive(), int):
-                with self._lock:
-                    worker.has_started, steps = True, steps + report
-                    self.checkpoint_count += report
-            if isinstance(report, JobReply):
-                reply, report.checkpoint_count = report, steps
-            return reply
-        finally:
-            with self._lock:
-                worker.job, is_dismissed = None, self._is_closed
-                is_spent = reply is None or reply.is_last
-                if is_spent and not is_dismissed:
-                    self._all.remove(worker)
-            if is_dismissed:
-                worker.process.wait()  # `close` sees to it
-            if is_spent or is_dismissed:
+    def _discard_dead_workers(self) -> None:
+        """Remove the workers that have died while they were idle. The caller holds the lock."""
+        for worker in list(self._workers):
+            if worker.job is None and worker.process.poll() is not None:
+                self._workers.remove(worker)
                 worker.close()
 
+    def _run_on_worker(
+        self, worker: _Worker, request: JobRequest, initializer: Initializer
+    ) -> JobReply | None:
+        """Run a job on a reserved worker and release it. Returns None if the worker dies."""
+        reply = None
+        try:
+            self._send_job(worker, request, initializer)
+            reply = self._receive_reply(worker)
+            return reply
+        finally:
+            is_reusable = reply is not None and not reply.is_last
+            self._release_worker(worker, is_reusable)
 
-def _cannot_start(reason: str) -> JobReply:
+    def _send_job(self, worker: _Worker, request: JobRequest, initializer: Initializer) -> None:
+        """Send a job to a worker, preceded by the initializer if the worker still needs it."""
+        if worker.needs_initializer:
+            worker.send(initializer)
+            worker.needs_initializer = False
+        if request.number in self._stopped_jobs:  # it was stopped while the worker was starting
+            worker.send(request, request.number)
+        else:
+            worker.send(request)
+
+    def _receive_reply(self, worker: _Worker) -> JobReply | None:
+        """Wait for a worker's reply, counting its checkpoints. Returns None if the worker dies."""
+        job_checkpoints = 0
+        report = worker.receive()
+        while isinstance(report, int):  # the number of checkpoints since its last report
+            job_checkpoints += report
+            with self._lock:
+                worker.has_started = True
+                self.checkpoint_count += report
+            report = worker.receive()
+
+        if not isinstance(report, JobReply):
+            return None
+        report.checkpoint_count = job_checkpoints
+        return report
+
+    def _release_worker(self, worker: _Worker, is_reusable: bool) -> None:
+        """Mark a worker as idle after its job, or dispose of it if it will get no other."""
+        with self._lock:
+            worker.job = None
+            pool_is_closed = self._is_closed
+            if not is_reusable and not pool_is_closed:
+                self._workers.remove(worker)
+        if pool_is_closed:
+            worker.process.wait()  # our `close` ends it, after it has had time to clean up
+        if pool_is_closed or not is_reusable:
+            worker.close()
+
+
+def _dismiss_workers(workers: list[_Worker]) -> None:
+    """Ask the workers that can take orders to exit, and wait for them for the grace period."""
+    listening = [
+        worker for worker in workers if worker.has_started and not worker.needs_initializer
+    ]
+    deadline = time.monotonic() + SHUTDOWN_GRACE_SECONDS
+    for worker in listening:
+        worker.send(None)
+    while time.monotonic() < deadline:
+        if all(worker.process.poll() is not None for worker in listening):
+            return
+        time.sleep(_EXIT_POLL_SECONDS)
+
+
+def _cannot_start_reply(reason: str) -> JobReply:
+    """Return the reply for a job for which no worker process could be started."""
     return JobReply.from_error(UsageError(f"no process can be started: {reason}; try --jobs 1"))
 
 
 class LocalPool(ThreadPool):
-    """Pool of up to `size` new interpreters. Strings have the same hashes in all of them."""
+    """A pool of up to `size` new interpreters. Strings have the same hashes in all of them."""
 
-    def __init__(self, size: int, initializer: Initializer = _nothing) -> None:
-        self._workers, self._initializer = WorkerSupervisor(), initializer
-        super().__init__(size, self._workers.close)
-        self._signals = contextlib.ExitStack()  # writing to a dead worker must not end this process
-        self._signals.enter_context(handle_signals({"SIGPIPE": lambda number, frame: None}))
+    def __init__(self, size: int, initializer: Initializer = _do_nothing) -> None:
+        self._supervisor = WorkerSupervisor()
+        self._initializer = initializer
+        super().__init__(size, abort=self._supervisor.close)
+        # Writing to the pipe of a dead worker raises SIGPIPE, which must not end this process.
+        self._signal_handlers = contextlib.ExitStack()
+        self._signal_handlers.enter_context(handle_signals({"SIGPIPE": lambda number, frame: None}))
 
     @property
     def checkpoint_count(self) -> int:
-        """How often its jobs are known to have reached a checkpoint."""
-        return self._workers.checkpoint_count
+        """How many checkpoints its jobs are known to have reached."""
+        return self._supervisor.checkpoint_count
 
     def capacity(self) -> int:
-        """Return enough for short jobs not to wait for the caller."""
-        return 4 * self._size
+        """Return several jobs for each worker, so that short jobs do not leave workers idle."""
+        return _JOBS_PER_WORKER * self._size
 
     def wait(self, pending: Collection[Future[_Result]]) -> set[Future[_Result]]:
-        """Wait until a job is done, but only for a moment; return those that are."""
-        if not (done := super().wait(pending)):
-            self._workers.resume_all()
+        """Wait briefly for one of the jobs to finish, and return those that have, if any."""
+        done = super().wait(pending)
+        if not done:
+            self._supervisor.resume_all()  # a worker may still be suspended by Ctrl-Z
         return done
 
     def stop(self, pending: Iterable[Future[Any]]) -> None:
-        """Cancel jobs. Those that are running learn it at their next checkpoint."""
-        self._workers.stop(self._stopped(pending))
+        """Cancel jobs. Those that are running stop at their next checkpoint."""
+        running_numbers = self._cancel_waiting(pending)
+        self._supervisor.stop(running_numbers)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Wait for all jobs, or with `cancel_futures` end them; then end the workers."""
-        with self._signals, contextlib.closing(self._workers):
+        """Wait for all jobs, or end them if `cancel_futures` is set. Then end the workers."""
+        with self._signal_handlers, contextlib.closing(self._supervisor):
             super().shutdown(cancel_futures=cancel_futures)
 
-    def _task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
-        def task() -> Any:
-            return self._workers.run_job(
-                JobRequest(number, pickle.dumps(job)), self._initializer
-            ).result()
+    def _make_task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
+        """Return a function that runs a job in a worker process and returns its result."""
 
-        return task
+        def run_in_worker() -> Any:
+            request = JobRequest(number, pickle.dumps(job))
+            reply = self._supervisor.run_job(request, self._initializer)
+            return reply.result()
+
+        return run_in_worker
 
 
 class ElasticPool(LocalPool):
-    """Pool for work that may be over in a moment: its room doubles as the time pays for workers.
+    """A pool for work that may be over in a moment, which adds workers as the work goes on.
 
-    They are forks where that is safe. While it has no room the caller works itself: with a `size`
-    of 1, for a `head_start` of some seconds where there are no forks, and after `fall_back`.
+    Its capacity doubles each time the start-up time of a worker has passed. Workers are forks where
+    that is safe. While the capacity is 0, the caller does the work itself. That is the case:
+
+    - always, if `size` is 1;
+    - for the first `head_start` seconds, on systems where it cannot fork;
+    - after `fall_back`.
     """
 
-    def __init__(self, size: int, head_start: float, initializer: Initializer = _nothing) -> None:
+    def __init__(
+        self, size: int, head_start: float, initializer: Initializer = _do_nothing
+    ) -> None:
         super().__init__(size, initializer)
-        self._began, self._head_start = time.monotonic(), 0 if CAN_FORK else head_start
-        self._is_used = size > 1
+        self._start_time = time.monotonic()
+        self._head_start = 0 if CAN_FORK else head_start
+        self._uses_workers = size > 1
 
     def capacity(self) -> int:
-        """Return how many jobs may be running now."""
-        elapsed = time.monotonic() - self._began
-        if not self._is_used or elapsed < self._head_start:
+        """Return how many jobs may run now. This doubles over time, up to the size of the pool."""
+        elapsed = time.monotonic() - self._start_time
+        if not self._uses_workers or elapsed < self._head_start:
             return 0
-        doublings = elapsed / (_COST_OF_FORK if CAN_FORK else _COST_OF_START)
-        return min(self._size, 1 << min(int(doublings), self._size))
+        startup_seconds = _COST_OF_FORK if CAN_FORK else _COST_OF_START
+        doublings = min(int(elapsed / startup_seconds), self._size)  # keeps the power small
+        return min(self._size, 1 << doublings)
 
     def fall_back(self, error: BaseException) -> None:
-        """Report a job that has failed only on a worker: from now on there is no room."""
-        self._is_used = False
+        """Stop using workers after a job has failed only on one. The caller does the rest."""
+        self._uses_workers = False
 
-    def _task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
-        if CAN_FORK:  # in the caller's thread, which could otherwise be copied holding a lock
-            unfinished = sum(not future.done() for future in [*self._unfinished])
-            self._workers.fork(min(self._size, unfinished + 1), self._initializer)
-        return super()._task(number, job)
+    def _make_task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
+        """Fork a worker for a job if one is needed, and return the function that runs the job."""
+        # Fork here, in the caller's thread. A fork from one of the pool's threads could copy a lock
+        # while the caller holds it.
+        if CAN_FORK:
+            unfinished = [future for future in list(self._unfinished) if not future.done()]
+            workers_needed = min(self._size, len(unfinished) + 1)
+            self._supervisor.fork(workers_needed, self._initializer)
+        return super()._make_task(number, job)

@@ -12,10 +12,11 @@ from typing import Any, NamedTuple, ParamSpec, TypeVar
 
 from emulators.base.source_locations import SourceLocation
 
-_LOOK = 0.2
-"""Seconds for which `wait` waits; on Windows, so does Ctrl-C."""
-_LONGEST_ABORT = 5.0
-"""Seconds that the jobs of a `ThreadPool` may take to remove their files after an interruption."""
+_WAIT_SECONDS = 0.2
+"""The longest time for which `Pool.wait` blocks. On Windows, Ctrl-C has to wait that long too."""
+_ABORT_TIMEOUT_SECONDS = 5.0
+"""How long the jobs of a `ThreadPool` may take to remove their files after an interruption."""
+_ABORT_INTERVAL_SECONDS = 0.01
 
 _Arguments = ParamSpec("_Arguments")
 _Job = TypeVar("_Job")
@@ -23,9 +24,9 @@ _Result = TypeVar("_Result")
 
 
 class WorkerLost(Exception):
-    """Raised by a job that ends its worker process; the text says how.
+    """Raised for a job that has ended its worker process. The text says how the process ended.
 
-    With a `place`, the code there could not be interrupted.
+    If the job was stuck in code that could not be interrupted, `location` says where.
     """
 
     def __init__(self, how: str, place: SourceLocation | None = None) -> None:
@@ -34,54 +35,67 @@ class WorkerLost(Exception):
 
 
 class Pool(Executor):
-    """Executor that says how many jobs it has room for, and whose `with` block ends them all."""
+    """An executor that tells its caller how many jobs to submit.
+
+    Unlike with the standard executors, leaving its `with` block ends all unfinished jobs.
+    """
 
     def __exit__(self, *error: object) -> None:
         self.shutdown(cancel_futures=True)
 
     @property
     def checkpoint_count(self) -> int:
-        """How often its jobs are known to have reached a checkpoint."""
+        """How many checkpoints its jobs are known to have reached, as a measure of progress."""
         return 0
 
     def capacity(self) -> int:
-        """Return how many unfinished jobs keep the pool busy."""
+        """Return how many unfinished jobs it takes to keep the pool busy."""
         return 1
 
     def wait(self, pending: Collection[Future[_Result]]) -> set[Future[_Result]]:
-        """Wait until a job is done, but only for a moment; return those that are."""
-        return futures.wait(pending, _LOOK, futures.FIRST_COMPLETED).done
+        """Wait briefly for one of the jobs to finish, and return those that have, if any."""
+        return futures.wait(pending, _WAIT_SECONDS, futures.FIRST_COMPLETED).done
 
     def stop(self, pending: Iterable[Future[Any]]) -> None:
-        """Cancel jobs. Those that run in a worker process learn it at their next checkpoint."""
+        """Cancel jobs. A job that is running in a worker process stops at its next checkpoint."""
         for future in pending:
             future.cancel()
 
     def fall_back(self, error: BaseException) -> None:
-        """Report a job that has failed only on a worker: the caller does the rest itself."""
+        """Handle the error of a job that has failed only because it ran on a worker.
+
+        If this returns, the caller does the remaining work itself. By default it raises the error.
+        """
         raise error
 
     def run_unordered(
         self, function: Callable[[_Job], _Result], jobs: Iterable[_Job]
     ) -> Iterator[tuple[_Job, Future[_Result]]]:
-        """Return each job with its future when it is done. Jobs are taken as there is room."""
-        waiting = iter(jobs)
+        """Call `function` on each job, and yield the job with its future as soon as it is done.
+
+        `jobs` is consumed lazily, as the pool has capacity for more.
+        """
+        unsubmitted = iter(jobs)
         pending: dict[Future[_Result], _Job] = {}
         while True:
             try:
-                for job in itertools.islice(waiting, max(0, self.capacity() - len(pending))):
-                    pending[self.submit(function, job)] = job
+                free_slots = max(0, self.capacity() - len(pending))
+                for job in itertools.islice(unsubmitted, free_slots):
+                    future = self.submit(function, job)
+                    pending[future] = job
                 if not pending:
                     return
                 done = self.wait(pending)
-            except KeyboardInterrupt:  # what is finished counts
+            except KeyboardInterrupt:
+                # Hand over the results that are ready, so that their work is not lost.
                 yield from [(job, future) for future, job in pending.items() if future.done()]
                 raise
-            yield from ((pending.pop(future), future) for future in done)
+            for future in done:
+                yield pending.pop(future), future
 
 
 class InlinePool(Pool):
-    """Pool without workers: `submit` does the job."""
+    """A pool without workers, which runs each job in the caller's thread."""
 
     def submit(
         self,
@@ -90,7 +104,7 @@ class InlinePool(Pool):
         *arguments: _Arguments.args,
         **options: _Arguments.kwargs,
     ) -> Future[_Result]:
-        """Do a job, and return its outcome."""
+        """Run a job right away, and return a finished future with its result or exception."""
         future: Future[_Result] = Future()
         try:
             future.set_result(function(*arguments, **options))
@@ -100,18 +114,21 @@ class InlinePool(Pool):
 
 
 class ThreadPool(Pool):
-    """Pool of up to `size` threads, for jobs that wait for other processes.
+    """A pool of up to `size` threads, for jobs that spend their time waiting for other processes.
 
-    `abort` makes the jobs that are running return. The pools of processes build on this one.
+    `abort` is a function that makes the running jobs return. The pools of processes extend this
+    class, with one thread that waits for each running job.
     """
 
     def __init__(self, size: int, abort: Callable[[], object]) -> None:
-        self._size, self._abort, self._threads = size, abort, ThreadPoolExecutor(size)
-        self._numbers = itertools.count()
-        self._unfinished: dict[Future[Any], int] = {}
+        self._size = size
+        self._abort = abort
+        self._threads = ThreadPoolExecutor(size)
+        self._job_numbers = itertools.count()
+        self._unfinished: dict[Future[Any], int] = {}  # the number of each unfinished job
 
     def capacity(self) -> int:
-        """Return one more than there are threads, so that none has to wait for the caller."""
+        """Return one more than the number of threads, so that none has to wait for its next job."""
         return self._size + 1
 
     def submit(
@@ -122,36 +139,49 @@ class ThreadPool(Pool):
         **options: _Arguments.kwargs,
     ) -> Future[_Result]:
         """Schedule a job, and return its future."""
-        number = next(self._numbers)
-        future = self._threads.submit(self._task(number, partial(function, *arguments, **options)))
+        number = next(self._job_numbers)
+        job = partial(function, *arguments, **options)
+        future = self._threads.submit(self._make_task(number, job))
         self._unfinished[future] = number
         future.add_done_callback(self._unfinished.pop)
         return future
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Wait for all jobs, or with `cancel_futures` end them, also those that are running."""
-        self._threads.shutdown(wait and not cancel_futures, cancel_futures=cancel_futures)
-        end = time.monotonic() + _LONGEST_ABORT
-        while cancel_futures and self._running() and time.monotonic() < end:
-            self._abort()  # again and again: a job may start another process
-            futures.wait(self._running(), 0.01)
+        """Wait for all jobs. With `cancel_futures`, end them instead, even the running ones."""
+        if not cancel_futures:
+            self._threads.shutdown(wait)
+            return
+        self._threads.shutdown(wait=False, cancel_futures=True)
+        deadline = time.monotonic() + _ABORT_TIMEOUT_SECONDS
+        while self._running_futures() and time.monotonic() < deadline:
+            self._abort()  # repeatedly, because a job may go on to start another process
+            futures.wait(self._running_futures(), _ABORT_INTERVAL_SECONDS)
 
-    def _task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
-        """Return what a thread calls to get a job done."""
+    def _make_task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
+        """Return the function that a thread calls to run a job. Subclasses send it elsewhere."""
         return job
 
-    def _running(self) -> list[Future[Any]]:
-        return [future for future in [*self._unfinished] if future.running()]
+    def _running_futures(self) -> list[Future[Any]]:
+        # Iterate over a copy, because other threads remove jobs as they finish.
+        return [future for future in list(self._unfinished) if future.running()]
 
-    def _stopped(self, pending: Iterable[Future[Any]]) -> list[int]:
-        """Cancel the jobs that wait, and return the numbers of those that are running."""
-        numbers = [self._unfinished.get(future) for future in pending if not future.cancel()]
-        return [number for number in numbers if number is not None]
+    def _cancel_waiting(self, pending: Iterable[Future[Any]]) -> list[int]:
+        """Cancel the jobs that have not started, and return the numbers of those still running."""
+        running_numbers = []
+        for future in pending:
+            if future.cancel():
+                continue
+            number = self._unfinished.get(future)
+            if number is not None:
+                running_numbers.append(number)
+        return running_numbers
 
 
 class ClusterErrorText(NamedTuple):
-    """Words for errors: the `verb` for the work, its page in the `manual_page`, and a `recovery_hint`."""
+    """The words with which a command's errors describe its work on a cluster."""
 
     verb: str = "work"
+    """What the cluster is to do, as in "the cluster cannot measure"."""
     manual_page: str = "docs/how-to/cluster.md"
     recovery_hint: str = ""
+    """What the user can do after the cluster is lost."""

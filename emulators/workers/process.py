@@ -1,4 +1,4 @@
-"""A child process to which orders go and from which reports come, as pickled objects."""
+"""A worker process as its parent sees it: a child that exchanges pickled objects over pipes."""
 
 from __future__ import annotations
 
@@ -16,21 +16,27 @@ from emulators.processes import child_process
 
 
 class WorkerProcess:
-    """A child process as its parent sees it: a fork, or one that calls `main` of a module."""
+    """A child process that gets orders on standard input and sends reports on standard output.
+
+    `module` is either the name of a module, whose `main` a new interpreter runs, or a process that
+    has already been forked.
+    """
 
     def __init__(self, module: str | ForkedProcess) -> None:
-        self.process: ForkedProcess | subprocess.Popen[bytes] = (
-            child_process.start_process(module) if isinstance(module, str) else module
-        )
-        self._lock = threading.Lock()
+        self.process: ForkedProcess | subprocess.Popen[bytes]
+        if isinstance(module, str):
+            self.process = child_process.start_process(module)
+        else:
+            self.process = module
+        self._send_lock = threading.Lock()
 
     def send(self, *orders: object) -> None:
-        """Send some orders, unless the process is gone."""
-        with self._lock, contextlib.suppress(OSError, ValueError):  # `receive` says that it is gone
+        """Send orders to the process. If it is gone, do nothing: `receive` will report that."""
+        with self._send_lock, contextlib.suppress(OSError, ValueError):
             write_pickled(self.process.stdin, *orders)
 
     def receive(self) -> object:
-        """Return the next report, or in words that the process has ended."""
+        """Wait for the next report and return it. If the process ends, return a text saying so."""
         assert self.process.stdout is not None
         try:
             return pickle.load(self.process.stdout)
@@ -38,41 +44,45 @@ class WorkerProcess:
             return f"a process exited with status {self.process.wait()}"
 
     def close(self) -> None:
-        """End the process, and close its pipes."""
+        """Kill the process, and close its pipes."""
         self.process.kill()
         self.process.wait()
-        for pipe in filter(None, (self.process.stdin, self.process.stdout)):
-            with contextlib.suppress(OSError):  # orders that were not sent are lost
-                pipe.close()
+        for pipe in (self.process.stdin, self.process.stdout):
+            if pipe is not None:
+                with contextlib.suppress(OSError):  # buffered orders can no longer be flushed
+                    pipe.close()
 
 
 def write_pickled(pipe: IO[bytes] | None, *things: object) -> None:
-    """Send some objects through a pipe."""
-    assert pipe is not None
+    """Pickle each object, and send them all through a pipe in a single write."""
+    assert pipe is not None  # the type allows None only because that of `Popen.stdin` does
     pipe.write(b"".join(map(pickle.dumps, things)))
     pipe.flush()
 
 
 class ForkedProcess:
-    """Copy of this process, with as much of the interface of `subprocess.Popen` as a worker needs.
+    """A copy of this process, with the parts of the `subprocess.Popen` interface that we need.
 
-    `work` gets the other ends of `stdin` and `stdout`. The copy has none of the other threads, so
-    it must not need their locks. It ends without a call of what is registered with `atexit`.
+    The child calls `work` with its ends of the pipes `stdin` and `stdout`, and then exits without
+    running `atexit` handlers. It has none of the parent's other threads, so it must not need any
+    lock that they may hold.
     """
 
     def __init__(self, work: Callable[[IO[bytes], IO[bytes]], None]) -> None:
-        (orders, self.stdin), (self.stdout, replies) = _pipe(), _pipe()
+        child_input, self.stdin = _open_pipe()
+        self.stdout, child_output = _open_pipe()
         self._status: int | None = None
-        self._waiting = threading.Lock()
-        with orders, replies:
+        self._wait_lock = threading.Lock()
+        with child_input, child_output:  # the parent closes the child's ends
             with warnings.catch_warnings():
-                warnings.simplefilter("ignore", DeprecationWarning)  # about those threads
+                # Python warns about forking a process that has several threads.
+                warnings.simplefilter("ignore", DeprecationWarning)
                 self._pid = os.fork()
-            if self._pid == 0:
+            if self._pid == 0:  # this is the child, which must never return to the caller
                 try:
                     self.stdin.close()
                     self.stdout.close()
-                    work(orders, replies)
+                    work(child_input, child_output)
                 finally:
                     os._exit(0)
 
@@ -88,28 +98,34 @@ class ForkedProcess:
 
     def poll(self) -> int | None:
         """Return the exit status of the process, or None while it runs."""
-        if self._waiting.acquire(blocking=False):
+        # If another thread holds the lock, that thread is already waiting for the status.
+        if self._wait_lock.acquire(blocking=False):
             try:
                 self._reap(os.WNOHANG)
             finally:
-                self._waiting.release()
+                self._wait_lock.release()
         return self._status
 
     def wait(self) -> int:
-        """Wait for the end of the process, and return its exit status."""
-        with self._waiting:
+        """Wait for the process to end, and return its exit status."""
+        with self._wait_lock:
             self._reap(0)
         return self._status or 0
 
     def _reap(self, options: int) -> None:
-        if self._status is None:
-            try:
-                pid, status = os.waitpid(self._pid, options)
-                self._status = os.waitstatus_to_exitcode(status) if pid else None
-            except ChildProcessError:  # where SIGCHLD is ignored, the system keeps none
-                self._status = 0
+        """Store the exit status if the process has ended. `options` are those of `os.waitpid`."""
+        if self._status is not None:
+            return
+        try:
+            pid, wait_status = os.waitpid(self._pid, options)
+        except ChildProcessError:  # the system keeps no status if SIGCHLD is ignored
+            self._status = 0
+            return
+        if pid != 0:  # 0 means that it is still running
+            self._status = os.waitstatus_to_exitcode(wait_status)
 
 
-def _pipe() -> tuple[IO[bytes], IO[bytes]]:
-    reading, writing = os.pipe()
-    return os.fdopen(reading, "rb"), os.fdopen(writing, "wb")
+def _open_pipe() -> tuple[IO[bytes], IO[bytes]]:
+    """Create a pipe, and return its reading and writing ends as binary files."""
+    read_fd, write_fd = os.pipe()
+    return os.fdopen(read_fd, "rb"), os.fdopen(write_fd, "wb")

@@ -1,4 +1,19 @@
-"""A worker process: its main loop, its messages, and what a job can ask of it."""
+"""The inside of a worker process: its main loop, its protocol, and what a job can ask of it.
+
+The parent sends pickled *orders*:
+
+- an initializer, once and first of all, unless the worker is a fork;
+- a `JobRequest`, to run a job;
+- the number of a job, to stop that job at its next checkpoint;
+- None, to dismiss the worker.
+
+The worker sends pickled *reports*:
+
+- the number of checkpoints since its last report, starting with a 0 to say that it is running;
+- a `JobReply` for each job.
+
+Jobs run in the main thread. A second thread reads the orders, so that they arrive during a job too.
+"""
 
 from __future__ import annotations
 
@@ -27,41 +42,47 @@ from emulators.workers.pool import WorkerLost
 from emulators.workers.process import write_pickled
 
 SHUTDOWN_GRACE_SECONDS = 0.5
-"""Seconds that a dismissed worker has to remove its temporary files."""
-_REPORT_EVERY = 0.2
-"""Seconds after which a worker reports the steps of its job."""
-_LONGEST_IDLE = 60.0
-"""Seconds without a job after which a worker on a cluster ends: its client may be gone."""
+"""How long a dismissed worker has to remove its temporary files."""
+_REPORT_INTERVAL_SECONDS = 0.2
+"""How often a worker reports the checkpoints that its job has reached."""
+_CLUSTER_IDLE_SECONDS = 60.0
+"""How long a worker on a cluster waits for a job before it exits, as its client may be gone."""
+_STDERR_FD = 2
 
 
 class JobRequest(NamedTuple):
-    """A job with its number. The `pickled_call` is pickled, so that a failure to load it is the job's.
-
-    Besides these a worker gets the number of a job that shall stop, and None when it is dismissed.
-    """
+    """An order to run a job."""
 
     number: int
     pickled_call: bytes
+    """The function to call. It is pickled separately, so that an error while loading it counts as
+    an error of the job.
+    """
 
 
 @dataclass
 class JobReply:
-    """The pickled result of a job, or its exception, and the files that the worker has used.
-
-    Before it a worker sends numbers of steps; the first, 0, says that it has started.
-    """
+    """A worker's answer to a `JobRequest`."""
 
     outcome: bytes
+    """The pickled result of the job, or its pickled exception if `is_error`."""
     is_error: bool = False
     is_last: bool = False
+    """Whether the worker exits after this reply."""
     used_files: list[FileUse] = field(default_factory=list)
+    """The files that the worker has used, if it runs with a file bundle."""
     checkpoint_count: int = 0
+    """How many checkpoints the job has reached. The parent fills this in."""
 
     @classmethod
     def from_error(cls, error: BaseException) -> JobReply:
-        """Return the reply that raises an exception, or tells of one that cannot be sent."""
+        """Return a reply whose `result` raises `error`.
+
+        An exception that does not survive pickling is replaced by a `RuntimeError` describing it.
+        """
         try:
-            pickle.loads(outcome := pickle.dumps(error))
+            outcome = pickle.dumps(error)
+            pickle.loads(outcome)  # some exceptions can be pickled, but not loaded again
         except Exception:
             outcome = pickle.dumps(RuntimeError(describe(error)))
         return cls(outcome, is_error=True)
@@ -75,145 +96,175 @@ class JobReply:
 
 
 class PoolWorker:
-    """A worker, as seen from inside its process.
-
-    `paths` says where the files of its bundle are. What is entered in `resources` lasts until the
-    worker ends.
-    """
+    """A worker, as seen from inside its process. Jobs get it from `current_worker`."""
 
     def __init__(self, orders: IO[bytes], replies: IO[bytes]) -> None:
-        self.paths, self.resources = BundlePaths(), contextlib.ExitStack()
-        self._orders, self._replies = orders, replies
-        self._waiting: queue.SimpleQueue[JobRequest | None] = queue.SimpleQueue()
-        self._used: FileUseTracker | None = None
-        self._job: int | None = None
-        self._stopped: set[int] = set()
+        self.paths = BundlePaths()
+        """Where the files of its bundle are on this machine."""
+        self.resources = contextlib.ExitStack()
+        """Context managers that stay open until the worker ends."""
+        self._orders = orders
+        self._replies = replies
+        self._requests: queue.SimpleQueue[JobRequest | None] = queue.SimpleQueue()
+        self._file_tracker: FileUseTracker | None = None
+        self._current_job: int | None = None
+        self._stopped_jobs: set[int] = set()
         self._is_dismissed = False
-        self._steps, self._reported = 0, time.monotonic()
+        self._unreported_checkpoints = 0
+        self._last_report_time = time.monotonic()
 
     def checkpoint(self) -> bool:
-        """Count a step of the present job, and return whether it shall go on."""
-        self._steps += 1
-        if time.monotonic() > self._reported + _REPORT_EVERY:
-            self._report()
-        return self._job not in self._stopped
+        """Count a unit of progress in the current job, and return whether the job should go on."""
+        self._unreported_checkpoints += 1
+        if time.monotonic() > self._last_report_time + _REPORT_INTERVAL_SECONDS:
+            self._send_report()
+        return self._current_job not in self._stopped_jobs
 
     def watch_files(self) -> None:
-        """Note from now on which files the jobs use."""
-        if self._used is None:
-            self._used = FileUseTracker()
-            self._used.watch_existence()
+        """Start to track which files the jobs use, unless that is already being done."""
+        if self._file_tracker is None:
+            self._file_tracker = FileUseTracker()
+            self._file_tracker.watch_existence()
 
     def used_files(self) -> list[FileUse]:
         """Return the files that were used so far, by the paths that they have for the sender."""
-        return self.paths.with_original_paths(self._used.uses()) if self._used else []
+        if self._file_tracker is None:
+            return []
+        return self.paths.with_original_paths(self._file_tracker.uses())
 
     def exit_with_error(self, error: BaseException) -> NoReturn:
-        """End this process at once, and let the present job raise an exception."""
+        """Report `error` as the outcome of the current job, and end this process at once."""
         try:
-            self._reply(JobReply.from_error(error), is_last=True)
+            self._send_reply(JobReply.from_error(error), is_last=True)
         finally:
             os._exit(0)
 
     def serve(self, initializer: Callable[[], object] | None) -> None:
-        """Do jobs until the worker is dismissed. Without an `initializer`, one is sent first."""
-        self._take_signals()
-        self._report()
+        """Call the initializer, and then run jobs until the worker is dismissed.
+
+        If `initializer` is None, the parent sends one as its first order.
+        """
+        self._install_signal_handlers()
+        self._send_report()  # tells the parent that this process has started
         with (
             self.resources,
             handle_signals({"SIGTSTP": suspend_process}),
-            on_stuck_code(self._give_up),
+            on_stuck_code(self._exit_because_stuck),
         ):
             try:
-                initializer = initializer or pickle.load(self._orders)
-                threading.Thread(target=self._listen, name="orders", daemon=True).start()
+                if initializer is None:
+                    initializer = pickle.load(self._orders)
+                threading.Thread(target=self._read_orders, name="orders", daemon=True).start()
                 initializer()
             except Exception as error:
                 self.exit_with_error(error)
-            patience = _LONGEST_IDLE if self.paths.bundle.files else None
-            while order := self._waiting.get(timeout=patience):
-                self._reply(self._done(order))
 
-    def _take_signals(self) -> None:
-        def interrupt(number: int, frame: object) -> None:
-            if self._is_dismissed and self._job is not None:
-                self._job = None
+            # After the timeout, `get` raises `queue.Empty`, which ends the process.
+            timeout = _CLUSTER_IDLE_SECONDS if self._has_bundle else None
+            while (request := self._requests.get(timeout=timeout)) is not None:
+                self._send_reply(self._run_job(request))
+
+    @property
+    def _has_bundle(self) -> bool:
+        """Whether the worker runs with a bundle of files, as it does on a cluster."""
+        return bool(self.paths.bundle.files)
+
+    def _install_signal_handlers(self) -> None:
+        """Ignore the user's Ctrl-C, but let SIGINT interrupt a job once the worker is dismissed."""
+
+        def interrupt_job(number: int, frame: object) -> None:
+            if self._is_dismissed and self._current_job is not None:
+                self._current_job = None  # so that a second signal does not disturb the clean-up
                 raise KeyboardInterrupt
 
         child_process.ignore_interrupts()
         child_process.die_with_parent()
-        signal.signal(signal.SIGINT, interrupt)
-        signal.signal(signal.SIGTERM, signal.SIG_DFL)  # a fork has the handlers of its parent
+        signal.signal(signal.SIGINT, interrupt_job)
+        # A fork has inherited the signal handling of its parent.
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
         signal.set_wakeup_fd(-1)
 
-    def _listen(self) -> None:
-        with contextlib.suppress(Exception):  # the parent is gone
+    def _read_orders(self) -> None:
+        """Handle the parent's orders until it dismisses the worker or is gone, and then exit."""
+        with contextlib.suppress(Exception):  # reading fails if the parent is gone
             while (order := pickle.load(self._orders)) is not None:
                 if isinstance(order, JobRequest):
-                    self._waiting.put(order)
-                else:
-                    self._stopped.add(order)
+                    self._requests.put(order)
+                else:  # the number of a job to stop
+                    self._stopped_jobs.add(order)
+        self._shut_down()
+
+    def _shut_down(self) -> NoReturn:
+        """Interrupt the main thread, give it a moment to clean up, and end the process."""
         self._is_dismissed = True
-        self._waiting.put(None)
+        self._requests.put(None)
         if sys.platform == "win32":
             _thread.interrupt_main()
-        else:  # this also ends a sleep
+        else:  # unlike `interrupt_main`, a real signal also ends a sleep
             signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
         time.sleep(SHUTDOWN_GRACE_SECONDS)
         os._exit(0)
 
-    def _done(self, order: JobRequest) -> JobReply:
+    def _run_job(self, request: JobRequest) -> JobReply:
+        """Run a job, and return a reply with its result or with whatever it has raised."""
         try:
-            self._job = order.number
-            return JobReply(pickle.dumps(pickle.loads(order.pickled_call)()))
+            self._current_job = request.number
+            job = pickle.loads(request.pickled_call)
+            return JobReply(pickle.dumps(job()))
         except BaseException as error:
             return JobReply.from_error(error)
         finally:
-            self._job = None
+            self._current_job = None
 
-    def _give_up(self, place: SourceLocation) -> None:
-        self.exit_with_error(WorkerLost(describe_stuck_code(place), place))
+    def _exit_because_stuck(self, location: SourceLocation) -> None:
+        """End the process, because the job is stuck in code that cannot be interrupted."""
+        self.exit_with_error(WorkerLost(describe_stuck_code(location), location))
 
-    def _reply(self, reply: JobReply, is_last: bool = False) -> None:
-        reply.is_last, reply.used_files = (
-            is_last,
-            self.used_files() if self.paths.bundle.files else [],
-        )
-        self._report(reply)
+    def _send_reply(self, reply: JobReply, is_last: bool = False) -> None:
+        """Complete the reply to a job, and send it. `is_last` says that the worker will exit."""
+        reply.is_last = is_last
+        if self._has_bundle:
+            reply.used_files = self.used_files()
+        self._send_report(reply)
 
-    def _report(self, *replies: JobReply) -> None:
-        write_pickled(self._replies, self._steps, *replies)
-        self._steps, self._reported = 0, time.monotonic()
+    def _send_report(self, *replies: JobReply) -> None:
+        """Send the number of checkpoints since the last report, followed by any replies."""
+        write_pickled(self._replies, self._unreported_checkpoints, *replies)
+        self._unreported_checkpoints = 0
+        self._last_report_time = time.monotonic()
 
 
 _worker: PoolWorker | None = None
 
 
 def current_worker() -> PoolWorker:
-    """Return the worker in which a job is running."""
+    """Return the worker of this process. Only jobs and initializers may call this."""
     assert _worker is not None
     return _worker
 
 
 def install_bundle(bundle: FileBundle) -> None:
-    """Let this worker use the files of a bundle. Raises `UsageError`."""
+    """Unpack a bundle for the lifetime of this worker, and start to track the files it uses.
+
+    Raises `UsageError` if the bundle cannot be used on this machine.
+    """
     worker = current_worker()
     worker.paths = worker.resources.enter_context(bundle.unpacked())
     worker.watch_files()
 
 
 def main() -> NoReturn:
-    """Be a worker in a new interpreter."""
+    """Run a worker in a new interpreter, which talks to its parent over the standard streams."""
     _serve(child_process.take_standard_input(), child_process.take_standard_output(), None)
 
 
 def forked_main(initializer: Callable[[], object], orders: IO[bytes], replies: IO[bytes]) -> None:
-    """Be a worker in a fork, with the standard streams that a new interpreter would have."""
-    gc.freeze()  # a collection would copy the parent's memory, and finalize its objects
+    """Run a worker in a fork, with the standard streams that a new interpreter would have."""
+    gc.freeze()  # a collection would copy the parent's memory pages, and finalize its objects
     with (
         child_process.take_standard_input(),
         child_process.take_standard_output(),
-        open(2, "w", encoding="utf-8", errors="replace", closefd=False) as errors,
+        open(_STDERR_FD, "w", encoding="utf-8", errors="replace", closefd=False) as errors,
         contextlib.redirect_stdout(errors),
         contextlib.redirect_stderr(errors),
     ):
@@ -223,6 +274,7 @@ def forked_main(initializer: Callable[[], object], orders: IO[bytes], replies: I
 def _serve(
     orders: IO[bytes], replies: IO[bytes], initializer: Callable[[], object] | None
 ) -> NoReturn:
+    """Make this process a worker, and exit when its work ends for any reason."""
     global _worker
     _worker = PoolWorker(orders, replies)
     try:

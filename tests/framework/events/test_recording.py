@@ -154,7 +154,7 @@ def test_events_are_written_in_pieces_and_do_not_pile_up_in_memory(monkeypatch):
 
     contents = tuple(range(300))
     whole = recorded_run(contents)[0]
-    monkeypatch.setattr(recorder_module, "_CHUNK", 50)
+    monkeypatch.setattr(recorder_module, "_CHUNK_SIZE", 50)
     recording, waiting = Recording(Seeded(1)), []
     assert recorded_run(contents, recording, [Watch()])[0] == whole
     assert 50 <= max(waiting) < 100
