@@ -65,15 +65,17 @@ class Recorder(Observer):
 
     def _flush_if_full(self, event: RawEvent) -> None:
         """Write the buffer if it holds a full chunk, unless the run has been interrupted."""
-        if len(self._buffer) < _CHUNK_SIZE or self._cutoff is not None:
-            return
+        if len(self._buffer) >= _CHUNK_SIZE and self._cutoff is None:
+            self._flush_deferring_interrupt()
+
+    def _flush_deferring_interrupt(self) -> None:
+        """Write the buffer. If Ctrl-C comes meanwhile, raise `KeyboardInterrupt` only afterward."""
         self._is_writing = True
         self._flush()
         self._is_writing = False
 
-        # If Ctrl-C came during the flush, `interrupt` has put it off until now.
-        if self._cutoff is not None:
-            self._cutoff = len(self._buffer)
+        if self._cutoff is not None:  # a signal handler has called `interrupt`
+            self._cutoff = len(self._buffer)  # the flush has shortened the buffer
             raise KeyboardInterrupt
 
     def interrupt(self) -> bool:
