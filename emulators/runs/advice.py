@@ -1,44 +1,70 @@
-"""Advice on a run that is not right: what to try, and the line of the program to look at."""
+"""Advice for a run that went wrong: what to try, and which line of the program to look at."""
 
 from __future__ import annotations
 
 from emulators.base.errors import DEADLOCK_PROBLEM
 from emulators.base.source_locations import SourceLocation
-from emulators.events.model import Observer, RawEvent
+from emulators.events.model import Observer, RawEvent, as_event
 from emulators.simulation.simulation import Simulation
 
 
 class FirstTodoObserver(Observer):
-    """Observer that keeps the `location` of the first part that a run has found missing."""
+    """Observer that remembers the `location` of the first unfinished part that a run reaches."""
 
     location: SourceLocation | None = None
 
     def on_todo(self, event: RawEvent) -> None:
-        """Note where it is."""
-        _, file, line = event[3]
-        self.location = self.location or SourceLocation(file, line, "")
+        """Store the location of this part, unless there was an earlier one."""
+        if self.location is None:
+            _text, file, line = as_event(event).subject
+            self.location = SourceLocation(file, line, "")
 
 
 def find_hint_and_location(run: Simulation) -> tuple[str, SourceLocation | None]:
-    """Return a hint and a line for what the verdict of a run names first; either may be missing.
+    """Return a hint and a line of code for the problem that leads the verdict of a run.
 
-    A run in real processes knows neither where its devices stand, nor who has sent last.
+    The hint may be empty, and the line may be None. `run` may also be a `RealRun`, which knows
+    neither where its devices wait nor which of them reached the message limit.
     """
-    is_simulated = isinstance(run, Simulation)
     if run.todos:
-        seen = (
-            observer.location
-            for observer in run.observers
-            if isinstance(observer, FirstTodoObserver)
-        )
-        return "", next(seen, None)
+        return "", _first_todo_location(run)
+
     if run.failures:
-        first, standing = run.failures[0], run.standing if is_simulated else {}
-        waiting = next(filter(None, standing.values()), None)
-        return first.hint, waiting if first.problem == DEADLOCK_PROBLEM else first.place
-    violations = [*filter(None, (guard.checker.violation for guard in run.properties))]
+        failure = run.failures[0]
+        if failure.problem == DEADLOCK_PROBLEM:
+            return failure.hint, _first_waiting_location(run)
+        return failure.hint, failure.place
+
+    violations = [guard.checker.violation for guard in run.properties if guard.checker.violation]
     if not violations:
         return "", None
-    cause = min(violations, key=lambda violation: violation.at_end)
-    _, sending = (run.diagnostics.message_limit_sender if is_simulated else None) or (None, None)
-    return cause.hint, sending if cause.at_end else None
+    # A violation during the run takes precedence over one at its end.
+    violation = min(violations, key=lambda violation: violation.at_end)
+    if violation.at_end:
+        return violation.hint, _message_limit_location(run)
+    return violation.hint, None
+
+
+def _first_todo_location(run: Simulation) -> SourceLocation | None:
+    """Return the line of the first unfinished part that the run reached, if it is known."""
+    for observer in run.observers:
+        if isinstance(observer, FirstTodoObserver):
+            return observer.location
+    return None
+
+
+def _first_waiting_location(run: object) -> SourceLocation | None:
+    """Return a line at which a device is waiting. Only a simulated run knows one."""
+    if isinstance(run, Simulation):
+        for location in run.standing.values():
+            if location is not None:
+                return location
+    return None
+
+
+def _message_limit_location(run: object) -> SourceLocation | None:
+    """Return the line whose `send` reached the message limit. Only a simulated run knows it."""
+    if not isinstance(run, Simulation) or run.diagnostics.message_limit_sender is None:
+        return None
+    _device, location = run.diagnostics.message_limit_sender
+    return location

@@ -1,6 +1,10 @@
-"""Assumptions of an algorithm that a person's actions have broken: the bounds of its faults.
+"""Finds the assumptions of an algorithm that the user broke while stepping through a run.
 
-Faults that it is not meant to survive at all are named by `unpromised`.
+An algorithm survives faults only within bounds, such as one crash at a time. If the user's actions
+went beyond them, the verdict says so, because a violation may then be no bug. Kinds of faults that
+the algorithm need not survive at all are the subject of `untolerated_faults`.
+
+The `_broken_...` functions yield phrases that complete "the algorithm may assume that ...".
 """
 
 from __future__ import annotations
@@ -21,135 +25,210 @@ from emulators.simulation.simulation import Simulation
 
 
 class SteppedRunObserver(Observer):
-    """Observer that keeps the events of a run in steps, and the `kind` of its devices."""
+    """Observer that keeps the `trace` and the `device_class` of a stepped run, for its verdict."""
 
-    def __init__(self, kind: object) -> None:
-        self.device_class, self.trace = kind, Trace()
+    def __init__(self, device_class: object) -> None:
+        self.device_class = device_class
+        self.trace = Trace()
         self.on_event = self.trace.on_event
 
 
 def describe_broken_assumptions(config: RunConfig, run: Simulation, has_failed: bool) -> str:
-    """Return in words what an algorithm may assume, and is not true of a run with actions.
+    """Return a note on the assumptions that the user's actions broke, or an empty string.
 
-    The order and the delay of messages are only looked at in a run that `has_failed`.
+    Assumptions about the order and the delay of messages are checked only if the run `has_failed`.
     """
-    events = next((seen for seen in run.observers if isinstance(seen, SteppedRunObserver)), None)
-    if events is None or config.lecture == NO_LECTURE:
+    observer = _find_stepped_run_observer(run)
+    if observer is None or config.lecture == NO_LECTURE:
         return ""
-    declared, trace = config.declared_algorithm, events.trace
+    declared = config.declared_algorithm
     faults = frozenset(declared.survives or ())
+    assumptions = declared.assumes or Assumptions()
     try:
-        model = build_failure_model(
-            config, events.device_class, faults, None, declared.assumes or Assumptions()
-        )
-    except UsageError:  # a program with other roles: nobody knows which devices may fail
+        model = build_failure_model(config, observer.device_class, faults, None, assumptions)
+    except UsageError:  # the program has other roles, so it is unknown which devices may fail
         return ""
-    broken = [*(_of_messages(model, run, trace) if has_failed else ())]
-    if survived := {action.fault_name for action in config.actions} & model.faults - {"delay"}:
-        broken += _of_faults(model, survived, run, trace)
-    words = ", and that ".join(broken)
-    return words and f"{config.algorithm} may assume that {words}, which is not true in this run"
+
+    broken: list[str] = []
+    if has_failed:
+        broken += _broken_message_assumptions(model, run, observer.trace)
+    injected_faults = {action.fault_name for action in config.actions}
+    tolerated_faults = (injected_faults & model.faults) - {"delay"}
+    if tolerated_faults:
+        broken += _broken_fault_bounds(model, tolerated_faults, run, observer.trace)
+
+    if not broken:
+        return ""
+    phrases = ", and that ".join(broken)
+    return f"{config.algorithm} may assume that {phrases}, which is not true in this run"
 
 
-def _of_messages(model: FailureModel, run: Simulation, trace: Trace) -> Iterator[str]:
-    """Return the bounds on the order and the delay of messages that a run goes beyond."""
-    config, bound = model.config, model.longest_delay
-    if channel := _overtaken(run, trace):
-        yield "messages from device {} to device {} keep their order".format(*channel)
-    if {action.kind for action in config.actions} & {"pick", "hold", "pause"} or config.plan:
-        if config.declared_algorithm.in_rounds or bound == 0:
-            yield "no message is held back for another"
-        elif bound is not None and _longest_delay(trace) > ticks(bound):
-            yield f"no message takes longer than {bound:g} s"
-    # To a device that times out early, all messages are late by as much; and its clock jumps.
-    if bound is not None and (ahead := max(port.ticks_ahead for port in run.ports.values())):
-        if config.declared_algorithm.needs_clocks or not bound:
-            yield "no device times out early"
-        elif ahead > ticks(bound):
-            yield f"no device times out more than {bound:g} s early"
-
-
-def _longest_delay(trace: Trace) -> int:
-    """Return the most ticks that have passed between the sending of a message and its receipt."""
-    sent = {event.envelope.serial: event.time for event in trace.of("send")}
-    received = ((event.envelope.serial, event.time) for event in trace.of("receive"))
-    return max((time - sent[serial] for serial, time in received if serial in sent), default=0)
-
-
-def _overtaken(run: Simulation, trace: Trace) -> tuple[int, int] | None:
-    """Return a FIFO channel on which a picked message was received before an earlier one."""
-    picked = {event.envelope.serial for event in trace.of("pick")}
-    in_transit: dict[tuple[int, int], list[int]] = defaultdict(list)
-    for event in trace.of("send", "receive", "lose") if picked else ():
-        serial, channel = event.envelope.serial, (event.envelope.sender, event.envelope.destination)
-        waiting = in_transit[channel]
-        if event.kind == "send":
-            waiting.append(serial)
-        elif serial in waiting:
-            is_early = event.kind == "receive" and serial in picked and serial != waiting[0]
-            if is_early and run.is_fifo_channel(*channel):
-                return channel
-            waiting.remove(serial)
+def _find_stepped_run_observer(run: Simulation) -> SteppedRunObserver | None:
+    for observer in run.observers:
+        if isinstance(observer, SteppedRunObserver):
+            return observer
     return None
 
 
-def _of_faults(
-    model: FailureModel, kinds: set[str], run: Simulation, trace: Trace
+def _broken_message_assumptions(
+    model: FailureModel, run: Simulation, trace: Trace
 ) -> Iterator[str]:
-    """Return the bounds that actions go beyond, whose `kinds` of fault the algorithm survives."""
-    actions = [action for action in model.config.actions if action.fault_name in kinds]
-    counts = Counter(event.kind for event in trace.of("lose", "partition", "heal"))
-    if any(_hits_others(action, {*model.victims}, model.config.devices) for action in actions):
-        who = f"only {devices(model.victims)}" if model.victims else "no device"
+    """Yield the assumptions about the order and the delay of messages that a run broke."""
+    config = model.config
+    max_delay = model.longest_delay
+
+    reordered_channel = _find_reordered_channel(run, trace)
+    if reordered_channel is not None:
+        sender, destination = reordered_channel
+        yield f"messages from device {sender} to device {destination} keep their order"
+
+    has_delaying_action = any(action.kind in ("pick", "hold", "pause") for action in config.actions)
+    if has_delaying_action or config.plan is not None:
+        if config.declared_algorithm.in_rounds or max_delay == 0:
+            yield "no message is held back for another"
+        elif max_delay is not None and _longest_delay(trace) > ticks(max_delay):
+            yield f"no message takes longer than {max_delay:g} s"
+
+    # When a device times out early, its clock jumps ahead, and all messages seem late by as much.
+    if max_delay is None:
+        return
+    ticks_ahead = max(port.ticks_ahead for port in run.ports.values())
+    if ticks_ahead == 0:
+        return
+    if config.declared_algorithm.needs_clocks or max_delay == 0:
+        yield "no device times out early"
+    elif ticks_ahead > ticks(max_delay):
+        yield f"no device times out more than {max_delay:g} s early"
+
+
+def _longest_delay(trace: Trace) -> int:
+    """Return the longest time, in ticks, between the sending of a message and its receipt."""
+    send_times = {event.envelope.serial: event.time for event in trace.of("send")}
+    delays = [
+        event.time - send_times[event.envelope.serial]
+        for event in trace.of("receive")
+        if event.envelope.serial in send_times
+    ]
+    return max(delays, default=0)
+
+
+def _find_reordered_channel(run: Simulation, trace: Trace) -> tuple[int, int] | None:
+    """Return a FIFO channel on which a message that the user picked overtook an earlier one.
+
+    A channel is a pair of sender and destination. Returns None if there is no such channel.
+    """
+    picked_serials = {event.envelope.serial for event in trace.of("pick")}
+    if not picked_serials:
+        return None
+    in_transit: dict[tuple[int, int], list[int]] = defaultdict(list)
+    for event in trace.of("send", "receive", "lose"):
+        serial = event.envelope.serial
+        channel = (event.envelope.sender, event.envelope.destination)
+        queue = in_transit[channel]
+        if event.kind == "send":
+            queue.append(serial)
+        elif serial in queue:
+            overtook = event.kind == "receive" and serial != queue[0]
+            if overtook and serial in picked_serials and run.is_fifo_channel(*channel):
+                return channel
+            queue.remove(serial)
+    return None
+
+
+def _broken_fault_bounds(
+    model: FailureModel, fault_names: set[str], run: Simulation, trace: Trace
+) -> Iterator[str]:
+    """Yield the bounds on faults that the user's actions exceeded.
+
+    `fault_names` are the kinds of faults that the user injected and that the algorithm survives.
+    """
+    actions = [action for action in model.config.actions if action.fault_name in fault_names]
+
+    victims = set(model.victims)
+    if any(_affects_non_victim(action, victims, model.config.devices) for action in actions):
+        who = f"only {devices(victims)}" if victims else "no device"
         yield f"{who} can crash or be cut off"
-    if kinds & {"crash", "restart"} and _most_down(trace) > model.most_crashes:
+
+    has_crashes = "crash" in fault_names or "restart" in fault_names
+    if has_crashes and _max_devices_down(trace) > model.most_crashes:
         yield f"at most {model.most_crashes} of the devices can be down at a time"
-    by_hand = sum(action.kind == "drop" for action in actions)
-    losses = counts["lose"] if any(action.kind == "lose" for action in actions) else by_hand
-    if model.most_losses is not None and losses > model.most_losses:
+
+    if model.most_losses is not None and _count_losses(actions, trace) > model.most_losses:
         yield f"at most {model.most_losses} of the messages can be lost"
-    outage = max(_outages(trace, run.scheduler.now), default=0)
-    is_split = "partition" in kinds and counts["partition"] > counts["heal"]
-    if model.longest_outage is not None and outage > ticks(model.longest_outage):
+
+    longest_outage = max(_outage_durations(trace, run.scheduler.now), default=0)
+    if model.longest_outage is not None and longest_outage > ticks(model.longest_outage):
         yield f"a cut link, or a device that restarts, is back within {model.longest_outage:g} s"
-    elif is_split and not run.is_live:
+    elif "partition" in fault_names and _ends_partitioned(trace) and not run.is_live:
         yield "a cut link is eventually restored"
-    before = islice(filter(is_step_event, trace), max(action.step for action in actions))
-    time = max((event[1] for event in before), default=0)
-    if model.faults_until is not None and seconds(time) > model.faults_until:
+
+    last_fault_time = _time_of_last_action(actions, trace)
+    if model.faults_until is not None and seconds(last_fault_time) > model.faults_until:
         yield f"no fault begins after {model.faults_until:g} s"
 
 
-def _hits_others(action: Action, victims: set[int], devices: int) -> bool:
-    """Return whether an action crashes or cuts off a device that is none of the `victims`."""
+def _affects_non_victim(action: Action, victims: set[int], device_count: int) -> bool:
+    """Return whether an action crashes or cuts off a device that is not among the `victims`."""
+    if action.fault_name in ("crash", "restart"):
+        return action.subject not in victims
     if action.fault_name != "partition" or action.kind == "move":
-        return action.fault_name in ("crash", "restart") and action.subject not in victims
-    ends = [[end] for end in divmod(action.subject, LINK_BASE)]
-    sides = partition_sides(action.groups or ends, range(devices))
-    return sum(not victims.issuperset(side) for side in sides) > 1
+        return False
+    # An action without groups cuts a single link, whose two ends are encoded in its subject.
+    link_ends = [[device] for device in divmod(action.subject, LINK_BASE)]
+    sides = partition_sides(action.groups or link_ends, range(device_count))
+    sides_with_non_victims = [side for side in sides if not victims.issuperset(side)]
+    return len(sides_with_non_victims) > 1
 
 
-def _most_down(trace: Trace) -> int:
-    """Return how many devices were down at one time, at most."""
+def _max_devices_down(trace: Trace) -> int:
+    """Return the largest number of devices that were down at the same time."""
     down: set[int] = set()
-    most = 0
+    max_down = 0
     for event in trace.of("crash", "restart"):
-        (down.add if event.kind == "crash" else down.discard)(event.device)
-        most = max(most, len(down))
-    return most
+        if event.kind == "crash":
+            down.add(event.device)
+        else:
+            down.discard(event.device)
+        max_down = max(max_down, len(down))
+    return max_down
 
 
-def _outages(trace: Trace, end: int) -> Iterator[int]:
-    """Return in ticks how long the network was not whole, and devices were down that came back."""
-    crashed: dict[int, int] = {}
-    cuts: list[int] = []
-    for kind, time, device, _ in trace.of("crash", "restart", "partition", "heal"):
-        if kind == "crash":
-            crashed[device] = time
-        elif kind == "restart":
-            yield time - crashed.pop(device, time)
-        elif kind == "partition":
-            cuts.append(time)
-        elif cuts:
-            yield time - cuts.pop()
-    yield from (end - time for time in cuts)
+def _count_losses(actions: list[Action], trace: Trace) -> int:
+    """Return how many messages were lost through the user's actions."""
+    # A "drop" loses one message. A "lose" is a rule, so only the trace shows how many it hit.
+    if any(action.kind == "lose" for action in actions):
+        return len(list(trace.of("lose")))
+    return sum(1 for action in actions if action.kind == "drop")
+
+
+def _ends_partitioned(trace: Trace) -> bool:
+    """Return whether some partition has not healed by the end of the trace."""
+    counts = Counter(event.kind for event in trace.of("partition", "heal"))
+    return counts["partition"] > counts["heal"]
+
+
+def _time_of_last_action(actions: list[Action], trace: Trace) -> int:
+    """Return the time, in ticks, of the step after which the user took the last of the actions."""
+    step_count = max(action.step for action in actions)
+    earlier_steps = islice((event for event in trace if is_step_event(event)), step_count)
+    return max((event.time for event in earlier_steps), default=0)
+
+
+def _outage_durations(trace: Trace, end_time: int) -> Iterator[int]:
+    """Yield the duration, in ticks, of each partition and of each crash that ended in a restart.
+
+    A partition that never healed lasts until `end_time`.
+    """
+    crash_times: dict[int, int] = {}
+    partition_times: list[int] = []
+    for event in trace.of("crash", "restart", "partition", "heal"):
+        if event.kind == "crash":
+            crash_times[event.device] = event.time
+        elif event.kind == "restart":
+            yield event.time - crash_times.pop(event.device, event.time)
+        elif event.kind == "partition":
+            partition_times.append(event.time)
+        elif event.kind == "heal" and partition_times:
+            yield event.time - partition_times.pop()
+    for start_time in partition_times:
+        yield end_time - start_time

@@ -1,4 +1,4 @@
-"""Constants of an exercise file, to which ``--set`` gives other values."""
+"""Overrides the constants of an exercise file with the values of ``--set``."""
 
 from __future__ import annotations
 
@@ -10,78 +10,88 @@ from emulators.base.errors import UsageError
 from emulators.base.usage_error import closest_match
 from emulators.course.roles import reevaluate_roles
 
+_BOOLEAN_WORDS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
+
 
 def apply_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> None:
-    """Give constants of the exercise other values. Raises `UsageError`."""
+    """Override constants in the modules of an exercise.
+
+    Raises `UsageError` for an unknown constant or an unsuitable value.
+    """
     for name, value in settings.items():
-        _set(modules, name, value)
+        _set_constant(modules, name, value)
     if settings:
-        reevaluate_roles(modules)
+        reevaluate_roles(modules)  # the number of devices in a role may depend on a constant
 
 
 def apply_known_settings(settings: Mapping[str, Any], modules: list[ModuleType]) -> None:
-    """Do the same for those of some constants that the exercise has."""
-    known = (
-        name
-        for name in settings
-        if any(any(find_constant_owners(module, name)) for module in modules)
-    )
-    apply_settings({name: settings[name] for name in known}, modules)
+    """Like `apply_settings`, but skip the constants that the exercise does not define."""
+    known = {name: value for name, value in settings.items() if _find_all_owners(modules, name)}
+    apply_settings(known, modules)
 
 
-def _set(modules: list[ModuleType], name: str, value: Any) -> None:
-    """Change a constant of the exercise, in all modules and classes that define it."""
-    owners = [
-        owner
-        for module in modules
-        for owner in find_constant_owners(module, name)
-        if name[:2] != "__"
-    ]
-    if not owners:
-        constants = [
-            known
-            for module in modules
-            for known, old in vars(module).items()
-            if not known.startswith("_") and isinstance(old, (int, float, str, tuple, list))
-        ]
-        hint = closest_match(name, constants)
-        raise UsageError(
-            f"--set {name}: the exercise has no constant of that name"
-            + (f"; did you mean {hint}?" if hint else "")
-        )
+def _set_constant(modules: list[ModuleType], name: str, value: Any) -> None:
+    """Change a constant in all modules and classes of the exercise that define it."""
+    owners = _find_all_owners(modules, name)
+    if not owners or name.startswith("__"):
+        raise _unknown_constant_error(modules, name)
     for owner in owners:
-        setattr(owner, name, _like(vars(owner)[name], name, value))
+        old_value = vars(owner)[name]
+        setattr(owner, name, _convert_value(name, value, old_value))
 
 
-_TRUTH = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
+def _unknown_constant_error(modules: list[ModuleType], name: str) -> UsageError:
+    """Return the error for a name that is no constant, with the most similar one as a hint."""
+    constants = [
+        global_name
+        for module in modules
+        for global_name, value in vars(module).items()
+        if not global_name.startswith("_") and isinstance(value, (int, float, str, tuple, list))
+    ]
+    message = f"--set {name}: the exercise has no constant of that name"
+    if suggestion := closest_match(name, constants):
+        message += f"; did you mean {suggestion}?"
+    return UsageError(message)
 
 
-def _like(before: Any, name: str, value: Any) -> Any:
-    """Convert a value from the command line to the type of the constant that it replaces.
+def _convert_value(name: str, value: Any, old_value: Any) -> Any:
+    """Convert a value from the command line to suit the Boolean or the number that it replaces.
 
-    Raises `UsageError` for a value that cannot be one.
+    Any other value is returned unchanged. Raises `UsageError` if the conversion fails.
     """
-    typed = ",".join(map(str, value)) if isinstance(value, tuple) else value
-    if isinstance(before, bool):
-        chosen = _TRUTH.get(typed.lower()) if isinstance(typed, str) else value
-        if chosen is None or chosen not in (True, False):
-            raise UsageError(f"--set {name}={typed}: {name} is True or False")
-        return bool(chosen)
-    if type(before) not in (int, float) or not isinstance(typed, str):
-        return value
-    try:
-        return float(typed)
-    except ValueError:
-        hint = ", with a decimal point, not a comma" if isinstance(value, tuple) else ""
-        raise UsageError(
-            f"--set {name}={typed}: {name} is a number, as in {name}={before}{hint}"
-        ) from None
+    # The command line has read "1,5" as a tuple. Recover the text that the user typed.
+    is_tuple = isinstance(value, tuple)
+    entered = ",".join(map(str, value)) if is_tuple else value
+
+    if isinstance(old_value, bool):
+        flag = _BOOLEAN_WORDS.get(entered.lower()) if isinstance(entered, str) else value
+        if flag not in (True, False):
+            raise UsageError(f"--set {name}={entered}: {name} is True or False")
+        return bool(flag)
+
+    if type(old_value) in (int, float) and isinstance(entered, str):
+        try:
+            return float(entered)
+        except ValueError:
+            hint = ", with a decimal point, not a comma" if is_tuple else ""
+            raise UsageError(
+                f"--set {name}={entered}: {name} is a number, as in {name}={old_value}{hint}"
+            ) from None
+
+    return value
+
+
+def _find_all_owners(modules: list[ModuleType], name: str) -> list[Any]:
+    """Return all modules and classes of the exercise that define a constant with this name."""
+    return [owner for module in modules for owner in find_constant_owners(module, name)]
 
 
 def find_constant_owners(module: ModuleType, name: str) -> Iterator[Any]:
-    """Return the module and those of its classes that define a constant with this name."""
-    for made in list(vars(module).values()):
-        if isinstance(made, type) and made.__module__ == module.__name__ and name in vars(made):
-            yield made
-    if name in vars(module) and not isinstance(vars(module)[name], (type, ModuleType)):
+    """Yield the classes of a module that define a constant, and then the module if it does too."""
+    namespace = vars(module)
+    for value in list(namespace.values()):
+        is_local_class = isinstance(value, type) and value.__module__ == module.__name__
+        if is_local_class and name in vars(value):
+            yield value
+    if name in namespace and not isinstance(namespace[name], (type, ModuleType)):
         yield module

@@ -1,4 +1,8 @@
-"""Judging that nobody has asked for: it neither changes a run, nor keeps it from running."""
+"""Checks the promises of an algorithm when the user has not asked for any check.
+
+Since nobody asked, these checks must never get in the way. They do not change the run, they take
+limited time, and a property that cannot be created does not keep the run from starting.
+"""
 
 from __future__ import annotations
 
@@ -16,61 +20,72 @@ from emulators.properties.property import Property
 from emulators.runs.config import DEFAULT_CHECKS, RunConfig
 
 DEFAULT_CHECK_TIMEOUT = 3.0
-"""Seconds of processor time that a promise may add to a run, and once more to its end."""
-_MOST_PLACES = 2_000
-"""Events of each kind whose lines of code are kept: to find a line takes as long as the event."""
+"""Seconds of processor time that a promise may use during a run, and again at its end."""
+_MAX_LOCATED_EVENTS = 2_000
+"""How many events of each kind get a line of code. Finding it takes as long as the event itself."""
 
 
 def with_default_checks(config: RunConfig) -> RunConfig:
-    """Return a configuration that is judged by its promises, unless it names what to check."""
+    """Return a configuration that checks the algorithm's promises, unless it has checks already."""
     return replace(config, checks=config.checks or (DEFAULT_CHECKS,))
 
 
 def promised_properties(config: RunConfig, modules: list[ModuleType]) -> Iterator[Property]:
-    """Create the properties that an algorithm promises, and a stand-in for each that fails."""
-    names, chosen = config.promises, {}
-    with contextlib.suppress(Exception):  # all at once is faster; else each says what is wrong
-        chosen = dict(zip(names, config.chosen_properties(names), strict=True))
+    """Yield the properties that the algorithm promises, with a placeholder for any that fails."""
+    names = config.promises
+    # Looking up all names at once is faster. If that fails, the loop looks up each name again, so
+    # that the error goes to the property that caused it.
+    try:
+        chosen_by_name = dict(zip(names, config.chosen_properties(names), strict=True))
+    except Exception:
+        chosen_by_name = {}
     for name in names:
         try:
-            wanted = [chosen[name]] if chosen else config.chosen_properties([name])
-            yield from make_properties(wanted, modules)
+            chosen = [chosen_by_name[name]] if chosen_by_name else config.chosen_properties([name])
+            yield from make_properties(chosen, modules)
         except Exception as error:
-            yield _Unmade(name, error)
+            yield _UnavailableProperty(name, error)
 
 
 def uncheckable_property(name: str, reason: str, hint: str) -> PropertyGuard:
-    """Return what stands for a promise that cannot be judged at all."""
+    """Return a placeholder for a promise that cannot be checked. Its verdict is "cannot tell"."""
     error = CannotTell(reason, hint)
-    guard = PropertyGuard(_Unmade(name, error), patience=DEFAULT_CHECK_TIMEOUT)
+    guard = PropertyGuard(_UnavailableProperty(name, error), patience=DEFAULT_CHECK_TIMEOUT)
     guard.error = error
     return guard
 
 
-class _Unmade(Property):
-    """Stands for a property that could not be made, and raises the reason when its run begins."""
+class _UnavailableProperty(Property):
+    """Placeholder for a property that could not be created.
+
+    It raises the error only when the run begins, where the property's guard catches and reports it.
+    """
 
     def __init__(self, name: str, error: Exception) -> None:
         super().__init__()
-        self.name, self._error = name, error
+        self.name = name
+        self._error = error
 
     def begin(self, number_of_devices: int) -> None:
-        """Raise why there is no such property."""
+        """Raise the error that kept the property from being created."""
         raise self._error
 
 
 class FirstSourceLocations(EventLocator):
-    """Observer that notes the lines of code of a run's first events, and never fails."""
+    """An `EventLocator` for default checks: it locates only the first events, and never raises."""
 
     def _make_listener(self) -> Callable[[RawEvent], None]:
-        left = _MOST_PLACES
+        """Return a listener for one kind of event, which stops recording at the limit."""
+        remaining = _MAX_LOCATED_EVENTS
 
-        def remember(event: RawEvent) -> None:
-            nonlocal left
-            if left:
-                left -= 1
-                self.is_complete &= left > 0
-                with contextlib.suppress(Exception):  # of the `__repr__` of a student's value
-                    self._record_call_stack(event)
+        def record_location(event: RawEvent) -> None:
+            nonlocal remaining
+            if remaining == 0:
+                return
+            remaining -= 1
+            if remaining == 0:
+                self.is_complete = False
+            with contextlib.suppress(Exception):  # the `__repr__` of a student's value may raise
+                self._record_call_stack(event)
 
-        return remember
+        return record_location

@@ -1,7 +1,9 @@
-"""Main program of a device's process: loads the exercise, runs the device, and sends reports.
+"""The main program of a device's process: it loads the exercise, runs the device, and reports.
 
-Started by the supervisor of a run (processes/supervisor.py), never by hand. Orders arrive on a
-thread of their own, which ends the process when the supervisor is gone.
+The supervisor of a run (processes/supervisor.py) starts it, and nobody runs it by hand. The two
+talk over standard input and output: the supervisor sends *orders*, and the process sends *reports*.
+A separate thread reads the orders, so that it can answer while the device is busy. That thread also
+ends the process if the supervisor is gone.
 """
 
 from __future__ import annotations
@@ -41,303 +43,339 @@ from emulators.processes.rendezvous import Rendezvous
 from emulators.processes.separate_memory import IsolatedDeviceFactory, LoadedExercise, draw_topology
 from emulators.runs.config import RunConfig
 from emulators.runs.program import load
+from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.scenarios.network import Network
 from emulators.simulation import watchdog
 from emulators.stand_ins.output_capture import TextCapture
 
-_BUSY = 0.5
-"""Seconds that code which does not touch the medium may run on after the run was stopped."""
-_PATIENCE = 10.0
-"""Seconds that the first of several machines waits for the others; then it goes on without them."""
-_LINGER = 2.0
-"""Seconds for what is still to be sent at the end."""
+_GRACE_SECONDS = 0.5
+"""How long code that never uses the medium may keep running after the run has been stopped."""
+_RENDEZVOUS_SECONDS = 10.0
+"""How long the first of several machines waits for the others before it starts without them."""
+_FLUSH_SECONDS = 2.0
+"""How long the process waits at the end for its remaining messages to be sent."""
+_MAX_BUFFERED_CHARACTERS = 8192
+
+_process_lifetime = contextlib.ExitStack()
+"""Holds contexts that stay open until the process ends."""
 
 
 class DeviceProcess:
-    """The process of one device, from its first order to its end."""
+    """The process of one device, from its first order to its last report."""
 
     def __init__(self, orders: BinaryIO, reports: BinaryIO) -> None:
         self._orders = orders
         self._reports = pipes.PipeWriter(reports)
-        self._timing: RealTiming | None = None
-        self._wire: FrameTransport | None = None
-        self._meeting: Rendezvous | None = None
-        self._came: list[Any] = []
-        self._news = threading.Condition()
-        self._folder: str | None = None
         self._index: int | None = None
-        self._stopped = ""
-        self._moved: list[dict[int, str]] = []
+        self._socket_folder: str | None = None
+        self._transport: FrameTransport | None = None
+        self._rendezvous: Rendezvous | None = None
+        self._timing: RealTiming | None = None
+
+        # The thread that reads the orders passes these on to the main thread.
+        self._order_arrived = threading.Condition()
+        self._pending_orders: list[Any] = []
+        self._stop_reason = ""
+        self._address_updates: list[dict[int, str]] = []
 
     def run(self) -> None:
-        """Carry out the supervisor's `Job`: connect the device, run it, and report its end."""
-        job = self._received(pipes.DeviceJob)
-        self._folder, self._index = job.socket_folder, job.index
-        threading.Thread(target=self._listen, name="orders", daemon=True).start()
-        self._redirect(job)
-        watchdog.on_unresponsive = self._give_up
+        """Carry out the supervisor's job: connect the device, run it, and report how it ended.
+
+        After each stage the process sends a report and waits for the order to begin the next.
+        """
+        job = self._read_order(pipes.DeviceJob)
+        self._index = job.index
+        self._socket_folder = job.socket_folder
+        threading.Thread(target=self._handle_orders, name="orders", daemon=True).start()
+        self._forward_output(job)
+        watchdog.on_unresponsive = self._report_stuck_code
+
         try:
-            self._wire = self._transport(job)
+            transport = self._open_transport(job)
+            self._transport = transport
             network = Network.parse(job.network)
-            graph = draw_topology(network, job.devices, job.seed)
-            apart = IsolatedDeviceFactory(lambda: _namespace(job), job.seed, graph)
+            topology = draw_topology(network, job.devices, job.seed)
+            factory = IsolatedDeviceFactory(lambda: _load_exercise(job), job.seed, topology)
         except UsageError as error:
             self._reports.write(pipes.RefusedReport(str(error)))
             return
-        self._reports.write(pipes.ReadyReport(self._wire.address))
-        go = self._wait_for_order(pipes.ConnectOrder)
-        self._wire.connect(go.addresses if go is not None else {})
-        self._timing = timing = self._built(job, network, apart, self._wire)
+        self._reports.write(pipes.ReadyReport(transport.address))
+
+        connect_order = self._wait_for_order(pipes.ConnectOrder)
+        transport.connect(connect_order.addresses if connect_order is not None else {})
+        timing = self._build_device(job, network, factory, transport)
+        self._timing = timing
         device = timing.simulation.device_at(job.index)
-        self._reports.write(pipes.BuiltReport(float(lingers(device)) if serves(device) else None))
-        begin = self._wait_for_order(pipes.BeginOrder)
-        if begin is not None:
+        linger_seconds = float(lingers(device)) if serves(device) else None
+        self._reports.write(pipes.BuiltReport(linger_seconds))
+
+        begin_order = self._wait_for_order(pipes.BeginOrder)
+        if begin_order is not None:
             if job.start_time is None:
-                timing.scheduler.start_time = begin.start_time
-            timing.wait_for_others(_PATIENCE)
+                timing.scheduler.start_time = begin_order.start_time
+            timing.wait_for_others(_RENDEZVOUS_SECONDS)
             self._reports.write(pipes.RendezvousReport())
             timing.simulation.run()
-        self._finish(timing, self._wire)
+        self._finish(timing, transport)
 
-    # -- the run
+    # -- setting up
 
-    def _transport(self, job: pipes.DeviceJob) -> FrameTransport:
-        """Return the transport that the job names. Raises `UsageError` if it cannot be opened."""
+    def _open_transport(self, job: pipes.DeviceJob) -> FrameTransport:
+        """Open the transport that the job names. Raises `UsageError` if that fails."""
         if job.transport == "process":
             from emulators.processes.unix_sockets import SocketTransport
 
-            return SocketTransport(
-                job.index,
-                job.secret,
-                None if job.socket_folder is None else Path(job.socket_folder),
-            )
+            folder = None if job.socket_folder is None else Path(job.socket_folder)
+            return SocketTransport(job.index, job.secret, folder)
+
+        # Imported here, because pyzmq is optional.
         from emulators.processes.zeromq import CurveKeys, ZeroMQTransport
 
-        if job.rendezvous is None:
+        options = job.rendezvous
+        if options is None:  # all devices run on this machine
             return ZeroMQTransport(job.index, "tcp://127.0.0.1:*")
-        found = job.rendezvous
-        self._meeting = meeting = Rendezvous(
-            job.index, job.devices, found.program_digest, self._clock, self._note
+        rendezvous = Rendezvous(
+            job.index, job.devices, options.program_digest, self._current_time, self._report_note
         )
-        keys = None if found.keys is None else CurveKeys(*found.keys)
-        bind = found.addresses[job.index]
-        meeting.transport = wire = ZeroMQTransport(
+        self._rendezvous = rendezvous
+        keys = None if options.keys is None else CurveKeys(*options.keys)
+        transport = ZeroMQTransport(
             job.index,
-            bind,
+            options.addresses[job.index],
             keys,
-            meeting.on_connection_changed,
-            meeting.on_peer_refused,
-            meeting.on_key_mismatch,
+            rendezvous.on_connection_changed,
+            rendezvous.on_peer_refused,
+            rendezvous.on_key_mismatch,
         )
-        wire.connect(found.addresses)
-        return wire
+        rendezvous.transport = transport
+        transport.connect(options.addresses)
+        return transport
 
-    def _clock(self) -> int:
+    def _current_time(self) -> int:
+        """Return the time of the run in ticks, or 0 if the device has not been built yet."""
         return self._timing.scheduler.clock() if self._timing is not None else 0
 
-    def _note(self, text: str) -> None:
-        self._reports.write(pipes.NoteReport(text))
+    def _forward_output(self, job: pipes.DeviceJob) -> None:
+        """Replace standard output and standard error by streams that go to the supervisor."""
+        stdout = ForwardedOutput(self._reports, is_error=False, color=job.color)
+        stderr = ForwardedOutput(self._reports, is_error=True, color=job.color)
+        stdout.other_stream = stderr
+        stderr.other_stream = stdout
+        sys.stdout = stdout
+        sys.stderr = stderr
 
-    def _redirect(self, job: pipes.DeviceJob) -> None:
-        out, error = (
-            ForwardedOutput(self._reports, False, job.color),
-            ForwardedOutput(self._reports, True, job.color),
-        )
-        out.other_stream, error.other_stream = error, out
-        sys.stdout, sys.stderr = out, error
-
-    def _built(
+    def _build_device(
         self,
         job: pipes.DeviceJob,
         network: Network,
-        apart: IsolatedDeviceFactory,
-        wire: FrameTransport,
+        factory: IsolatedDeviceFactory,
+        transport: FrameTransport,
     ) -> RealTiming:
+        """Construct this process's device in a real-time simulation, and return its timing."""
         history = None
         if job.is_recorded:
+            first_serial = first_message_number(job.incarnation)
             history = DeviceHistory(
-                job.index, job.devices, self._publish, first=first_message_number(job.incarnation)
+                job.index, job.devices, self._report_history, first=first_serial
             )
-        return ProcessSetup(
+        setup = ProcessSetup(
             index=job.index,
-            transport=wire,
+            transport=transport,
             seed=job.seed,
             incarnation=job.incarnation,
             start_time=job.start_time,
             history=history,
             stable_storage=job.stable_storage,
-            save_stable=self._keep if job.reports_storage else None,
-            on_storage_failure=lambda failure: self._reports.write(pipes.FailedReport(failure)),
+            save_stable=self._report_storage if job.reports_storage else None,
+            on_storage_failure=self._report_failure,
             faults=network,
-            rendezvous=self._meeting,
-            on_end=self._ended,
-            before_waiting=lambda: self._send_news(history, wire),
-        ).build(
+            rendezvous=self._rendezvous,
+            on_end=self._report_end,
+            before_waiting=lambda: self._before_waiting(history, transport),
+        )
+        return setup.build(
             job.devices,
-            apart,
+            factory,
             observers=[SupervisorReporter(self._reports)],
             console=QuietConsole(not job.quiet, reports=False, logs=not job.quiet),
             limits=Limits(messages=job.max_messages),
             is_given=UnchangedCode(job.config["lecture"]).is_provided,
         )
 
-    def _publish(self, records: bytes) -> None:
-        self._reports.write(pipes.HistoryReport(records))
+    # -- running
 
-    def _keep(self, values: bytes) -> None:
-        self._reports.write(pipes.StorageReport(values))
-
-    def _hand_on(self, history: DeviceHistory | None) -> None:
-        sys.stdout.flush()
-        sys.stderr.flush()
-        if history is not None:
-            history.publish()
-
-    def _send_news(self, history: DeviceHistory | None, wire: FrameTransport) -> None:
-        """Send output and history to the supervisor, whenever the device waits."""
+    def _before_waiting(self, history: DeviceHistory | None, transport: FrameTransport) -> None:
+        """Catch up whenever the device waits: send output and history, and use new addresses."""
         if ForwardedOutput.has_pending_text:
-            self._hand_on(None)
+            _flush_output()
         if history is not None:
             history.publish()
-        while self._moved:
-            wire.connect(self._moved.pop(0))
+        while self._address_updates:
+            transport.connect(self._address_updates.pop(0))
 
-    def _ended(self) -> None:
-        self._hand_on(None)
-        self._reports.write(pipes.EndedReport())
-
-    def _finish(self, timing: RealTiming, wire: FrameTransport) -> None:
-        self._hand_on(timing.history)
+    def _finish(self, timing: RealTiming, transport: FrameTransport) -> None:
+        """Send all that is pending, report the statistics, and print the result when ordered to."""
+        _flush_output()
+        if timing.history is not None:
+            timing.history.publish()
         timing.say_goodbye()
-        wire.flush(_LINGER)
+        transport.flush(_FLUSH_SECONDS)
         self._reports.write(
             pipes.StoppedReport(
                 timing.scheduler.now,
                 timing.simulation.lifecycle.all_ended(),
                 timing.simulation.stopped_by,
                 timing.collect_statistics(),
-                wire.dropped,
+                transport.dropped,
             )
         )
         if self._wait_for_order(pipes.PrintResultOrder) is not None:
             timing.simulation.print_result()
-            self._hand_on(None)
+            _flush_output()
             self._reports.write(pipes.PrintedReport())
-        wire.close()
+        transport.close()
 
     # -- orders
 
-    def _received(self, kinds: Any) -> Any:
-        order = pipes.read_message(self._orders, kinds)
+    def _read_order(self, order_types: Any) -> Any:
+        """Read the next order, which must have one of these types. Exit if the pipe is closed."""
+        order = pipes.read_message(self._orders, order_types)
         if order is None:
-            self._die()
+            self._exit_as_orphan()
         return order
 
-    def _listen(self) -> None:
-        """Read the orders of the supervisor, in a thread of its own, until the pipe is closed."""
+    def _handle_orders(self) -> None:
+        """Read orders until the process ends. This runs in its own thread.
+
+        Urgent orders are handled at once, and the others are queued for `_wait_for_order`.
+        """
         while True:
-            order = self._received(pipes.SupervisorOrder)
+            order = self._read_order(pipes.SupervisorOrder)
             if isinstance(order, pipes.Ping):
-                self._reports.write(self._pong(order.number))
+                self._reports.write(self._answer_ping(order.number))
             elif isinstance(order, pipes.StopOrder):
                 self._stop(order.reason)
             elif isinstance(order, pipes.ConnectOrder) and self._timing is not None:
-                self._moved.append(order.addresses)  # a device was started again
+                self._address_updates.append(order.addresses)  # another device has restarted
             else:
-                with self._news:
-                    self._came.append(order)
-                    self._news.notify()
+                with self._order_arrived:
+                    self._pending_orders.append(order)
+                    self._order_arrived.notify()
 
-    def _pong(self, number: int) -> pipes.Pong:
-        """Return the answer to a ping: the statistics so far, and whether the device waits."""
+    def _answer_ping(self, number: int) -> pipes.Pong:
+        """Return the answer to a ping: the statistics so far, and whether the device is idle."""
+        empty_answer = pipes.Pong(number, {}, False, "")
         if self._timing is None:
-            return pipes.Pong(number, {}, False, "")
+            return empty_answer
         try:
-            idle, standing = self._timing.wait_status()
-            return pipes.Pong(
-                number, self._timing.collect_statistics(), idle, standing, time.monotonic()
-            )
-        except RuntimeError:  # it counted at the same moment
-            return pipes.Pong(number, {}, False, "")
+            is_idle, waiting_for = self._timing.wait_status()
+            statistics = self._timing.collect_statistics()
+        except RuntimeError:  # the main thread changed the counters while they were being read
+            return empty_answer
+        return pipes.Pong(number, statistics, is_idle, waiting_for, time.monotonic())
 
-    def _wait_for_order(self, kind: type) -> Any:
-        """Wait for an order of this class, and return it; return None if the run is stopped."""
-        with self._news:
+    def _wait_for_order(self, order_type: type) -> Any:
+        """Wait for an order of this type and return it, or return None once the run is stopped."""
+        with self._order_arrived:
             while True:
-                for order in self._came:
-                    if isinstance(order, kind):
-                        self._came.remove(order)
+                for order in self._pending_orders:
+                    if isinstance(order, order_type):
+                        self._pending_orders.remove(order)
                         return order
-                if self._stopped and kind is not pipes.PrintResultOrder:
+                # The order to print the result always comes after the order to stop.
+                if self._stop_reason and order_type is not pipes.PrintResultOrder:
                     return None
-                self._news.wait()
+                self._order_arrived.wait()
 
     def _stop(self, reason: str) -> None:
-        with self._news:
-            self._stopped = reason
-            self._news.notify()
-        timing, wire = self._timing, self._wire
-        if timing is None or wire is None:
+        """Stop the run, whether the main thread is waiting for an order or running the device."""
+        with self._order_arrived:
+            self._stop_reason = reason
+            self._order_arrived.notify()
+        timing = self._timing
+        transport = self._transport
+        if timing is None or transport is None:
             return
         timing.scheduler.stop(reason)
-        wire.wake()
-        threading.Thread(target=self._hurry, args=(timing,), daemon=True).start()
+        transport.wake()
+        threading.Thread(target=_interrupt_busy_code, args=(timing,), daemon=True).start()
 
-    def _hurry(self, timing: RealTiming) -> None:
-        """Interrupt student code that continues after the end of the run."""
-        thread = timing.scheduler.thread_id
-        while not timing.simulation.closed:
-            time.sleep(_BUSY)
-            place = location_of_frame(watchdog.frame_of_thread(thread))
-            if place is not None and isinstance(timing.scheduler.current, Task):
-                timing.was_interrupted = True
-                ctypes.pythonapi.PyThreadState_SetAsyncExc(
-                    ctypes.c_ulong(thread), ctypes.py_object(Killed)
-                )
-
-    def _die(self) -> None:
-        """Exit at once, because the supervisor has ended."""
-        if self._folder is not None:
-            shutil.rmtree(self._folder, ignore_errors=True)
+    def _exit_as_orphan(self) -> None:
+        """Exit at once, and remove the sockets, because the supervisor is gone and cannot."""
+        if self._socket_folder is not None:
+            shutil.rmtree(self._socket_folder, ignore_errors=True)
         os._exit(1)
 
+    # -- reports
+
+    def _report_note(self, text: str) -> None:
+        self._reports.write(pipes.NoteReport(text))
+
+    def _report_history(self, records: bytes) -> None:
+        self._reports.write(pipes.HistoryReport(records))
+
+    def _report_storage(self, values: bytes) -> None:
+        self._reports.write(pipes.StorageReport(values))
+
+    def _report_failure(self, failure: Failure) -> None:
+        self._reports.write(pipes.FailedReport(failure))
+
+    def _report_end(self) -> None:
+        """Tell the supervisor that the device has ended, after sending its pending output."""
+        _flush_output()
+        self._reports.write(pipes.EndedReport())
+
     def report_internal_error(self, error: Exception) -> None:
-        """Report an exception of the framework itself as a failure, with its line."""
-        self._reports.write(
-            pipes.FailedReport(framework_failure(error, f"in the process of device {self._index}"))
-        )
+        """Report an exception in the framework itself as a failure, with its line."""
+        self._report_failure(framework_failure(error, f"in the process of device {self._index}"))
 
-    def _give_up(self, place: SourceLocation) -> None:
-        """Report that the student's code cannot be interrupted, before the process ends."""
+    def _report_stuck_code(self, location: SourceLocation) -> None:
+        """Report that the student's code cannot be interrupted. The watchdog then exits."""
         when = self._timing.describe_time() if self._timing is not None else "in its constructor"
-        self._reports.write(
-            pipes.FailedReport(
-                Failure(
-                    device=self._index,
-                    when=when,
-                    problem="endless loop: it never sends, receives or waits, "
-                    "and it cannot be interrupted",
-                    place=place,
-                    hint="make sure that the loop ends, and do not catch every exception inside it",
-                )
-            )
+        failure = Failure(
+            device=self._index,
+            when=when,
+            problem="endless loop: it never sends, receives or waits, and it cannot be interrupted",
+            place=location,
+            hint=ENDLESS_LOOP_HINT,
         )
+        self._report_failure(failure)
 
 
-_shown = contextlib.ExitStack()
-"""What is shown to pickle for as long as the process lives."""
+def _interrupt_busy_code(timing: RealTiming) -> None:
+    """Keep interrupting student code that runs on after a stop, until the simulation has closed.
+
+    This runs in its own thread, and raises `Killed` in the device's thread.
+    """
+    thread_id = timing.scheduler.thread_id
+    while not timing.simulation.closed:
+        time.sleep(_GRACE_SECONDS)
+        student_location = location_of_frame(watchdog.frame_of_thread(thread_id))
+        if student_location is not None and isinstance(timing.scheduler.current, Task):
+            timing.was_interrupted = True
+            # Only the C API can raise an exception in another thread.
+            ctypes.pythonapi.PyThreadState_SetAsyncExc(
+                ctypes.c_ulong(thread_id), ctypes.py_object(Killed)
+            )
 
 
-def _namespace(job: pipes.DeviceJob) -> LoadedExercise:
-    values = {
+def _flush_output() -> None:
+    sys.stdout.flush()
+    sys.stderr.flush()
+
+
+def _load_exercise(job: pipes.DeviceJob) -> LoadedExercise:
+    """Execute the exercise file of a job, and return its device class and its modules."""
+    fields = {
         **job.config,
         "type": "async",
         "exercises": Path(job.config["exercises"]),
         "settings": ast.literal_eval(job.config["settings"]),
     }
-    loader, _, kind = load(RunConfig(**values))
-    _shown.enter_context(loader.in_sys_modules())
-    return LoadedExercise(kind, loader.modules)
+    loader, _, device_class = load(RunConfig(**fields))
+    # Pickle finds the classes of the exercise only while its modules are in `sys.modules`.
+    _process_lifetime.enter_context(loader.in_sys_modules())
+    return LoadedExercise(device_class, loader.modules)
 
 
 def main() -> None:
@@ -352,16 +390,11 @@ def main() -> None:
     os._exit(0)
 
 
-_MOST_TEXT = 1 << 13
-
-
 class ForwardedOutput(TextCapture):
-    """Replaces standard output or error of a device: sends the text to the supervisor.
-
-    `has_pending_text` tells whether any of them has something to hand on.
-    """
+    """Replaces standard output or standard error, and sends the text to the supervisor."""
 
     has_pending_text = False
+    """Whether either stream has buffered text. At most one does, because each flushes the other."""
 
     def __init__(self, reports: pipes.PipeWriter, is_error: bool, color: bool) -> None:
         super().__init__()
@@ -377,48 +410,55 @@ class ForwardedOutput(TextCapture):
         return self._color
 
     def write(self, text: str) -> int:
-        """Store a text until the device waits next."""
+        """Buffer text until the device next waits, or until the buffer is full."""
         if self.other_stream is not None and self.other_stream._parts:
-            self.other_stream.flush()
+            self.other_stream.flush()  # keeps the output of the two streams in order
         self._parts.append(text)
         ForwardedOutput.has_pending_text = True
         self._length += len(text)
-        if self._length >= _MOST_TEXT:
+        if self._length >= _MAX_BUFFERED_CHARACTERS:
             self.flush()
         return len(text)
 
     def flush(self) -> None:
-        """Send the stored text to the supervisor."""
+        """Send the buffered text to the supervisor."""
         ForwardedOutput.has_pending_text = False
-        if self._parts:
-            text, self._parts, self._length = "".join(self._parts), [], 0
-            text = text.encode("utf-8", "backslashreplace").decode()
-            self._reports.write(pipes.OutputReport(text, self._is_error))
+        if not self._parts:
+            return
+        text = "".join(self._parts)
+        self._parts = []
+        self._length = 0
+        # Escape lone surrogates, which cannot be encoded for the pipe.
+        text = text.encode("utf-8", "backslashreplace").decode()
+        self._reports.write(pipes.OutputReport(text, self._is_error))
 
 
 class SupervisorReporter(Observer):
-    """Observer that sends failures, log lines and missing parts to the supervisor."""
+    """Observer that sends failures, log lines and unfinished parts to the supervisor."""
 
     def __init__(self, reports: pipes.PipeWriter) -> None:
         self._reports = reports
 
     def on_fail(self, event: RawEvent) -> None:
         """Send a failure to the supervisor."""
-        self._reports.write(pipes.FailedReport(event[3]))
+        _kind, _time, _device, failure = event
+        self._reports.write(pipes.FailedReport(failure))
 
     on_fault = on_fail
 
     def on_log(self, event: RawEvent) -> None:
-        """Send a line for a log file to the supervisor."""
-        _, time, _, text = event
-        self._reports.write(pipes.LogReport(time, str(text), getattr(text, "name", "")))
+        """Send a line to the supervisor, which writes the log files."""
+        _kind, time, _device, text = event
+        log_name = getattr(text, "name", "")  # a line may name the file that it belongs in
+        self._reports.write(pipes.LogReport(time, str(text), log_name))
 
     def on_todo(self, event: RawEvent) -> None:
         """Report a part of the exercise that is not implemented yet."""
-        self._reports.write(pipes.TodoReport(*event[3]))
+        _kind, _time, _device, (text, file, line) = event
+        self._reports.write(pipes.TodoReport(text, file, line))
 
 
 class QuietConsole(ConsolePrinter):
-    """Console of a device that leaves out what the supervisor prints for all devices."""
+    """A device's console that omits unfinished parts, since the supervisor prints them once."""
 
     on_todo = None  # type: ignore[assignment]

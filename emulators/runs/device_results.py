@@ -1,8 +1,9 @@
-"""Results of the devices of a run, as they print them, with a mark at those of liars."""
+"""Collects the results that the devices print, and labels those of Byzantine devices."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from itertools import groupby
 
 from emulators.events.text_output import BYZANTINE_LABEL
@@ -12,24 +13,39 @@ from emulators.stand_ins.output_capture import TextCapture
 
 
 def capture_results(emulator: Simulation) -> Iterator[tuple[str, bool]]:
-    """Let every device print its result; return each line, and whether a liar has printed it."""
-    liars = emulator.liars
-    groups = groupby(emulator.devices, lambda device: device._id in liars)
-    for lies, group in groups if liars else [(False, None)]:
-        printed = TextCapture()
-        with redirect_output(printed):
-            emulator.print_result(*([] if group is None else [group]))
-        yield from ((line, lies) for line in printed.getvalue().splitlines())
+    """Let every device print its result. Yield each line, and whether its device is Byzantine."""
+    byzantine_ids = emulator.liars
+    if not byzantine_ids:
+        for line in _capture_lines(emulator.print_result):
+            yield line, False
+        return
+    for is_byzantine, group in groupby(
+        emulator.devices, lambda device: device._id in byzantine_ids
+    ):
+        for line in _capture_lines(partial(emulator.print_result, group)):
+            yield line, is_byzantine
+
+
+def _capture_lines(print_output: Callable[[], None]) -> list[str]:
+    """Call a function, and return the lines that it prints to standard output."""
+    capture = TextCapture()
+    with redirect_output(capture):
+        print_output()
+    return capture.getvalue().splitlines()
 
 
 def mark_byzantine_lines(results: Iterable[tuple[str, bool]]) -> list[str]:
-    """Return the lines of results; each of a byzantine device ends with a mark."""
-    return [
-        f"{line} {BYZANTINE_LABEL}" if lies and line.strip() else line for line, lies in results
-    ]
+    """Return the lines from `capture_results`, with a label after those of Byzantine devices."""
+    lines = []
+    for line, is_byzantine in results:
+        if is_byzantine and line.strip():
+            lines.append(f"{line} {BYZANTINE_LABEL}")
+        else:
+            lines.append(line)
+    return lines
 
 
 def print_results(emulator: Simulation) -> None:
-    """Let every device print its result, with a mark at the lines of liars."""
+    """Print the result of every device, with a label after the lines of Byzantine devices."""
     for line in mark_byzantine_lines(capture_results(emulator)):
         print(line)

@@ -1,13 +1,20 @@
-"""Runs with a mix: the corner cases that a run may draw, and its configuration with some."""
+"""Applies edge cases of the workload, such as a long backlog, to the configuration of a run.
+
+A lecture declares each edge case as a `Corner`, and those that one run has are its *mix*. An edge
+case may change constants, the network, the limits and the number of devices, but it never overrides
+what the user or a test case has chosen.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import replace
+from typing import Any
 
 from emulators.base.phrases import listed
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.declaration import Assumptions
+from emulators.kernel.time_units import Limits
 from emulators.runs.config import RunConfig
 from emulators.runs.program import constant_of
 from emulators.scenarios.corners import NO_MIX, STANDARD_CORNERS, Corner
@@ -15,97 +22,137 @@ from emulators.scenarios.network import Network
 
 
 def declared_edge_cases(config: RunConfig, assumes: Assumptions | None = None) -> dict[str, Corner]:
-    """Return the declared corners, with the constants that the program has and nobody has set."""
-    declared = (assumes or config.declared_algorithm.assumes or Assumptions()).corners
-    return {
-        name: corner._replace(
-            constants={
-                constant: value
-                for constant, value in corner.constants.items()
-                if constant not in config.settings and constant_of(config, constant) is not None
-            },
-            network=dict(corner.network),
-        )
-        for name, corner in declared.items()
-    }
+    """Return the edge cases in `assumes`, or by default those that the lecture declares.
+
+    Each keeps only the constants that the program defines and that `config` has not set.
+    """
+    assumes = assumes or _declared_assumptions(config)
+    edge_cases = {}
+    for name, corner in assumes.corners.items():
+        constants = {
+            constant: value
+            for constant, value in corner.constants.items()
+            if constant not in config.settings and constant_of(config, constant) is not None
+        }
+        edge_cases[name] = corner._replace(constants=constants, network=dict(corner.network))
+    return edge_cases
 
 
 def eligible_edge_cases(
     config: RunConfig, assumes: Assumptions | None = None, may_resize: bool = False
 ) -> dict[str, Corner]:
-    """Return the corners that runs of a configuration may draw: those that overrule no choice."""
+    """Return the edge cases that a run may draw: those that override no choice of the user.
+
+    `may_resize` says whether an edge case may change the number of devices. A configuration that
+    has a mix already draws none.
+    """
     if config.mix:
         return {}
-    return {
-        name: corner
-        for name, corner in declared_edge_cases(config, assumes).items()
-        if (corner.devices is None or may_resize) and not (corner.limits and _has_limits(config))
-    }
+    eligible = {}
+    for name, corner in declared_edge_cases(config, assumes).items():
+        overrides_devices = corner.devices is not None and not may_resize
+        overrides_limits = corner.limits is not None and _has_explicit_limits(config)
+        if not overrides_devices and not overrides_limits:
+            eligible[name] = corner
+    return eligible
 
 
 def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner]) -> RunConfig:
-    """Return a configuration with some of these `corners`, but for their numbers of devices."""
-    mix = tuple(mix)
-    for corner in (corners[name] for name in mix):
+    """Return a configuration with the constants, network and limits of the edge cases in `mix`.
+
+    `corners` has the edge cases by name. Setting the number of devices is left to the caller.
+    """
+    names = tuple(mix)
+    if not names:
+        return config
+    for name in names:
+        corner = corners[name]
         config = replace(config, settings={**config.settings, **corner.constants})
         if corner.network:
-            asked = (
-                config.network.as_overrides(corner.network) if config.network is not None else {}
-            )
-            network = Network.parse({**corner.network, **asked}, "a corner case of the workload")
-            config = replace(config, network=network)
-        if corner.limits:
-            config = _with_room(config, corner)
-    return replace(config, mix=mix) if mix else config
+            config = _with_network_defaults(config, corner.network)
+        if corner.limits is not None:
+            config = _with_limits_at_least(config, corner.limits)
+    return replace(config, mix=names)
 
 
 def without_edge_case(config: RunConfig, name: str) -> RunConfig:
-    """Return a configuration without a corner and its constants; one with a network stays."""
-    corner = (config.declared_algorithm.assumes or Assumptions()).corners.get(name, Corner())
+    """Return a configuration without one edge case and the constants that it has set.
+
+    An edge case that changes the network is not removed.
+    """
+    corner = _declared_assumptions(config).corners.get(name, Corner())
     if name == NO_MIX or corner.network:
         return config
-    own = corner.constants.items()
-    settings = dict(setting for setting in config.settings.items() if setting not in own)
-    mix = tuple(other for other in config.mix if other != name)
-    return replace(config, settings=settings, mix=mix or (NO_MIX,))
+    settings = {
+        constant: value
+        for constant, value in config.settings.items()
+        if (constant, value) not in corner.constants.items()
+    }
+    remaining = tuple(other for other in config.mix if other != name)
+    # With an empty mix, the run would draw a new one.
+    return replace(config, settings=settings, mix=remaining or (NO_MIX,))
 
 
 def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
-    """Return a configuration with all that the names of its `mix` mean. Raises `UsageError`."""
-    names = dict.fromkeys(name.strip() for text in config.mix for name in text.split(","))
-    if {*names} <= {NO_MIX}:
+    """Return a configuration to which the edge cases named by ``--mix`` have been applied.
+
+    They change the number of devices only if `may_resize`. Raises `UsageError` for an unknown name.
+    """
+    all_names = [name.strip() for argument in config.mix for name in argument.split(",")]
+    names = list(dict.fromkeys(all_names))  # without duplicates, in order
+    if not names or names == [NO_MIX]:
         return config
+
     corners = dict.fromkeys(STANDARD_CORNERS, Corner()) | declared_edge_cases(config)
-    for name in (name for name in names if name not in corners):
-        meant = closest_match(name, corners)
-        raise UsageError(
-            f"--mix {name}: there is no such corner case; choose from {listed(corners)}"
-            + (f"; did you mean {meant}?" if meant else "")
-        )
-    if _has_limits(config):
+    for name in names:
+        if name not in corners:
+            raise _unknown_edge_case_error(name, corners)
+    if _has_explicit_limits(config):
         corners = {name: corner._replace(limits=None) for name, corner in corners.items()}
-    sizes = [size for name in names if (size := corners[name].devices) and may_resize]
-    return with_mix(replace(config, devices=max(sizes, default=config.devices)), names, corners)
+    if may_resize:
+        needed_devices = max(corners[name].devices or 0 for name in names)
+        config = replace(config, devices=needed_devices or config.devices)
+    return with_mix(config, names, corners)
+
+
+def _unknown_edge_case_error(name: str, corners: Mapping[str, Corner]) -> UsageError:
+    message = f"--mix {name}: there is no such corner case; choose from {listed(corners)}"
+    if suggestion := closest_match(name, corners):
+        message += f"; did you mean {suggestion}?"
+    return UsageError(message)
 
 
 def undeclared_edge_cases(config: RunConfig) -> list[str]:
-    """Return the corners in the mix of a run that its lecture does not declare."""
-    declared = (config.declared_algorithm.assumes or Assumptions()).corners
-    return [name for name in config.mix if name not in (*declared, NO_MIX)]
+    """Return the names in the mix of a run that its lecture does not declare."""
+    declared = _declared_assumptions(config).corners
+    return [name for name in config.mix if name not in declared and name != NO_MIX]
 
 
-def _has_limits(config: RunConfig) -> bool:
-    return (config.max_rounds, config.max_time, config.max_messages) != (None, None, None)
+def _declared_assumptions(config: RunConfig) -> Assumptions:
+    """Return the assumptions that the lecture declares for the algorithm, or the defaults."""
+    return config.declared_algorithm.assumes or Assumptions()
 
 
-def _with_room(config: RunConfig, corner: Corner) -> RunConfig:
-    """Return a configuration whose own limits are at least those of a corner."""
-    assert corner.limits is not None
-    rounds, time, messages = corner.limits
-    if rounds and config.limits.rounds:
-        config = replace(config, max_rounds=max(rounds, config.max_rounds or 0))
-    elif time:
-        config = replace(config, max_rounds=None, max_time=max(time, config.max_time or 0))
-    if messages:
-        config = replace(config, max_messages=max(messages, config.max_messages or 0))
+def _has_explicit_limits(config: RunConfig) -> bool:
+    """Return whether a configuration sets any limit itself, rather than using the lecture's."""
+    limits = (config.max_rounds, config.max_time, config.max_messages)
+    return any(limit is not None for limit in limits)
+
+
+def _with_network_defaults(config: RunConfig, defaults: Mapping[str, Any]) -> RunConfig:
+    """Return a configuration with these scenario keys, except those that its network has set."""
+    table = dict(defaults)
+    if config.network is not None:
+        table.update(config.network.as_overrides(defaults))
+    return replace(config, network=Network.parse(table, "a corner case of the workload"))
+
+
+def _with_limits_at_least(config: RunConfig, needed: Limits) -> RunConfig:
+    """Return a configuration whose explicit limits are at least those that an edge case needs."""
+    if needed.rounds and config.limits.rounds:
+        config = replace(config, max_rounds=max(needed.rounds, config.max_rounds or 0))
+    elif needed.time:
+        config = replace(config, max_rounds=None, max_time=max(needed.time, config.max_time or 0))
+    if needed.messages:
+        config = replace(config, max_messages=max(needed.messages, config.max_messages or 0))
     return config

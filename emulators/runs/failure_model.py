@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any
 
 from emulators.course.declaration import Assumptions, FaultCount
@@ -16,16 +17,16 @@ from emulators.scenarios.corners import Corner, draw_mix
 
 @dataclass(frozen=True)
 class FailureModel:
-    """A configuration, with the `faults` that may happen in its runs and their bounds.
+    """A configuration, together with the faults that its runs may have and the bounds on them.
 
-    The bounds are those of `Assumptions`, worked out for this number of devices. A model with a
-    lower `rank` has fewer devices, or constants that make shorter runs. Each run draws its mix of
-    the `corners`; `by_device_count` has the model for each number of devices that one of them asks for.
+    The fields without a description are those of `Assumptions`, worked out for this configuration.
     """
 
     config: RunConfig
     faults: frozenset[str]
+    """The kinds of faults that may happen, such as `"crash"`."""
     victims: tuple[int, ...]
+    """The indices of the devices that may crash, be Byzantine or be cut off."""
     most_crashes: int
     most_liars: int
     most_losses: int | None = None
@@ -34,24 +35,31 @@ class FailureModel:
     faults_until: float | None = None
     plausible_lies: bool = False
     rank: tuple[int, int] = (0, 0)
+    """Orders models by size. A lower rank has fewer devices, or constants that shorten the run."""
     corners: Mapping[str, Corner] = field(default_factory=dict)
+    """The edge cases from which each run draws its mix."""
     by_device_count: Mapping[int, FailureModel] = field(default_factory=dict)
+    """The model for each number of devices that one of the edge cases needs."""
     liars_keep_turn: bool = False
     cut_clients: bool = False
     capped_back_off: bool = False
 
     def with_drawn_mix(self, seed: int) -> FailureModel:
-        """Return the model of the run with a seed: its configuration has the mix of that run."""
-        if not (mix := draw_mix(self.corners, seed)):
+        """Return the model for the run with this seed, with that run's edge cases applied."""
+        mix = draw_mix(self.corners, seed)
+        if not mix:
             return self
-        size = self.by_device_count.get(max(self.corners[name].devices or 0 for name in mix), self)
+        needed_devices = max(self.corners[name].devices or 0 for name in mix)
+        resized = self.by_device_count.get(needed_devices, self)
+        device_count = resized.config.devices
+        _, workload_rank = self.rank
         return replace(
             self,
-            config=with_mix(replace(self.config, devices=size.config.devices), mix, self.corners),
-            victims=size.victims,
-            most_crashes=size.most_crashes,
-            most_liars=size.most_liars,
-            rank=(size.config.devices, self.rank[1] + 1),
+            config=with_mix(replace(self.config, devices=device_count), mix, self.corners),
+            victims=resized.victims,
+            most_crashes=resized.most_crashes,
+            most_liars=resized.most_liars,
+            rank=(device_count, workload_rank + 1),
             corners={},
         )
 
@@ -69,42 +77,70 @@ def build_failure_model(
     named: Collection[int] | None,
     assumes: Assumptions,
 ) -> FailureModel:
-    """Return the model of a run whose devices are of a `kind`, with victims that are `named`.
+    """Work out what an algorithm's assumptions mean for one configuration.
 
-    Raises `UsageError` if no device has the role of the victims.
+    `kind` is the class of the devices. `named` are the victims, as indices or as names of roles.
+    With None, the assumptions choose them. Raises `UsageError` if no device has such a role.
     """
+    victims = _choose_victims(config, kind, named, assumes)
 
-    def constant(name: str, default: Any) -> Any:
-        found = config.settings[name] if name in config.settings else constant_of(config, name)
-        return default if found is None else found
+    longest_delay = assumes.longest_delay
+    if callable(longest_delay):
+        longest_delay = longest_delay(partial(_read_constant, config))
+    if longest_delay == 0:
+        faults = faults - {"delay"}
 
-    if named is None and callable(assumes.victims):
-        named = [*assumes.victims(config.devices, constant)]
-    elif named is None:
-        named = range(config.devices)
-        if isinstance(assumes.victims, (tuple, list)):
-            named = devices_with_roles(kind, config.devices, assumes.victims)
-    elif any(isinstance(name, str) for name in named):
-        named = devices_with_roles(kind, config.devices, map(str, named))
-    victims = tuple(sorted({device for device in named if 0 <= device < config.devices}))
-
-    def counted(count: FaultCount | None, usual: int) -> int:
-        return usual if count is None else count if isinstance(count, int) else count(len(victims))
-
-    bound = assumes.longest_delay
-    longest_delay = bound(constant) if callable(bound) else bound
+    fewer_than_half = (len(victims) - 1) // 2
+    fewer_than_a_third = (len(victims) - 1) // 3
     return FailureModel(
-        config,
-        faults - {"delay"} if longest_delay == 0 else faults,
-        victims,
-        counted(assumes.most_crashes, max(1, (len(victims) - 1) // 2)),
-        counted(assumes.most_liars, (len(victims) - 1) // 3),
-        assumes.most_losses,
-        longest_delay,
-        assumes.longest_outage,
-        assumes.faults_until,
-        assumes.plausible_lies,
+        config=config,
+        faults=faults,
+        victims=victims,
+        most_crashes=_resolve_count(assumes.most_crashes, len(victims), max(1, fewer_than_half)),
+        most_liars=_resolve_count(assumes.most_liars, len(victims), fewer_than_a_third),
+        most_losses=assumes.most_losses,
+        longest_delay=longest_delay,
+        longest_outage=assumes.longest_outage,
+        faults_until=assumes.faults_until,
+        plausible_lies=assumes.plausible_lies,
         liars_keep_turn=assumes.liars_keep_turn,
         cut_clients=assumes.cut_clients,
         capped_back_off=assumes.capped_back_off,
     )
+
+
+def _choose_victims(
+    config: RunConfig, device_class: object, requested: Collection[int] | None, assumes: Assumptions
+) -> tuple[int, ...]:
+    """Return the sorted indices of the devices that may fail.
+
+    These are the `requested` indices or roles, or else those of the assumptions, or else all.
+    """
+    candidates: Iterable[int]
+    if requested is not None:
+        candidates = requested
+        if any(isinstance(victim, str) for victim in requested):
+            candidates = devices_with_roles(device_class, config.devices, map(str, requested))
+    elif callable(assumes.victims):
+        candidates = assumes.victims(config.devices, partial(_read_constant, config))
+    elif isinstance(assumes.victims, (tuple, list)):
+        candidates = devices_with_roles(device_class, config.devices, assumes.victims)
+    else:
+        candidates = range(config.devices)
+    existing = {device for device in candidates if 0 <= device < config.devices}
+    return tuple(sorted(existing))
+
+
+def _read_constant(config: RunConfig, name: str, default: Any) -> Any:
+    """Return the value that a constant of the exercise has in this run, or else the default."""
+    value = config.settings[name] if name in config.settings else constant_of(config, name)
+    return default if value is None else value
+
+
+def _resolve_count(count: FaultCount | None, victim_count: int, default: int) -> int:
+    """Return a bound that was declared as a number, as a function of the victims, or not at all."""
+    if count is None:
+        return default
+    if isinstance(count, int):
+        return count
+    return count(victim_count)

@@ -1,4 +1,8 @@
-"""The one place where a run is built: first its files are loaded, then its emulator is made."""
+"""Builds a run in two stages: first its files are loaded, then its emulator is constructed.
+
+Every kind of simulated run goes through `LoadedRun`. Between the stages, the program's variables
+still have their initial values, and most mistakes in the exercise file have been found.
+"""
 
 from __future__ import annotations
 
@@ -30,19 +34,19 @@ from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import Loader, ProgramCode
 
 AttachHook = Callable[[Simulation], None]
-"""Connects something to a run whose devices have been constructed."""
+"""A function to call with the emulator of a run, once its devices have been constructed."""
 on_load: ContextVar[Callable[[Loader, RunConfig], AttachHook | None] | None] = ContextVar(
     "on_load", default=None
 )
-"""If set, it is called for each run that has been loaded, before any device is constructed."""
+"""If set, a function to call for each loaded run, before any device is constructed."""
 
 
 class LoadedRun:
-    """A run whose exercise file, network and properties are loaded, and that has no devices yet.
+    """A run whose exercise file, network and properties are loaded, but which has no devices yet.
 
-    `config` has its seed. The run is judged by `properties` and those that `config.checks` names.
-    `program` keeps the code of the files for the next run.
-    Raises `UsageError` for everything that is wrong with the exercise file.
+    `config` must have a seed. The run checks `properties` in addition to `config.checks`.
+    `program` caches the compiled files for the next run.
+    Raises `UsageError` for anything that is wrong with the exercise file.
     """
 
     def __init__(
@@ -52,21 +56,27 @@ class LoadedRun:
         program: ProgramCode | None = None,
         properties: Iterable[Property] = (),
     ) -> None:
-        self._config, self._scheduler = config, scheduler
+        self._config = config
+        self._scheduler = scheduler
         scheduler.attach()
         with activate_scheduler(scheduler):
-            self._loader, self.module, self._kind = load(config, program)
+            self._loader, self.module, self._device_class = load(config, program)
             self._network = build_network(config, self._loader)
-            self._judges, self._witnesses = _judges(config, self._loader, self._kind, properties)
-        self._attachments: list[AttachHook] = []
-        watch = on_load.get()
-        if watch and (attach := watch(self._loader, config)):
-            self._attachments.append(attach)
+            self._guards, self._locator = _create_checks(
+                config, self._loader, self._device_class, properties
+            )
+
+        self._attach_hooks: list[AttachHook] = []
+        load_hook = on_load.get()
+        if load_hook is not None:
+            attach_hook = load_hook(self._loader, config)
+            if attach_hook is not None:
+                self._attach_hooks.append(attach_hook)
         if config.separate:
             from emulators.runs.shared_memory.separation import SeparateMemory
 
-            memory = SeparateMemory(config.separate, self._loader, self._kind, scheduler)
-            self._attachments.append(memory.attach_to)
+            memory = SeparateMemory(config.separate, self._loader, self._device_class, scheduler)
+            self._attach_hooks.append(memory.attach_to)
 
     def build_emulator(
         self,
@@ -77,31 +87,35 @@ class LoadedRun:
         source_lines: bool = True,
         **options: Any,
     ) -> Simulation:
-        """Construct the devices, once, and return their emulator.
+        """Construct the devices and return their emulator. Call this only once.
 
-        Without `source_lines` a violation names no lines of code. `options` go to the emulator.
+        Without `source_lines`, a violation names no lines of code. `options` go to the emulator.
         """
         config = self._config
-        is_given = UnchangedCode(config.lecture).is_provided
-        watching = [*observers, FirstTodoObserver(), *(self._witnesses if source_lines else ())]
+        is_provided = UnchangedCode(config.lecture).is_provided
+        all_observers = [*observers, FirstTodoObserver()]
+        if source_lines and self._locator is not None:
+            all_observers.append(self._locator)
         if config.type == "stepping":
             from emulators.runs.assumptions import SteppedRunObserver
 
-            watching.append(SteppedRunObserver(self._kind))
-        for observer in watching:
+            all_observers.append(SteppedRunObserver(self._device_class))
+        for observer in all_observers:
             if isinstance(observer, EventLocator):
-                observer.is_provided = is_given
-        emulator = config.emulator_factory()(
+                observer.is_provided = is_provided
+
+        create_emulator = config.emulator_factory()
+        emulator = create_emulator(
             config.devices,
-            self._kind,
+            self._device_class,
             seed=config.seed,
             quiet=quiet,
             reports=False,
             limits=config.limits,
-            observers=watching,
-            is_given=is_given,
+            observers=all_observers,
+            is_given=is_provided,
             scheduler=self._scheduler,
-            properties=self._judges,
+            properties=self._guards,
             network=self._network,
             within=self._loader.in_sys_modules,
             console=console,
@@ -111,42 +125,47 @@ class LoadedRun:
         emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
         emulator.operation_steps = config.counts_operations
         emulator.declared_workload = config.workload
-        for attach in self._attachments:
+        for attach in self._attach_hooks:
             attach(emulator)
         return emulator
 
 
 def ensure_seed(config: RunConfig) -> tuple[RunConfig, int]:
-    """Return a configuration that has a seed, drawn if it had none, and that seed."""
+    """Return the configuration with a seed, and that seed. Draw a random one if it has none."""
     seed = draw_seed() if config.seed is None else config.seed
     return replace(config, seed=seed), seed
 
 
-def _judges(
-    config: RunConfig, loader: Loader, kind: Any, given: Iterable[Property] = ()
-) -> tuple[list[PropertyGuard], list[EventLocator]]:
-    """Return the properties to check in a run, and the observer for lines of code if it is
-    needed.
+def _create_checks(
+    config: RunConfig, loader: Loader, device_class: Any, extra_properties: Iterable[Property]
+) -> tuple[list[PropertyGuard], EventLocator | None]:
+    """Return a guard for each property to check, and an observer that finds their lines of code.
+
+    The observer is None unless the configuration itself has something to check.
     """
-    is_unasked, modules = config.uses_default_checks, loader.modules()
-    if is_unasked:
-        chosen = [*promised_properties(config, modules)]
+    is_default = config.uses_default_checks
+    if is_default:
+        configured = list(promised_properties(config, loader.modules()))
     else:
-        chosen = make_properties(config.chosen_properties(config.checks), modules)
+        configured = make_properties(config.chosen_properties(config.checks), loader.modules())
+
+    properties = [*extra_properties, *configured]
     if config.finding is not None:
         from emulators.runs.recorded_violation import RecordedViolation
 
-        given = [RecordedViolation(config.finding, program_digest(config)), *given]
-    judges = [*given, *chosen]
-    exempt_byzantine(judges, fixed_byzantine_devices(config.network, config.devices))
-    report_method_calls(loader.modules(), judges)
-    known = []
-    if config.real_run is not None:  # each device has modules of its own
-        kind.set_prepare_hook(lambda modules: report_method_calls(modules, judges))
-        known = loader.modules()
-    guards = [
-        PropertyGuard(judge, known, patience=DEFAULT_CHECK_TIMEOUT if is_unasked else None)
-        for judge in judges
-    ]
-    witness = FirstSourceLocations if is_unasked else EventLocator
-    return guards, [witness()] if chosen or config.finding else []
+        # The verdict relies on the recorded violation being the first property.
+        properties.insert(0, RecordedViolation(config.finding, program_digest(config)))
+
+    exempt_byzantine(properties, fixed_byzantine_devices(config.network, config.devices))
+    report_method_calls(loader.modules(), properties)
+    guard_modules = []
+    if config.real_run is not None:  # each device loads its own copy of the modules
+        device_class.set_prepare_hook(lambda modules: report_method_calls(modules, properties))
+        guard_modules = loader.modules()
+
+    timeout = DEFAULT_CHECK_TIMEOUT if is_default else None
+    guards = [PropertyGuard(checker, guard_modules, patience=timeout) for checker in properties]
+    if not configured and config.finding is None:
+        return guards, None
+    locator = FirstSourceLocations() if is_default else EventLocator()
+    return guards, locator

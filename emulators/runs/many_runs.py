@@ -1,4 +1,4 @@
-"""Many runs of one program, one after another: what need not be done for each of them."""
+"""Speeds up a long series of runs of one program, such as those of `stress` or of grading."""
 
 from __future__ import annotations
 
@@ -9,21 +9,23 @@ from contextlib import contextmanager
 from emulators.base.file_cache import assume_files_unchanged
 from emulators.simulation.watchdog import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
 
-_OBJECTS_OF_SOME_RUNS = 25_000
+_GC_OBJECT_THRESHOLD = 25_000
+"""The number of new objects, those of several runs, at which a collection is worthwhile."""
 
 
 @contextmanager
 def optimized_for_many_runs() -> Iterator[None]:
-    """Context manager: look for files only once, and leave the garbage to the end of a run."""
+    """Within the block, look up each file only once, and rarely collect garbage during a run."""
     with assume_files_unchanged(), rare_garbage_collection(GC_THRESHOLD_MANY_RUNS):
         yield
 
 
 def collect_garbage_between_runs() -> None:
-    """Free what earlier runs have left, if that is much. To be called between two runs.
+    """Free the objects of earlier runs, if many have piled up. Call this between two runs.
 
-    The last run is mostly still in use. Whatever a collection finds in use it leaves to a later
-    one, so to collect after each run would go through everything twice.
+    Most objects of the latest run are still in use, and a collection leaves those to a later one.
+    Collecting after every run would therefore visit every object twice.
     """
-    if gc.get_count()[0] > _OBJECTS_OF_SOME_RUNS:
-        gc.collect(0)
+    young_objects, _, _ = gc.get_count()
+    if young_objects > _GC_OBJECT_THRESHOLD:
+        gc.collect(generation=0)

@@ -1,4 +1,11 @@
-"""One run from its beginning to its end: prepared from a configuration, run, and its result."""
+"""One simulated run: `prepared` builds a `Run`, whose `go` returns a `Result`.
+
+    with prepared(config) as run:
+        result = run.go()
+
+Recording and replaying are options of `prepared`. Both work on the run's source of decisions, and
+both observe its events.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +37,7 @@ from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 
-if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+if TYPE_CHECKING:  # imported where they are used, so that an ordinary run starts faster
     from emulators.events.recorder import Recorder
     from emulators.events.recording_reader import Recorded
     from emulators.runs.replay import Replay
@@ -39,15 +46,16 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
 
 @dataclass
 class Result:
-    """Result of a run: how it ended, its devices, failures, statistics and properties. `ended`
-    is ``done``, ``failed``, ``interrupted`` or ``limit: …``.
-    """
+    """The result of a run: how it ended, and its devices, failures, statistics and properties."""
 
     config: RunConfig
     emulator: Simulation
     module: ModuleType
+    """The exercise file, as it was executed for this run."""
     ended: str
+    """``done``, ``failed``, ``interrupted``, or a limit as in ``limit: 100 rounds``."""
     departure: str = ""
+    """Where a replay diverged from its recording, or an empty string."""
 
     @property
     def devices(self) -> list[Device]:
@@ -71,27 +79,27 @@ class Result:
 
     @property
     def properties(self) -> list[Property]:
-        """The properties that were checked; `violation` of each says how it was violated."""
-        return [safe.checker for safe in self.emulator.properties]
+        """The properties that were checked. The `violation` of each says whether it failed."""
+        return [guard.checker for guard in self.emulator.properties]
 
     @property
     def source_locations(self) -> EventLocator:
-        """The observer that knows the line of code and the round of each event."""
-        watching = (
-            observer for observer in self.emulator.observers if isinstance(observer, EventLocator)
-        )
-        return next(watching, EventLocator())
+        """The observer that knows the line of code and the round of each event, or an empty one."""
+        for observer in self.emulator.observers:
+            if isinstance(observer, EventLocator):
+                return observer
+        return EventLocator()
 
     @property
     def property_errors(self) -> list[tuple[str, Exception]]:
-        """Exceptions that were raised by properties themselves, each with the property's name."""
-        judges = self.emulator.properties
-        return [(judge.name, judge.error) for judge in judges if judge.error is not None]
+        """The exceptions that properties themselves raised, each with the property's name."""
+        guards = self.emulator.properties
+        return [(guard.name, guard.error) for guard in guards if guard.error is not None]
 
     @property
     def violations(self) -> list[Violation]:
         """The first violation of each property that was violated."""
-        return [judge.violation for judge in self.properties if judge.violation is not None]
+        return [checker.violation for checker in self.properties if checker.violation is not None]
 
     @property
     def seed(self) -> int:
@@ -101,7 +109,7 @@ class Result:
 
 @dataclass
 class Run:
-    """A prepared run: an emulator with all devices constructed, and its recording."""
+    """A run that is ready to start. `recorder`, `replay` and `trace` are set if requested."""
 
     config: RunConfig
     emulator: Simulation
@@ -117,11 +125,10 @@ class Run:
             self.emulator.run()
         except KeyboardInterrupt:
             self.interrupted = True
-        except ReplayDiverged:
-            if self.replay is None:  # of a schedule, whose search has to hear of it
-                raise
-            # outside every task; the replay knows of it
-        except UsageError:  # what a person did then cannot be done now: the run has departed
+        except (ReplayDiverged, UsageError):
+            # In a replay, both mean that the run has diverged, which the comparison below reports.
+            # (A `UsageError` comes from a recorded action of the user that is no longer possible.)
+            # Without a replay the caller must see them, such as a search whose schedule diverged.
             if self.replay is None:
                 raise
         departure = ""
@@ -130,50 +137,66 @@ class Run:
         return self.result(self.interrupted, departure)
 
     def go_in_series(self) -> Result:
-        """Run, and raise KeyboardInterrupt again so that a series of runs ends with it."""
+        """Like `go`, but re-raise `KeyboardInterrupt`, so that Ctrl-C ends a whole series."""
         result = self.go()
         if self.interrupted:
             raise KeyboardInterrupt
         return result
 
     def result(self, interrupted: bool = False, departure: str = "") -> Result:
-        """Close the recording, and return the result so far."""
-        ended = self._ended(interrupted or self.emulator.stopped_by == "interrupted")
+        """Run the final checks, close the recording, and return the result so far.
+
+        `departure` says where a replay has diverged. A run that diverged or was interrupted is
+        incomplete, and gets no final checks.
+        """
+        emulator = self.emulator
+        ended = self._describe_end(interrupted or emulator.stopped_by == "interrupted")
         if ended != "interrupted" and not departure:
-            self.emulator.run_final_checks()
+            emulator.run_final_checks()
+
         if self.recorder is not None:
-            self.recorder.close(ended.partition(":")[0], self.emulator.scheduler.now)
-        logs = (
-            observer for observer in self.emulator.observers if isinstance(observer, LogFileWriter)
-        )
-        for writer in (self.recorder, *logs):
-            if writer is not None:
-                report_recording_error(self.emulator, writer.write_error)
-        if self.emulator.attack_injector is not None and self.config.attack is None:
-            self.config = replace(self.config, attack=self.emulator.attack_injector.attack)
-        return Result(self.config, self.emulator, self.module, ended, departure)
+            outcome = ended.partition(":")[0]  # "limit: 100 rounds" is recorded as "limit"
+            self.recorder.close(outcome, emulator.scheduler.now)
+        self._report_write_errors()
+
+        # Store what an adversary did, so that the configuration of the result repeats the run.
+        if emulator.attack_injector is not None and self.config.attack is None:
+            self.config = replace(self.config, attack=emulator.attack_injector.attack)
+        return Result(self.config, emulator, self.module, ended, departure)
 
     def run_and_record(self) -> None:
-        """Run, only to write the recording. Raises `UsageError` if it is incomplete."""
+        """Run only to write the recording. Raises `UsageError` if it cannot be written in full."""
         self.go_in_series()
         if self.recorder is not None and self.recorder.write_error:
             raise UsageError(f"the recording could not be written: {self.recorder.write_error}")
 
-    def _ended(self, interrupted: bool) -> str:
+    def _report_write_errors(self) -> None:
+        """Add a failure to the run if its recording or its log files could not be written."""
+        if self.recorder is not None:
+            report_recording_error(self.emulator, self.recorder.write_error)
+        for observer in self.emulator.observers:
+            if isinstance(observer, LogFileWriter):
+                report_recording_error(self.emulator, observer.write_error)
+
+    def _describe_end(self, interrupted: bool) -> str:
+        """Return how the run ended, as the text for `Result.ended`."""
         if interrupted:
             return "interrupted"
         if self.emulator.failures:
             return "failed"
         limits = self.emulator.limits
-        return {
-            "rounds": f"limit: {limits.rounds} rounds",
-            "time": f"limit: {limits.time or 0:g} virtual seconds",
-            "messages": f"limit: {limits.messages} messages",
-        }.get(self.emulator.stopped_by, "done")
+        stopped_by = self.emulator.stopped_by
+        if stopped_by == "rounds":
+            return f"limit: {limits.rounds} rounds"
+        if stopped_by == "time":
+            return f"limit: {limits.time or 0:g} virtual seconds"
+        if stopped_by == "messages":
+            return f"limit: {limits.messages} messages"
+        return "done"
 
 
 def report_recording_error(emulator: Simulation, fault: str) -> None:
-    """Report that the recording of a run is incomplete, if there was an error."""
+    """Add a failure to a run whose recording is incomplete. `fault` is the write error, if any."""
     if fault:
         problem = f"it could not be recorded to its end: {fault}"
         emulator.diagnostics.report(Failure(None, emulator.describe_time(), problem))
@@ -198,62 +221,71 @@ def prepared(
 ) -> Iterator[Run]:
     """Context manager: construct the devices of a run, and close its files at the end.
 
-    It is judged by `properties` and those that `config.checks` names; `console` prints it.
-    `program` keeps the code of the files for the next run; where it has some, the configuration is
-    taken for checked. What an `adversary` does is the `attack` in the configuration of the result.
-    Without `source_lines` a violation names no lines of code, which saves time.
-    Raises `UsageError` for everything that is wrong with the configuration or the exercise file.
+    - `record` is a file to record the run to, and `replay` is a recording to repeat.
+    - `trace` keeps all events in `Run.trace`.
+    - `choices` creates the source of decisions from the seed.
+    - `properties` are checked in addition to `config.checks`.
+    - `announce` is called with the final configuration, just before the devices are constructed.
+    - `program` caches the compiled files for the next run. Once it has some, the configuration is
+      assumed to be valid.
+    - `console` prints the run.
+    - `adversary` injects faults. What it did becomes the `attack` in the result's configuration.
+    - Without `source_lines`, a violation names no lines of code, which saves time.
+
+    Raises `UsageError` for anything that is wrong with the configuration or the exercise file.
     """
     if not program:
         validate_config(config)
     if config.type in REAL_PROCESS_TYPES and replay is None:
         raise UsageError(f"--type {config.type} is for single runs: choose sync or async here")
     config, seed = ensure_seed(config)
-    if adversary is not None and record is not None:  # a recording begins with the attack
-        config, adversary = _attacked(config, adversary, choices), None
-    source = config.decision_source(choices(seed))
-    replayed = None
-    if replay is not None:
-        from emulators.runs.release_rules import COMPATIBILITY_OPTIONS, detect_release_rules
-        from emulators.runs.replay import Replay
+    if adversary is not None and record is not None:
+        # The header of a recording holds the whole attack, so it must be known in advance.
+        config = _rehearse_attack(config, adversary, choices)
+        adversary = None
 
-        detect_release_rules(replay, partial(replay_silently, replay, config.exercises))
-        config = replace(
-            config, **{name: replay.header.options[name] for name in COMPATIBILITY_OPTIONS}
-        )
-        replayed = Replay(replay)
-        source = replayed.decision_source()
-    recording = Recording(source) if record is not None else None
-    scheduler = config.create_scheduler(recording or source)
-    if replayed is not None:
-        replayed.stop_run = lambda: _leave(scheduler)
-    kept = Trace() if trace else None
-    watched = [*(observer for observer in (replayed, kept) if observer is not None), *observers]
+    decisions = config.decision_source(choices(seed))
+    replayer = None
+    if replay is not None:
+        config, replayer = _prepare_replay(config, replay)
+        decisions = replayer.decision_source()
+    recording = Recording(decisions) if record is not None else None
+    scheduler = config.create_scheduler(recording or decisions)
+
+    internal_observers: list[object] = []
+    if replayer is not None:
+        replayer.stop_run = partial(_stop_diverged_run, scheduler)
+        internal_observers.append(replayer)
+    event_trace = Trace() if trace else None
+    if event_trace is not None:
+        internal_observers.append(event_trace)
+    all_observers = [*internal_observers, *observers]
+
     with contextlib.ExitStack() as stack:
         loaded = LoadedRun(config, scheduler, program, properties)
         stack.enter_context(activate_scheduler(scheduler))
         recorder = None
         if record is not None and recording is not None:
-            from emulators.events.recorder import Recorder
-
-            if replay is not None and record.exists() and record.samefile(replay.path):
-                raise UsageError(f"{record} cannot be both replayed and recorded to")
-            target = stack.enter_context(open_recording_for_writing(record))
-            recorder = Recorder(target.file, build_header(config), recording, target.commit)
-            watched.insert(0, recorder)
+            recorder = _open_recorder(stack, record, config, recording, replay)
+            all_observers.insert(0, recorder)
         announce(config)
         emulator = loaded.build_emulator(
-            watched, quiet=quiet, console=console, adversary=adversary, source_lines=source_lines
+            all_observers,
+            quiet=quiet,
+            console=console,
+            adversary=adversary,
+            source_lines=source_lines,
         )
-        if replayed is not None:
-            emulator.deadlock_detector.may_stop = lambda: replayed.expects("fail")
-        yield Run(config, emulator, loaded.module, recorder, replayed, kept)
+        if replayer is not None:
+            # A replay reports a deadlock only at the point where the recording has a failure.
+            emulator.deadlock_detector.may_stop = partial(replayer.expects, "fail")
+        yield Run(config, emulator, loaded.module, recorder, replayer, event_trace)
 
 
-def _attacked(
+def _rehearse_attack(
     config: RunConfig, adversary: Adversary, choices: Callable[[int], DecisionSource]
 ) -> RunConfig:
-    """Do a run silently; return its configuration with what an adversary has done."""
+    """Run silently against an adversary, and return a configuration that repeats its attack."""
     with (
         capture_output(),
         prepared(config, quiet=True, choices=choices, adversary=adversary) as run,
@@ -261,19 +293,49 @@ def _attacked(
         return run.go_in_series().config
 
 
-def _leave(scheduler: Scheduler) -> None:
-    """Stop a run that differs from its recording."""
+def _prepare_replay(config: RunConfig, recorded: Recorded) -> tuple[RunConfig, Replay]:
+    """Return the configuration with the rules of the recording's release, and its replayer."""
+    from emulators.runs.release_rules import COMPATIBILITY_OPTIONS, detect_release_rules
+    from emulators.runs.replay import Replay
+
+    detect_release_rules(recorded, partial(replay_silently, recorded, config.exercises))
+    rules = {name: recorded.header.options[name] for name in COMPATIBILITY_OPTIONS}
+    return replace(config, **rules), Replay(recorded)
+
+
+def _stop_diverged_run(scheduler: Scheduler) -> None:
+    """Stop a run that differs from its recording, without returning to the running device."""
     scheduler.stop("departed")
     if scheduler.current_task() is not None:
         scheduler.suspend()
 
 
+def _open_recorder(
+    stack: contextlib.ExitStack,
+    path: Path,
+    config: RunConfig,
+    decisions: Recording,
+    replay: Recorded | None,
+) -> Recorder:
+    """Return an observer that records the run to `path`. The file is closed with `stack`.
+
+    Raises `UsageError` if that would overwrite `replay`, the recording that is being replayed.
+    """
+    from emulators.events.recorder import Recorder
+
+    if replay is not None and path.exists() and path.samefile(replay.path):
+        raise UsageError(f"{path} cannot be both replayed and recorded to")
+    writer = stack.enter_context(open_recording_for_writing(path))
+    return Recorder(writer.file, build_header(config), decisions, writer.commit)
+
+
 def open_recording_for_writing(path: Path) -> AtomicWriter:
-    """Open a file for a recording. Raises `UsageError` if it contains something else."""
+    """Open a file for a recording. Raises `UsageError` rather than overwrite any other file."""
     from emulators.events.recording_reader import is_recording
 
     try:
-        if path.is_file() and path.stat().st_size and not is_recording(path):
+        has_content = path.is_file() and path.stat().st_size > 0
+        if has_content and not is_recording(path):
             raise UsageError(f"{path} exists and is not a recording: choose another name")
         return AtomicWriter(path, useful_in_part=True)
     except OSError as error:
@@ -281,9 +343,10 @@ def open_recording_for_writing(path: Path) -> AtomicWriter:
 
 
 def replay_silently(recorded: Recorded, exercises: Path) -> tuple[int | None, str]:
-    """Replay a recording silently; return how many events agree, and where the next one differs.
+    """Replay a recording without output, and return how far it matches.
 
-    The number is None if the exercise cannot be run.
+    Returns the number of matching events, and a description of the first difference, which is empty
+    if there is none. The number is None if the exercise cannot be run.
     """
     with contextlib.suppress(UsageError, ReplayDiverged), capture_output():
         config = config_of(recorded.header, exercises)

@@ -181,7 +181,8 @@ def _find_suitable_device_count(config: RunConfig, module: ModuleType, preferred
     """
     larger = range(preferred, _DEVICE_COUNT_LIMIT)
     smaller = range(2, min(preferred, _DEVICE_COUNT_LIMIT))
-    for count in (preferred, *larger, *smaller):
+    candidates: list[int] = [preferred, *larger, *smaller]
+    for count in candidates:
         if not _describe_unmet_requirement(config, count, module):
             return count
     return preferred

@@ -1,7 +1,8 @@
-"""Violation that a recording keeps, because no property that a replay can check would show it.
+"""Stores a violation in a recording, for cases in which a replay could not find it again.
 
-A case of a suite judges by functions and stories of its own, and a search by all its states. A
-replay has neither. It shows their finding as long as it is the same run of the same program.
+A test case checks a run with its own functions and stories, and a search draws on all the states
+that it has visited. A replay has neither. It therefore reports the stored violation, as long as it
+is still the same run of the same program.
 """
 
 from __future__ import annotations
@@ -12,9 +13,8 @@ from dataclasses import replace
 from enum import Enum
 from typing import TYPE_CHECKING
 
-import msgspec
-
 from emulators.base.phrases import replace_unprintable
+from emulators.events.envelopes import as_envelope
 from emulators.events.header_schema import EventKey, StoredViolation
 from emulators.events.model import CALL, MESSAGE_KINDS, RawEvent
 from emulators.properties.property import Property
@@ -25,94 +25,129 @@ from emulators.runs.stepping.value_text import format_value
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
-_NAMELESS = "case"
-_MOST_OF_VALUE = 100
+_DEFAULT_PROPERTY_NAME = "case"
+_MAX_VALUE_LENGTH = 100
+
+_CallText = tuple[str, str]
+"""The name of a method, and its argument or result, as text."""
 
 
 def event_key(event: RawEvent) -> EventKey:
-    """Return a value that identifies an event in a run and in its repetition."""
+    """Return a key that identifies an event, both in a run and in its replay."""
     kind, time, device, subject = event
-    return kind, time, device, subject[1] if kind in MESSAGE_KINDS else None
+    serial = as_envelope(subject).serial if kind in MESSAGE_KINDS else None
+    return kind, time, device, serial
 
 
 def serialize_violation(violation: Violation, program: str) -> StoredViolation:
-    """Return a violation as a recording keeps it. `program` is the digest of the exercise file."""
-    texts = violation.property, violation.sentence, violation.reason, violation.hint
-    name, sentence, reason, hint = map(replace_unprintable, texts)
-    events = tuple(map(event_key, violation.events))
-    found = StoredViolation(
-        name or _NAMELESS, sentence, reason, hint, events, violation.at_end, program
+    """Return a violation in its form for a recording. `program` is the exercise file's digest."""
+    subjects = tuple(
+        (kind, device, tuple(map(_format_path_key, path))) for kind, device, path in violation.about
     )
-    about = tuple(
-        (kind, device, tuple(map(_written, path))) for kind, device, path in violation.about
+    calls = [_describe_call(event) for event in violation.events]
+    return StoredViolation(
+        name=replace_unprintable(violation.property) or _DEFAULT_PROPERTY_NAME,
+        sentence=replace_unprintable(violation.sentence),
+        reason=replace_unprintable(violation.reason),
+        hint=replace_unprintable(violation.hint),
+        events=tuple(map(event_key, violation.events)),
+        at_end=violation.at_end,
+        program=program,
+        about=subjects,
+        changed=violation.changed,
+        calls=tuple(call for call in calls if call is not None),
     )
-    calls = tuple(_called(event) for event in violation.events if event[0] == CALL)
-    return msgspec.structs.replace(found, about=about, changed=violation.changed, calls=calls)
 
 
-def _called(event: RawEvent) -> tuple[str, str]:
-    """Return the method and the value of a call: a device may make several at one time."""
-    name, value = event[3]
-    return replace_unprintable(name), replace_unprintable(format_value(value, _MOST_OF_VALUE))
+def _describe_call(event: RawEvent) -> _CallText | None:
+    """Return the method and the value of a call event, or None for any other event.
+
+    A device may make several calls at the same time, so `event_key` cannot tell them apart.
+    """
+    kind, _time, _device, subject = event
+    if kind != CALL:
+        return None
+    method, value = subject
+    return replace_unprintable(method), replace_unprintable(format_value(value, _MAX_VALUE_LENGTH))
 
 
-def _written(key: Hashable) -> str:
-    """Return a key of a subject as text: an enum by its name, and a named tuple as a plain one."""
+def _format_path_key(key: Hashable) -> str:
+    """Return one key of the path to a value, such as a dictionary key, as text for a recording.
+
+    An enum member is written as its name, and a named tuple as a plain tuple.
+    """
     if isinstance(key, tuple):
-        return f"({''.join(f'{_written(part)},' for part in key)})"
-    return replace_unprintable(key.name if isinstance(key, Enum) else format_value(key))
+        items = "".join(f"{_format_path_key(item)}," for item in key)
+        return f"({items})"
+    text = key.name if isinstance(key, Enum) else format_value(key)
+    return replace_unprintable(text)
 
 
-def _read(text: str) -> Hashable:
-    """Return the key that a text is a literal of, or else the text."""
+def _parse_path_key(text: str) -> Hashable:
+    """Reverse `_format_path_key`. Text that is not a hashable literal stays a string."""
     try:
         key: Hashable = ast.literal_eval(text)
-        hash(key)
+        hash(key)  # raises for a list, for example
     except (ValueError, SyntaxError, TypeError, MemoryError, RecursionError):
         return replace_unprintable(text)
     return key
 
 
 class RecordedViolation(Property):
-    """Reports the finding of a recording at the end of its replay, unless that is another run."""
+    """Reports the stored violation at the end of a replay, unless the run or program has changed.
+
+    `program` is the digest of the exercise file that is being replayed.
+    """
 
     def __init__(self, finding: StoredViolation, program: str) -> None:
         super().__init__()
-        self.name, self.sentence = (
-            replace_unprintable(finding.name),
-            replace_unprintable(finding.sentence),
-        )
+        self.name = replace_unprintable(finding.name)
+        self.sentence = replace_unprintable(finding.sentence)
         self.prefix_closed = not finding.at_end
-        self._finding = finding
-        calls = iter(finding.calls)
-        keys = ((key, next(calls, None) if key[0] == CALL else None) for key in finding.events)
-        self._events: dict[tuple[EventKey, object], RawEvent | None] = dict.fromkeys(keys)
-        self._why_not = "" if program == finding.program else "the program has changed"
-        self.calls = () if self._why_not else tuple({name: None for name, _ in finding.calls})
+        self._stored = finding
+
+        # The recording has only the keys of the events that show the violation. The events
+        # themselves are filled in as the replay reaches them.
+        self._evidence: dict[tuple[EventKey, _CallText | None], RawEvent | None] = {}
+        stored_calls = iter(finding.calls)
+        for key in finding.events:
+            kind, _time, _device, _serial = key
+            call = next(stored_calls, None) if kind == CALL else None
+            self._evidence[key, call] = None
+
+        if program == finding.program:
+            self._stale_reason = ""
+            self.calls = tuple(dict.fromkeys(method for method, _value in finding.calls))
+        else:
+            self._stale_reason = "the program has changed"
+            self.calls = ()
 
     def on_event(self, event: RawEvent) -> None:
-        """Keep the events that show the violation."""
-        key = event_key(event), _called(event) if event[0] == CALL else None
-        if key in self._events:
-            self._events[key] = event
+        """Keep the event if it is one of those that show the violation."""
+        key = (event_key(event), _describe_call(event))
+        if key in self._evidence:
+            self._evidence[key] = event
 
     on_call = on_event
 
     def end(self, run: RunView) -> None:
-        """Report the violation, if nobody has changed the run."""
-        if run.is_altered:
-            self._why_not = self._why_not or "you have changed the run"
-        if not self._why_not:
-            reason, hint = map(replace_unprintable, (self._finding.reason, self._finding.hint))
-            about = [
-                Subject(kind, device, tuple(map(_read, path)))
-                for kind, device, path in self._finding.about
-                if kind in SUBJECT_KINDS
-            ]
-            self.violated(reason, *filter(None, self._events.values()), hint=hint, about=about)
-            assert self.violation is not None
-            self.violation = replace(self.violation, changed=self._finding.changed)
+        """Report the stored violation, unless the program or the run has been changed."""
+        if run.is_altered and not self._stale_reason:
+            self._stale_reason = "you have changed the run"
+        if self._stale_reason:
+            return
+        stored = self._stored
+        events = [event for event in self._evidence.values() if event is not None]
+        subjects = [
+            Subject(kind, device, tuple(map(_parse_path_key, path)))
+            for kind, device, path in stored.about
+            if kind in SUBJECT_KINDS
+        ]
+        reason = replace_unprintable(stored.reason)
+        self.violated(reason, *events, hint=replace_unprintable(stored.hint), about=subjects)
+        assert self.violation is not None
+        self.violation = replace(self.violation, changed=stored.changed)
 
     def not_judged(self) -> str:
-        """Return why the finding says nothing about this run."""
-        return f"{self._why_not} since this was found; grade or search again"
+        """Return why the stored violation does not apply to this run."""
+        return f"{self._stale_reason} since this was found; grade or search again"

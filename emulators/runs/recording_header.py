@@ -1,11 +1,15 @@
-"""Header of a recording: the configuration of a run, as it is written and read again."""
+"""Converts between the configuration of a run and the header line of its recording.
+
+The header identifies the program by a hash and never by a path. This module also finds the
+exercise file that has that hash.
+"""
 
 from __future__ import annotations
 
 import contextlib
 from dataclasses import replace
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import UsageError
@@ -17,16 +21,21 @@ from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
 from emulators.runs.schedule import RealRunSchedule
 from emulators.scenarios.network import Network
 
-if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+if TYPE_CHECKING:  # imported where it is used, so that an ordinary run starts faster
     from emulators.events.recording import RecordingHeader
 
-_KEPT = "kept"
-"""In a recording of a stepped run with `--fifo`: messages kept their order. Where it says true, an
-earlier release has recorded the run, and they did not."""
+_FIFO_KEPT = "kept"
+"""The value of `fifo` in the header of a stepped run whose messages kept their order.
+
+An earlier release wrote `true` there, although its stepped runs did not keep the order.
+"""
 
 
 class UnnamedFile(UsageError):
-    """Raised for a recording of one file that nobody has named. `problem` is without advice."""
+    """Raised if a recording was made from a standalone file, and the user has not named that file.
+
+    `problem` is the message without the advice.
+    """
 
     def __init__(self, problem: str) -> None:
         super().__init__(f"{problem}: name it with --file")
@@ -34,12 +43,9 @@ class UnnamedFile(UsageError):
 
 
 def build_header(config: RunConfig) -> RecordingHeader:
-    """Return the header of a recording of this run."""
+    """Return the header for a recording of this run."""
     from emulators.events.recording import RecordingHeader
 
-    limits = config.limits
-    order = {"fifo": _KEPT} if config.fifo and config.type == "stepping" else {}
-    names_steps = bool(config.actions) or config.steps is not None
     return RecordingHeader(
         lecture=config.lecture,
         algorithm=config.algorithm,
@@ -47,28 +53,39 @@ def build_header(config: RunConfig) -> RecordingHeader:
         devices=config.devices,
         seed=config.seed or 0,
         program=program_digest(config),
-        options={
-            **config.emulator_options(),
-            **order,
-            **_origin(config),
-            "rounds": limits.rounds,
-            "time": limits.time,
-            "messages": limits.messages,
-            **_network(config),
-            **({"plan": config.plan.to_json()} if config.plan else {}),
-            **({"attack": config.attack.to_json()} if config.attack else {}),
-            **_changed_options(config),
-            **({"operation_steps": True} if names_steps and config.counts_operations else {}),
-            **({"follow": True} if config.decisions or config.real_run else {}),
-            **({"finding": config.finding} if config.finding else {}),
-        },
+        options=_header_options(config),
         settings=config.settings,
         actions=[action.to_json() for action in config.actions],
     )
 
 
+def _header_options(config: RunConfig) -> dict[str, Any]:
+    """Return the `options` of a recording's header, in the order in which they are written."""
+    options = config.emulator_options()
+    if config.fifo and config.type == "stepping":
+        options["fifo"] = _FIFO_KEPT
+    options.update(_origin_options(config))
+    limits = config.limits
+    options.update(rounds=limits.rounds, time=limits.time, messages=limits.messages)
+    options.update(_network_options(config))
+    if config.plan is not None:
+        options["plan"] = config.plan.to_json()
+    if config.attack is not None:
+        options["attack"] = config.attack.to_json()
+    options.update(_changed_options(config))
+
+    refers_to_steps = bool(config.actions) or config.steps is not None
+    if refers_to_steps and config.counts_operations:
+        options["operation_steps"] = True
+    if config.decisions or config.real_run is not None:
+        options["follow"] = True  # the seed alone would not repeat this run
+    if config.finding is not None:
+        options["finding"] = config.finding
+    return options
+
+
 def _changed_options(config: RunConfig) -> dict[str, object]:
-    """Return the options that are recorded only where they differ from their defaults."""
+    """Return the options that have no fixed key in the header, if they differ from the default."""
     from emulators.events.header_schema import SCHEMA_KEYS
 
     return {
@@ -78,68 +95,84 @@ def _changed_options(config: RunConfig) -> dict[str, object]:
     }
 
 
-def _network(config: RunConfig) -> dict[str, object]:
-    """Return the network of a run, with the defaults that overrule that of its lecture."""
-    if config.network is None:
+def _network_options(config: RunConfig) -> dict[str, object]:
+    """Return the header's entry for the network of a run, or nothing for the default network."""
+    network = config.network
+    if network is None:
         return {}
-    has_own = current_course().get(config.lecture, Lecture()).network is not None
-    table = config.network.as_overrides(config.network.explicit_keys if has_own else ())
-    return {"network": table} if config.network or table.keys() - {"title"} else {}
+    # A key that is explicitly set to its default matters only if it overrides the lecture's value.
+    lecture = current_course().get(config.lecture, Lecture())
+    overriding_keys = network.explicit_keys if lecture.network is not None else ()
+    table = network.as_overrides(overriding_keys)
+    has_settings = any(key != "title" for key in table)
+    if network or has_settings:  # a network is false if it is the reliable default
+        return {"network": table}
+    return {}
 
 
-def _origin(config: RunConfig) -> dict[str, str]:
-    """Return the name of the one file or of the course that a run needs. It is never a path."""
+def _origin_options(config: RunConfig) -> dict[str, str]:
+    """Return the header's entry for the standalone file or user-defined course of a run, if any.
+
+    It holds a name, and never a path.
+    """
     course = current_course()
     if config.exercises.is_file():
         return {"file": config.exercises.name}
-    is_own = config.lecture in course and course.is_user_defined(config.lecture)
-    return {"course": course.title or Path(course.folder).name} if is_own else {}
+    if config.lecture in course and course.is_user_defined(config.lecture):
+        return {"course": course.title or Path(course.folder).name}
+    return {}
 
 
 def require_recorded_program(header: RecordingHeader, exercises: Path, recording: Path) -> None:
-    """Raise `UsageError` if a recording needs a file or a course that was not named."""
+    """Raise `UsageError` if a recording needs a file or a course that the user has not named."""
     course = current_course()
-    file, name = (replace_unprintable(header.options.get(key, "")) for key in ("file", "course"))
+    file_name = replace_unprintable(header.options.get("file", ""))
+    course_name = replace_unprintable(header.options.get("course", ""))
     if exercises.is_file() or _has_program(header, exercises):
         return
-    if header.lecture == NO_LECTURE or (file and exercises == course.exercises_folder):
-        raise UnnamedFile(f"{recording} is a run of the file {file}")
+    if header.lecture == NO_LECTURE or (file_name and exercises == course.exercises_folder):
+        raise UnnamedFile(f"{recording} is a run of the file {file_name}")
     try:
         course.lecture(header.lecture, exercises)
     except UsageError:
-        if header.lecture in course:
+        if header.lecture in course:  # the lecture exists, so the error is about something else
             raise
-        missing = (
-            f" of the course {name}: name it with --course DIR"
-            if name
-            else ", which does not exist"
-        )
-        raise UsageError(f"{recording} is of lecture {header.lecture}{missing}") from None
+        message = f"{recording} is of lecture {header.lecture}"
+        if course_name:
+            message += f" of the course {course_name}: name it with --course DIR"
+        else:
+            message += ", which does not exist"
+        raise UsageError(message) from None
 
 
-def find_program(header: RecordingHeader, usual: Path | None = None) -> Path:
-    """Return the folder or file with the program of a recording, or else the `usual` one.
+def find_program(header: RecordingHeader, preferred: Path | None = None) -> Path:
+    """Return the folder or file that has the program of a recording, recognized by its hash.
 
-    The program is known by its hash, and is looked for among the exercises and the solutions of the
-    course. A recording names no path, so it cannot make anybody run a file from elsewhere.
+    The candidates are `preferred`, the course's exercises and its solutions. If none matches, the
+    first is returned. A recording names no path, so it cannot make anyone run a file elsewhere.
     """
     course = current_course()
-    places = [usual or default_exercises_folder(), default_exercises_folder()]
-    with contextlib.suppress(UsageError, KeyError):  # the replay says what the course lacks
-        places.append(course.solution_path(header.lecture).parent)
-    return next((place for place in places if _has_program(header, place)), places[0])
+    fallback = preferred or default_exercises_folder()
+    candidates = [fallback, default_exercises_folder()]
+    with contextlib.suppress(UsageError, KeyError):  # the replay reports what the course lacks
+        candidates.append(course.solution_path(header.lecture).parent)
+    for candidate in candidates:
+        if _has_program(header, candidate):
+            return candidate
+    return fallback
 
 
 def _has_program(header: RecordingHeader, exercises: Path) -> bool:
-    """Return whether a folder has the exercise file of a recording, or a file is that one."""
-    with contextlib.suppress(UsageError):
+    """Return whether `exercises` is, or contains, the file from which a recording was made."""
+    try:
         config = RunConfig(header.lecture, header.algorithm, exercises=exercises)
         return program_digest(config) == header.program
-    return False
+    except UsageError:
+        return False
 
 
 def with_recorded_violation(config: RunConfig, header: RecordingHeader) -> RunConfig:
-    """Return the configuration of a replay that shows what was found wrong with its run."""
+    """Return a configuration whose replay reports the violation stored in the header, if any."""
     if "finding" not in header.options or config.checks == (NO_CHECKS,):
         return config
     import msgspec
@@ -158,9 +191,9 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
 
     options = header.options
     network = options.get("network")
-    given = recorded_options(options)
+    declared_options = recorded_options(options)
     if header.type == "stepping":
-        given["fifo"] = options.get("fifo") == _KEPT
+        declared_options["fifo"] = options.get("fifo") == _FIFO_KEPT
     return RunConfig(
         lecture=header.lecture,
         algorithm=header.algorithm,
@@ -181,5 +214,5 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
         attack=Attack.parse(options["attack"]) if "attack" in options else None,
         real_run=RealRunSchedule(options["lives"], options["end"]) if "lives" in options else None,
-        **given,
+        **declared_options,
     )

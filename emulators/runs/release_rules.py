@@ -1,4 +1,9 @@
-"""Finds the release by whose rules a recording replays, since its header does not say."""
+"""Finds out which release's rules a recording needs, since its header does not say.
+
+Some releases changed how a run proceeds, and an option restores each older behavior. If a recording
+diverges under the current rules, it is replayed with each option that could matter to it. The
+option that gets furthest wins.
+"""
 
 from __future__ import annotations
 
@@ -8,50 +13,71 @@ from typing import TYPE_CHECKING
 from emulators.runs.config import RELEASE_OPTIONS
 from emulators.simulation.timing.round_timing import LONG_SLEEP
 
-if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+if TYPE_CHECKING:  # not imported at run time, so that an ordinary run starts faster
     from emulators.events.recording_reader import Recorded
 
 COMPATIBILITY_OPTIONS = (*RELEASE_OPTIONS, "must_end")
-"""Fields of a configuration that a recording may need without saying so."""
+"""The fields of `RunConfig` that a recording may need, although its header does not have them."""
+_OLD_BYZANTINE_MODULE = "emulators.check.lying"
+"""The name by which old recordings refer to Byzantine classes. It must not follow a rename."""
 
 
 def detect_release_rules(recorded: Recorded, repeat: Callable[[], tuple[int | None, str]]) -> None:
-    """Say in a recording's header by the rules of which release it replays furthest.
+    """Set the compatibility options in a recording's header so that it replays furthest.
 
-    Those of the first matter only in a run with steps, a long round, a liar, or a message written
-    as text; those of the second only where a device fails with a KeyError; those of the third in a
-    run with steps, or where servers are stopped with messages in transit. A deadlock may rest on a
-    promise that the second took from a class's name. `repeat` replays the recording as its header
-    says now, and returns how many events agree and where the next one differs.
+    `repeat` replays the recording with the header as it is now. It returns the number of matching
+    events (None if the program cannot run), and the first difference (empty if there is none).
     """
-    header, options = recorded.header, recorded.header.options
-    is_chosen = not options.keys().isdisjoint(COMPATIBILITY_OPTIONS)
-    options.update({name: options.get(name, False) for name in COMPATIBILITY_OPTIONS})
-    is_long = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
-    has_liar = "emulators.properties.lying" in str(options.get("network"))
-    may_matter = {
-        "first_release": header.type == "stepping"
-        or has_liar
-        or is_long
-        or recorded.has_bare_message,
-        "second_release": recorded.has_key_error,
-        "third_release": (recorded.ended in ("done", "failed") and recorded.in_transit > 0)
-        or header.type == "stepping",
-        "must_end": recorded.has_deadlock,
-    }
-    newest_first = (
-        *reversed(RELEASE_OPTIONS),
-        "must_end",
-    )  # the older the rules, the more they change
-    candidates = [name for name in newest_first if may_matter[name] and not is_chosen]
-    furthest, departure = repeat() if candidates else (None, "")
-    best = ""
+    options = recorded.header.options
+    # This also ends the recursion: each trial replay calls this function again.
+    is_decided = any(name in options for name in COMPATIBILITY_OPTIONS)
+    for name in COMPATIBILITY_OPTIONS:
+        options.setdefault(name, False)
+    if is_decided:
+        return
+    candidates = _candidate_options(recorded)
+    if not candidates:
+        return
+
+    best_option = None
+    best_matched, best_divergence = repeat()
     for name in candidates:
-        if departure:
-            options[name] = True
-            events, other_departure = repeat()
-            options[name] = False
-            if events is not None and (not other_departure or events > (furthest or 0)):
-                best, furthest, departure = name, events, other_departure
-    if best:
-        options[best] = True
+        if not best_divergence:
+            break
+        options[name] = True
+        matched, divergence = repeat()
+        options[name] = False
+        if matched is not None and (not divergence or matched > (best_matched or 0)):
+            best_option = name
+            best_matched = matched
+            best_divergence = divergence
+    if best_option is not None:
+        options[best_option] = True
+
+
+def _candidate_options(recorded: Recorded) -> list[str]:
+    """Return the compatibility options that could affect the replay of a recording.
+
+    The newest release comes first, because older rules change more.
+    """
+    header = recorded.header
+    has_steps = header.type == "stepping"
+    candidates = []
+
+    # The servers were stopped while messages were in transit.
+    was_cut_off = recorded.ended in ("done", "failed") and recorded.in_transit > 0
+    if has_steps or was_cut_off:
+        candidates.append("third_release")
+
+    if recorded.has_key_error:
+        candidates.append("second_release")
+
+    has_long_round = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
+    has_byzantine_class = _OLD_BYZANTINE_MODULE in str(header.options.get("network"))
+    if has_steps or has_long_round or has_byzantine_class or recorded.has_bare_message:
+        candidates.append("first_release")
+
+    # A deadlock may rest on a promise that the second release inferred from the class's name.
+    if recorded.has_deadlock:
+        candidates.append("must_end")
+    return candidates

@@ -1,4 +1,10 @@
-"""Replay of a recorded run, which finds the first event at which a changed program diverges."""
+"""Replays a recording, and finds the first event at which a changed program diverges from it.
+
+The run takes its decisions from the recording instead of the seed, and each of its events is
+compared with the recorded one. The fields of a `RecordingLine` have the one-letter names of the
+file format: `e` is the kind of event, `t` the time, `d` the device, `s` the subject, and `c` the
+decisions that came before the event.
+"""
 
 from __future__ import annotations
 
@@ -22,161 +28,193 @@ from emulators.kernel.decisions import (
 )
 from emulators.kernel.time_units import seconds
 
-_EXCEPTION = re.compile(r"([A-Z]\w*)(:|$)")
+_EXCEPTION_NAME = re.compile(r"([A-Z]\w*)(:|$)")
+"""Matches the class at the start of a failure's text, as in ``KeyError: 3``."""
+_END_OF_RECORDING = "the recording ends here"
 
 
 class ReplayDivergence(ReplayDiverged):
-    """Raised if a replayed program behaves differently from its recording; the text says where."""
+    """Raised if a replayed program behaves differently from its recording. The text says where."""
 
 
 class Replay(Observer):
-    """Replays a recording: returns its decisions to the run, and compares every event.
+    """Feeds the recorded decisions to a run, and compares each of its events with the recording.
 
-    It is the source of decisions (`decision_source`) and an observer of the same run. At the first
-    difference it calls `stop_run`, which shall end the run without a way back into the program: code
-    that catches everything would go on. Where `stop_run` returns, a `ReplayDivergence` is raised.
+    It is both the run's source of decisions (see `decision_source`) and one of its observers.
+
+    At the first difference it calls `stop_run`. That function should end the run without returning
+    to the program, which might catch an exception and carry on. If it does return,
+    `ReplayDivergence` is raised.
     """
 
     def __init__(self, recorded: Recorded) -> None:
         self.matched_events = 0
         self.stop_run: Callable[[], object] = lambda: None
+        # Lines are read on demand. Each adds to both queues, which the run drains independently.
         self._lines: Iterator[RecordingLine] = recorded.lines()
         self._decisions: deque[Decision] = deque()
-        self._expected: deque[RecordingLine] = deque()
-        self._finish: RecordingLine | None = None
-        self._departure: ReplayDivergence | None = None
+        self._expected_events: deque[RecordingLine] = deque()
+        self._finish_line: RecordingLine | None = None
+        self._divergence: ReplayDivergence | None = None
         self._is_over = False
 
     def decision_source(self) -> DecisionSource:
-        """Return the decisions of the recording."""
-        return InterceptedDecisions(Replayed(self.next_decision), self._decide)
+        """Return a source that yields the recorded decisions."""
+        return InterceptedDecisions(Replayed(self.next_decision), self._draw_or_diverge)
 
-    def _decide(self, draw: Callable[[], Decision]) -> Decision:
-        """Return a recorded decision; stop the replay if the program needs another kind."""
+    def _draw_or_diverge(self, draw: Callable[[], Decision]) -> Decision:
+        """Return the decision from `draw`. Stop the replay if the run needs another kind."""
         try:
             return draw()
-        except ReplayDiverged as diverged:
-            while not self._expected and self._read():
-                pass
-            recorded = (
-                describe_recorded_event(self._expected[0])
-                if self._expected
-                else "the recording ends here"
-            )
-            self.raise_divergence(recorded, str(diverged))
+        except ReplayDiverged as error:
+            expected = self._peek_event()
+            recorded = _END_OF_RECORDING if expected is None else describe_recorded_event(expected)
+            self.raise_divergence(recorded, str(error))
 
-    def _read(self) -> bool:
-        """Read the next line of the recording; return False at its end."""
+    def _read_line(self) -> bool:
+        """Queue the decisions and the event of the next line. Return False if there is none."""
         line = next(self._lines, None)
         if line is None:
             return False
         self._decisions.extend(line.c or ())
         if line.e == "finish":
-            self._finish = line
+            self._finish_line = line
         else:
-            line.c = None
-            self._expected.append(line)
+            line.c = None  # the line of a live event has no decisions to compare with
+            self._expected_events.append(line)
         return True
 
+    def _peek_event(self) -> RecordingLine | None:
+        """Return the next recorded event without consuming it, or None at the end."""
+        while not self._expected_events:
+            if not self._read_line():
+                return None
+        return self._expected_events[0]
+
     def next_decision(self) -> Decision:
-        """Return the next recorded decision; stop the replay if there is none."""
+        """Return the next recorded decision. Stop the replay if there is none."""
         while not self._decisions:
-            if not self._read():
+            if not self._read_line():
                 self.raise_divergence(
-                    "the recording ends here", "it asks for a decision that was not recorded"
+                    _END_OF_RECORDING, "it asks for a decision that was not recorded"
                 )
         return self._decisions.popleft()
 
     def expects(self, kind: str) -> bool:
-        """Return whether an event of this kind is the next recorded one."""
-        while not self._expected and self._read():
-            pass
-        there = self._expected[0] if self._expected else None
-        return there is not None and there.e == kind
+        """Return whether the next recorded event is of this kind."""
+        expected = self._peek_event()
+        return expected is not None and expected.e == kind
 
     def on_event(self, event: RawEvent) -> None:
-        """Compare an event with the recorded one; stop the replay if they differ.
-
-        What happens after the run, while results are printed, no recording has.
-        """
-        if self._is_over:
+        """Compare an event with the next recorded one, and stop the replay if they differ."""
+        if self._is_over:  # events while the results are printed are not in any recording
             return
-        while not self._expected and self._read():
-            pass
-        now = event_to_line(event)
-        if not self._expected:
-            self.raise_divergence("the recording ends here", describe_recorded_event(now))
-        recorded = self._expected[0]
-        if encode_lines([recorded]) != encode_lines([now]) and not _same(recorded, now):
-            self.raise_divergence(describe_recorded_event(recorded), describe_recorded_event(now))
-        self._expected.popleft()
+        actual = event_to_line(event)
+        while not self._expected_events:  # `_peek_event`, inlined because this is the hot path
+            if not self._read_line():
+                self.raise_divergence(_END_OF_RECORDING, describe_recorded_event(actual))
+        expected = self._expected_events[0]
+        is_identical = encode_lines([expected]) == encode_lines([actual])
+        if not is_identical and not _are_equivalent(expected, actual):
+            self.raise_divergence(
+                describe_recorded_event(expected), describe_recorded_event(actual)
+            )
+        self._expected_events.popleft()
         self.matched_events += 1
 
     def raise_divergence(self, recorded: str, now: str) -> NoReturn:
-        """Stop the replay, and store where it first differs from the recording."""
-        if self._departure is None:
-            self._departure = ReplayDivergence(
-                f"your program does something else from event {self.matched_events + 1} on\n"
-                f"  recorded: {recorded}\n  now:      {now}"
-            )
+        """Stop the replay, given descriptions of what was `recorded` and what happens `now`.
+
+        Only the first divergence is stored, and later calls raise it again.
+        """
+        if self._divergence is None:
+            self._divergence = ReplayDivergence(self._format_divergence(recorded, now))
         self.stop_run()
-        raise self._departure
+        raise self._divergence
+
+    def _format_divergence(self, recorded: str, now: str) -> str:
+        return (
+            f"your program does something else from event {self.matched_events + 1} on\n"
+            f"  recorded: {recorded}\n"
+            f"  now:      {now}"
+        )
 
     def finish_comparison(self) -> str:
-        """Return where the finished run differs from its recording, or an empty text."""
+        """Return where the finished run differs from its recording, or an empty string."""
         self._is_over = True
-        while self._read():  # to the end; only the next event is needed
+        self._skip_to_last_line()
+        has_unmatched_events = bool(self._expected_events)
+        # The subject of the last line starts with how the recorded run ended.
+        was_interrupted = self._finish_line is not None and self._finish_line.s[0] == "interrupted"
+
+        # An interrupted recording ends at an arbitrary point, so the replay may stop short of it or
+        # go beyond it. Only a difference in the middle counts.
+        if self._divergence is not None:
+            if was_interrupted and not has_unmatched_events:
+                return ""
+            return str(self._divergence)
+        if has_unmatched_events and not was_interrupted:
+            recorded = describe_recorded_event(self._expected_events[0])
+            return self._format_divergence(recorded, "the program has ended")
+        return ""
+
+    def _skip_to_last_line(self) -> None:
+        """Read on to learn how the recording ends, without piling up its events in memory."""
+        while self._read_line():
             self._decisions.clear()
-            if len(self._expected) > 1:
-                self._expected.pop()
-        interrupted = self._finish is not None and self._finish.s[0] == "interrupted"
-        if interrupted and (self._departure is None or not self._expected):
-            return ""  # its end was an accident
-        if self._departure is None and self._expected:
-            return (
-                f"your program does something else from event {self.matched_events + 1} on\n"
-                f"  recorded: {describe_recorded_event(self._expected[0])}\n  now:      the program has ended"
-            )
-        return str(self._departure or "")
+            if len(self._expected_events) > 1:  # only the first unmatched event is needed
+                self._expected_events.pop()
 
 
-def _same(one: RecordingLine, other: RecordingLine) -> bool:
-    """Return whether two lines of a recording are equal after conversion to JSON and back.
+def _are_equivalent(recorded: RecordingLine, actual: RecordingLine) -> bool:
+    """Return whether two lines describe the same event, although their JSON differs."""
+    if recorded.e == actual.e == "todo" and isinstance(recorded.s, list):
+        # The subject is text, file and line. Ignore the line, because the part may have moved.
+        return recorded.t == actual.t and recorded.s[:2] == list(actual.s[:2])
+    if recorded.e == actual.e == "fail":
+        return _are_equivalent_failures(recorded, actual)
+    recorded_json = msgspec.json.decode(encode_lines([recorded]))
+    actual_json = msgspec.json.decode(encode_lines([actual]))
+    return _json_matches(recorded_json, actual_json)
 
-    Of failures only the classes of exceptions count: their words depend on the release, and on the
-    version of Python. A missing part of an exercise may have moved to another line.
+
+def _are_equivalent_failures(recorded: RecordingLine, actual: RecordingLine) -> bool:
+    """Return whether two failures agree in time, device and, if both name one, exception class.
+
+    The rest of their text depends on the release and on the version of Python.
     """
-    if one.e == other.e == "todo" and isinstance(one.s, list):
-        return (one.t, one.s[:2]) == (other.t, [*other.s[:2]])
-    if one.e == other.e == "fail":
-        classes = {found[1] for line in (one, other) if (found := _EXCEPTION.match(str(line.s)))}
-        return (one.t, one.d) == (other.t, other.d) and len(classes) <= 1
-    decode = msgspec.json.decode
-    return _agrees(decode(encode_lines([one])), decode(encode_lines([other])))
+    if recorded.t != actual.t or recorded.d != actual.d:
+        return False
+    recorded_name = _EXCEPTION_NAME.match(str(recorded.s))
+    actual_name = _EXCEPTION_NAME.match(str(actual.s))
+    if recorded_name is None or actual_name is None:
+        return True
+    return recorded_name.group(1) == actual_name.group(1)
 
 
-def _agrees(recorded: Any, now: Any) -> bool:
-    """Return whether two values are equal; null stands for infinite numbers in old recordings."""
+def _json_matches(recorded: Any, actual: Any) -> bool:
+    """Return whether two JSON values are equal. Old recordings have null for non-finite numbers."""
     if recorded is None:
-        return now is None or now in NON_FINITE_NAMES
-    if isinstance(recorded, dict) and isinstance(now, dict):
-        return recorded.keys() == now.keys() and all(
-            _agrees(part, now[key]) for key, part in recorded.items()
-        )
-    if isinstance(recorded, list) and isinstance(now, list):
-        return len(recorded) == len(now) and all(map(_agrees, recorded, now))
-    return bool(recorded == now)
+        return actual is None or actual in NON_FINITE_NAMES
+    if isinstance(recorded, dict) and isinstance(actual, dict):
+        if recorded.keys() != actual.keys():
+            return False
+        return all(_json_matches(value, actual[key]) for key, value in recorded.items())
+    if isinstance(recorded, list) and isinstance(actual, list):
+        return len(recorded) == len(actual) and all(map(_json_matches, recorded, actual))
+    return bool(recorded == actual)
 
 
 def describe_recorded_event(line: RecordingLine) -> str:
-    """Return a recorded event in words, such as ``device 1 receive message 3 at 0.2 s``."""
+    """Describe a line of a recording, as in ``device 1 receive message 3 at 0.2 s``."""
+    kind = line.e
     when = f"at {seconds(line.t):.6g} s"
-    who = "" if line.d is None else f"device {line.d} "
-    if line.e == "round":
+    device = "" if line.d is None else f"device {line.d} "
+    if kind == "round":
         return f"round {line.s} {when}"
-    if line.e in ("send", "undeliverable"):
-        return f"{who}{line.e} message {line.m}, {line.type} {line.f}, {when}"
-    if line.e == "receive":
-        return f"{who}receive message {line.m} {when}"
-    rest = "" if line.s is None else f" {line.s!r}"
-    return f"{who}{line.e}{rest} {when}"
+    if kind in ("send", "undeliverable"):
+        return f"{device}{kind} message {line.m}, {line.type} {line.f}, {when}"
+    if kind == "receive":
+        return f"{device}receive message {line.m} {when}"
+    subject = "" if line.s is None else f" {line.s!r}"
+    return f"{device}{kind}{subject} {when}"

@@ -1,4 +1,4 @@
-"""The command with which a student steps through a failed run."""
+"""Tells the user which command steps through a failed run."""
 
 from __future__ import annotations
 
@@ -12,16 +12,15 @@ from emulators.runs.config import exercise_arguments
 def replay_hint_lines(
     recording: Path, exercises: Path, checks: Sequence[str] = ()
 ) -> Iterator[str]:
-    """Return the line with the command that replays a recorded counterexample."""
-    typed = command(
-        *exercise_arguments(exercises),
-        "--replay",
-        recording,
-        *(["--check", ",".join(checks)] if checks else []),
-    )
-    yield format_stepping_hint(typed)
+    """Yield the hint on how to replay a recorded counterexample with the same checks."""
+    arguments: list[str | Path] = [*exercise_arguments(exercises), "--replay", recording]
+    if checks:
+        arguments += ["--check", ",".join(checks)]
+    yield format_stepping_hint(command(*arguments))
 
 
-def format_stepping_hint(typed: str) -> str:
-    """Return the line with the command that shows a run in steps, given the one that repeats it."""
-    return f"See it again: {typed}" if IN_BROWSER else f"Step through it: {typed} --gui"
+def format_stepping_hint(replay_command: str) -> str:
+    """Return the hint on how to step through a run, given the command that repeats it."""
+    if IN_BROWSER:
+        return f"See it again: {replay_command}"
+    return f"Step through it: {replay_command} --gui"

@@ -1,4 +1,4 @@
-"""The entrance to runs, for scripts and the layers above: configure, run, step, replay."""
+"""Collects the names that scripts and higher layers need to configure, run, step and replay."""
 
 from emulators.runs.config import EXERCISES, RunConfig, program_digest
 from emulators.runs.prepared_run import Result, Run, prepared
@@ -14,15 +14,16 @@ __all__ = [
     "Result",
     "Run",
     "RunConfig",
-    "validate_config",
-    "config_of",
-    "program_digest",
     "build_header",
+    "config_of",
     "in_steps",
     "load",
     "open_recording",
     "prepared",
+    "program_digest",
     "save_recording",
+    "validate_config",
 ]
 
-EMULATORS = {kind: emulator_class(kind) for kind in SIMULATED_TYPES}
+EMULATORS = {network_type: emulator_class(network_type) for network_type in SIMULATED_TYPES}
+"""The emulator class for each simulated type of network."""

@@ -1,4 +1,9 @@
-"""One run with each device in an operating-system process of its own."""
+"""Runs each device in an operating-system process of its own.
+
+A `Supervisor` starts the processes (see `device_process`) and collects their histories. No process
+sees the whole run, so properties cannot be checked while it goes on. Instead, the histories are
+merged into a recording afterward, and the properties are checked on its replay in the simulator.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +25,7 @@ from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.Device import Device
 from emulators.events.log_files import LogFileWriter
 from emulators.events.recorder import deleted_file_error, write_recording
+from emulators.events.recording import RecordingHeader
 from emulators.events.recording_reader import Recorded
 from emulators.events.statistics import Statistics
 from emulators.events.text_output import supports_color
@@ -40,10 +46,12 @@ from emulators.properties.guard import PropertyGuard
 from emulators.runs.config import NO_CHECKS, RunConfig, program_digest
 from emulators.runs.default_checks import uncheckable_property
 from emulators.runs.loaded_run import LoadedRun
-from emulators.runs.prepared_run import open_recording_for_writing
+from emulators.runs.prepared_run import Result, open_recording_for_writing
+
+# In this module, `prepared` must remain the former name of `prepared_in_processes`.
+from emulators.runs.prepared_run import prepared as prepared_in_simulator
+from emulators.runs.recording_header import build_header, config_of
 from emulators.runs.recording_reader import with_recorded_decisions
-from emulators.runs.run import Result, build_header, config_of
-from emulators.runs.run import prepared as simulated
 from emulators.runs.schedule import RealRunSchedule
 from emulators.runs.validation import validate_config
 from emulators.scenarios.latency import Latency
@@ -51,14 +59,14 @@ from emulators.scenarios.network import Network
 from emulators.stand_ins.output_capture import suppress_output
 
 _NOT_REPEATED = "the simulator could not repeat this run"
-_SUMS = ("undeliverable", "lost", "duplicated", "bytes")
+_SEED_MASK = 0xFFFFFFFF
 
 
 class RealRunStatistics(Statistics):
-    """Statistics of a run in real processes: messages, frames that were dropped, real time. Its
-    time is real; `dropped` counts frames by why they were dropped.
+    """The statistics of a run in real processes, summed over its devices. Times are real.
 
-    `alone`: only one of the devices runs on this machine, and nothing is known of the others.
+    `dropped` counts the frames that were dropped, by reason. `alone` means that only one device
+    runs on this machine, so that nothing is known about the others.
     """
 
     clock_label = "Real time"
@@ -69,35 +77,40 @@ class RealRunStatistics(Statistics):
         if alone:
             self.devices = 1
         self.dropped: Counter[str] = Counter()
-        self._names: Counter[str] = Counter()
+        self._sent_by_type: Counter[str] = Counter()
 
     def add(self, index: int, counted: dict[str, Any], dropped: dict[str, int]) -> None:
-        """Add the statistics of one device."""
+        """Add what device `index` has reported: its statistics, and its dropped frames."""
         self.sent += counted["messages"]
         self.received += counted["received"]
-        for name in _SUMS:
-            setattr(self, name, getattr(self, name) + counted[name])
+        self.undeliverable += counted["undeliverable"]
+        self.lost += counted["lost"]
+        self.duplicated += counted["duplicated"]
+        self.bytes += counted["bytes"]
         self.sent_by[index] += counted["messages"]
         self.received_by[index] += counted["received"]
         self.largest_inbox = max(self.largest_inbox, counted["largest_inbox"])
         self.time = max(self.time, ticks(counted["virtual_seconds"]))
         self.dropped.update(dropped)
-        self._names.update(counted["by_type"])
+        self._sent_by_type.update(counted["by_type"])
 
     def by_type(self) -> dict[str, int]:
         """Return the number of messages sent, by class name."""
-        return dict(sorted(self._names.items()))
+        return dict(sorted(self._sent_by_type.items()))
 
     def as_dict(self) -> dict[str, Any]:
         """Return the statistics as a dictionary for JSON."""
         return {**super().as_dict(), "dropped": dict(self.dropped)}
 
     def format_lines(self) -> Iterable[str]:
-        """Return the statistics as lines of text."""
+        """Yield the statistics as lines of text."""
         for line in super().format_lines():
-            yield re.sub(r", not received -?\d+", "", line) if self._alone else line
-        for reason, number in sorted(self.dropped.items()):
-            yield f"Dropped {number}: {reason}"
+            if self._alone:  # "sent minus received" means nothing for a single device
+                yield re.sub(r", not received -?\d+", "", line)
+            else:
+                yield line
+        for reason, count in sorted(self.dropped.items()):
+            yield f"Dropped {count}: {reason}"
 
 
 @dataclass(frozen=True)
@@ -109,10 +122,13 @@ class LocalDevice:
 
 
 class RealRun:
-    """A run in real processes: starts it, and has its results afterwards.
+    """A run in real processes, which also holds its results afterward.
 
-    To whoever prints a result it looks as the emulator of a simulated run does. `replay_config`
-    repeats it in the simulator, if something has gone wrong and the replay shows the same.
+    It takes the place of the `Simulation` in a `Result`, so it has the same attributes as far as
+    printing a result needs them. If the run went wrong and its replay in the simulator shows the
+    same, `replay_config` is the configuration of that replay.
+
+    `here` is the device of this machine in a run on several machines, and otherwise None.
     """
 
     def __init__(
@@ -123,11 +139,15 @@ class RealRun:
         record: AtomicWriter | None,
         logs: LogFileWriter | None,
     ) -> None:
-        self._is_judged = _is_judged(config, here)
         self.config = config
-        self._here = here
-        self._record = record
+        self.replay_config: RunConfig | None = None
+        self._has_checks = _has_checks(config, here)
+        self._local_device = here
+        self._quiet = quiet
+        self._recording = record
         self._logs = logs
+
+        # These mirror the attributes of `Simulation`.
         self.seed = config.seed or 0
         self.limits = config.limits
         self.properties: list[PropertyGuard] = []
@@ -137,35 +157,42 @@ class RealRun:
         self.observers: list[object] = []
         self.devices: list[Device] = []
         self.statistics = RealRunStatistics(config.devices, alone=here is not None)
-        self.replay_config: RunConfig | None = None
-        self._quiet = quiet
-        self._network = check_scenario_for_processes(_asked(config))
-        planned = list(plan_crashes(self._network, config.devices, self.seed))
-        self._keepers = {
-            one.index for one in planned if one.recovery_time is not None and one.keeps_storage
+
+        self._network = check_scenario_for_processes(_requested_network(config))
+        crashes = list(plan_crashes(self._network, config.devices, self.seed))
+        self._restarting_with_storage = {
+            crash.index
+            for crash in crashes
+            if crash.recovery_time is not None and crash.keeps_storage
         }
-        indices = list(range(config.devices)) if here is None else [here.index]
+        local_indices = list(range(config.devices)) if here is None else [here.index]
+        journal = self._open_journal()
         self.supervisor = Supervisor(
             "emulators.runs.device_process",
-            self._job,
-            indices,
-            planned=[one for one in planned if one.index in indices],
-            logged=(lambda event: None) if logs is None else logs.on_log,
-            **self._journal(),
+            self._create_job,
+            local_indices,
+            planned=[crash for crash in crashes if crash.index in local_indices],
+            logged=_ignore if logs is None else logs.on_log,
+            noted=_ignore if journal is None else journal.add,
             most_time=self.limits.time,
             most_messages=self.limits.messages,
         )
 
-    def _journal(self) -> dict[str, Any]:
-        """Return who keeps the histories while the run is at work, if it is recorded in a file."""
-        if (
-            self._record is None
-            or self._here is not None
-            or not Path(self._record.file.name).is_file()
-        ):
-            return {}
-        header = build_header(replace(self.config, real_run=RealRunSchedule([], 0)))
-        return {"noted": HistoryJournal(self._record.file, header).add}
+    def _open_journal(self) -> HistoryJournal | None:
+        """Return a journal that saves the histories as they arrive, in case the run is killed.
+
+        Returns None unless all devices run here and the run is being recorded to a regular file.
+        """
+        if self._recording is None or self._local_device is not None:
+            return None
+        if not Path(self._recording.file.name).is_file():
+            return None
+        return HistoryJournal(self._recording.file, self._provisional_header())
+
+    def _provisional_header(self) -> RecordingHeader:
+        """Return a header for histories that are not merged yet, so their schedule is unknown."""
+        empty_schedule = RealRunSchedule(incarnations=[], end=0)
+        return build_header(replace(self.config, real_run=empty_schedule))
 
     @property
     def failures(self) -> list[Failure]:
@@ -179,19 +206,22 @@ class RealRun:
 
     @property
     def stopped_by(self) -> str:
-        """Name of the limit that stopped the run, such as ``time``; an empty text if none did."""
+        """The limit that stopped the run, such as ``time``, or an empty string."""
         return self.supervisor.stopped_by
 
     @property
     def all_terminated(self) -> bool:
-        """Whether `run` of every device but the servers has returned, and none has failed."""
+        """Whether `run` has returned on every device except the servers, and none has failed."""
+        # Only a server reports how long it `lingers`.
         clients = (child for child in self.supervisor.children.values() if child.lingers is None)
         return all(child.ended for child in clients) and not self.failures
 
     # -- running
 
-    def _job(self, index: int) -> pipes.DeviceJob:
+    def _create_job(self, index: int) -> pipes.DeviceJob:
+        """Return the first order for a device's process, which has all that it needs to start."""
         config = self.config
+        socket_folder = self.supervisor.socket_folder
         return pipes.DeviceJob(
             index=index,
             config={
@@ -204,160 +234,193 @@ class RealRun:
             seed=self.seed,
             devices=config.devices,
             secret=self.supervisor.secret,
-            socket_folder=str(self.supervisor.socket_folder)
-            if self.supervisor.socket_folder
-            else None,
+            socket_folder=str(socket_folder) if socket_folder else None,
             transport=config.type,
             network=self._network.plain(),
-            reports_storage=index in self._keepers,
+            reports_storage=index in self._restarting_with_storage,
             quiet=self._quiet,
-            is_recorded=self._record is not None or self._is_judged,
+            is_recorded=self._recording is not None or self._has_checks,
             color=supports_color(sys.stdout),
             max_messages=self.limits.messages,
-            rendezvous=self._meeting(),
+            rendezvous=self._rendezvous_options(),
         )
 
-    def _meeting(self) -> pipes.RendezvousOptions | None:
-        """Return the addresses and keys to find the devices on other machines, or None."""
-        if self._here is None:
+    def _rendezvous_options(self) -> pipes.RendezvousOptions | None:
+        """Return the addresses and keys for reaching the other machines, or None without any."""
+        if self._local_device is None:
             return None
-        hosts, index = self._here.hosts, self._here.index
+        hosts = self._local_device.hosts
+        keys = None if hosts.key_folder is None else hosts.read_keys(self._local_device.index)
         return pipes.RendezvousOptions(
             addresses=dict(enumerate(hosts.addresses)),
-            keys=hosts.read_keys(index) if hosts.key_folder is not None else None,
+            keys=keys,
             program_digest=program_digest(self.config),
         )
 
     def go(self) -> Result:
-        """Run to the end, a limit or Ctrl-C, and return the result."""
+        """Run to the end, a limit or Ctrl-C, then record and check the run. Return its result."""
+        interrupted = self._run_processes()
+        self._collect_statistics()
+        ended = self._describe_end(interrupted)
+        outcome = ended.partition(":")[0]  # "limit: 10 seconds" is recorded as "limit"
+
+        write_error = self._save_recording(outcome)
+        if not write_error and self._logs is not None:
+            write_error = self._logs.write_error
+        if write_error:
+            problem = f"it could not be recorded to its end: {write_error}"
+            when = f"after {self.supervisor.elapsed:.1f} seconds"
+            self.failures.append(Failure(None, when, problem))
+        elif self._has_checks and not interrupted:
+            self._check_properties(outcome)
+
+        emulator: Any = self  # a `RealRun` has what a result needs of a `Simulation`
+        return Result(self.config, emulator, ModuleType("exercise"), ended)
+
+    def _run_processes(self) -> bool:
+        """Let the devices run, then stop them. Return whether Ctrl-C interrupted the run."""
         interrupted = False
         with self.supervisor.deferring_interrupts():
             try:
                 self.supervisor.run()
             except KeyboardInterrupt:
                 interrupted = True
-            self.supervisor.stop("interrupted" if interrupted else self.stopped_by or "ended")
-        self._count()
-        ended = self._ended(interrupted)
-        unwritten = self._written(ended.partition(":")[0])
-        unwritten = unwritten or (self._logs.write_error if self._logs else "")
-        if unwritten:
-            problem = f"it could not be recorded to its end: {unwritten}"
-            when = f"after {self.supervisor.elapsed:.1f} seconds"
-            self.failures.append(Failure(None, when, problem))
-        elif self._is_judged and not interrupted:
-            try:
-                self._judge(ended.partition(":")[0])
-            except (UsageError, ReplayDiverged, OSError) as error:
-                if not self.config.uses_default_checks:
-                    raise
-                self._give_up(f"{_NOT_REPEATED}: {error}")
-        emulator: Any = self  # as far as a result is concerned
-        return Result(self.config, emulator, ModuleType("exercise"), ended)
+            if interrupted:
+                self.supervisor.stop("interrupted")
+            else:
+                self.supervisor.stop(self.stopped_by or "ended")
+        return interrupted
 
-    def _written(self, ended: str) -> str:
-        """Write the recording, if one was requested; return an error if it is incomplete."""
-        if self._record is None:
-            return ""
-        file = self._record.file
-        try:
-            if Path(file.name).is_file():  # in the place of the journal
-                file.seek(0)
-                file.truncate()
-            self._write(file, ended)
-            if missing := deleted_file_error(file):
-                return missing
-            self._record.commit()
-        except OSError as error:
-            return error.strerror or str(error)
-        return ""
-
-    def _write(self, file: BinaryIO, ended: str) -> None:
-        """Write the histories of all devices as one recording, or the part of this machine."""
-        supervisor = self.supervisor
-        if self._here is not None:
-            index = self._here.index
-            pieces = supervisor.histories.get((index, 0), [])
-            header = build_header(replace(self.config, real_run=RealRunSchedule([], 0)))
-            write_history_part(file, HistoryPart(index, header, ended, pieces))
-            return
-        merged = GlobalHistory(supervisor.histories, self.config.devices, supervisor.crashes)
-        if missing := merged.truncate_at_missing_send():
-            supervisor.notes.append(f"The recording ends at {missing}")
-        told = RealRunSchedule([life.as_list() for life in merged.incarnations], merged.end_time)
-        write_recording(
-            file, build_header(replace(self.config, real_run=told)), merged.recording_lines(ended)
-        )
-        if problem := merged.find_inconsistency():
-            supervisor.notes.append(f"The recording is out of order: {problem}")
-
-    def _judge(self, ended: str) -> None:
-        """Judge the recording of the run, which is written for that if nobody has asked for one."""
-        if self._record is not None:
-            self._replay(self._record.path)
-            return
-        with temporary_folder() as folder:
-            with (folder / "run.jsonl").open("wb") as file:
-                self._write(file, ended)
-            self._replay(folder / "run.jsonl")
-
-    def _replay(self, path: Path) -> None:
-        """Replay the run in the simulator, to check its properties there."""
-        with contextlib.closing(Recorded(path)) as recorded, suppress_output():
-            config = replace(
-                config_of(recorded.header, self.config.exercises), checks=self.config.checks
-            )
-            with simulated(config, quiet=True, replay=recorded) as made:
-                result = made.go()
-            if (result.violations or self.failures) and self._is_repeated_by(result):
-                self.replay_config = with_recorded_decisions(result.config, recorded)
-                self._order_failures([failure.device for failure in result.failures])
-        self.properties = result.emulator.properties
-        self.observers = [*result.emulator.observers]
-        if result.departure and self.config.uses_default_checks:
-            self._give_up(_NOT_REPEATED)
-        elif result.departure:
-            for guard in result.emulator.properties:
-                guard.mark_inconclusive(_NOT_REPEATED, "--type async")
-            self.supervisor.notes.append(
-                f"The run that was checked differs from the real one: {result.departure}"
-            )
-
-    def _is_repeated_by(self, replay: Result) -> bool:
-        """Return whether a replay has gone as this run has; no process dies in a replay."""
-        failed = [{failure.device for failure in run.failures} for run in (self, replay)]
-        return not replay.departure and replay.ended != "interrupted" and failed[0] == failed[1]
-
-    def _order_failures(self, devices: list[int | None]) -> None:
-        """Put the failures in the order of a replay, and not in that in which they were heard."""
-        known = [*devices, *(failure.device for failure in self.failures)]
-        self.failures.sort(key=lambda failure: known.index(failure.device))
-
-    def _give_up(self, reason: str) -> None:
-        """Note that no promise can be judged."""
-        self.properties = [
-            uncheckable_property(name, reason, "--type async") for name in self.config.promises
-        ]
-
-    def _count(self) -> None:
+    def _collect_statistics(self) -> None:
+        """Sum up the statistics of all processes, including those that a restart has replaced."""
         supervisor = self.supervisor
         for child in (*supervisor.replaced_children, *supervisor.children.values()):
-            dropped = child.stop_report.dropped if child.stop_report is not None else {}
             if child.statistics:
+                dropped = child.stop_report.dropped if child.stop_report is not None else {}
                 self.statistics.add(child.index, child.statistics, dropped)
         self.statistics.elapsed = supervisor.elapsed
         self.statistics.crashes = len(supervisor.crashes)
         self.statistics.restarts = len(supervisor.replaced_children)
 
-    def _ended(self, interrupted: bool) -> str:
+    def _describe_end(self, interrupted: bool) -> str:
+        """Return how the run ended, as the text for `Result.ended`."""
         if interrupted:
             return "interrupted"
         if self.failures:
             return "failed"
-        return {
-            "time": f"limit: {self.limits.time or 0:g} seconds",
-            "messages": f"limit: {self.limits.messages} messages",
-        }.get(self.stopped_by, "done")
+        if self.stopped_by == "time":
+            return f"limit: {self.limits.time or 0:g} seconds"
+        if self.stopped_by == "messages":
+            return f"limit: {self.limits.messages} messages"
+        return "done"
+
+    # -- recording
+
+    def _save_recording(self, outcome: str) -> str:
+        """Write the recording, if one was requested. Return the error, or an empty string."""
+        if self._recording is None:
+            return ""
+        file = self._recording.file
+        try:
+            if Path(file.name).is_file():  # the recording replaces the journal
+                file.seek(0)
+                file.truncate()
+            self._write_histories(file, outcome)
+            if problem := deleted_file_error(file):
+                return problem
+            self._recording.commit()
+        except OSError as error:
+            return error.strerror or str(error)
+        return ""
+
+    def _write_histories(self, file: BinaryIO, outcome: str) -> None:
+        """Write the whole run as a recording, or on one of several machines only its part."""
+        if self._local_device is None:
+            self._write_merged_histories(file, outcome)
+            return
+        index = self._local_device.index
+        first_incarnation = 0
+        records = self.supervisor.histories.get((index, first_incarnation), [])
+        write_history_part(file, HistoryPart(index, self._provisional_header(), outcome, records))
+
+    def _write_merged_histories(self, file: BinaryIO, outcome: str) -> None:
+        """Merge the histories of all devices into one recording, and note any flaws in it."""
+        supervisor = self.supervisor
+        history = GlobalHistory(supervisor.histories, self.config.devices, supervisor.crashes)
+        if missing_send := history.truncate_at_missing_send():
+            supervisor.notes.append(f"The recording ends at {missing_send}")
+        incarnations = [incarnation.as_list() for incarnation in history.incarnations]
+        schedule = RealRunSchedule(incarnations, history.end_time)
+        header = build_header(replace(self.config, real_run=schedule))
+        write_recording(file, header, history.recording_lines(outcome))
+        if problem := history.find_inconsistency():
+            supervisor.notes.append(f"The recording is out of order: {problem}")
+
+    # -- checking
+
+    def _check_properties(self, outcome: str) -> None:
+        """Check the properties on the run's recording, or on a temporary one if it has none."""
+        try:
+            if self._recording is not None:
+                self._check_by_replay(self._recording.path)
+            else:
+                with temporary_folder() as folder:
+                    path = folder / "run.jsonl"
+                    with path.open("wb") as file:
+                        self._write_histories(file, outcome)
+                    self._check_by_replay(path)
+        except (UsageError, ReplayDiverged, OSError) as error:
+            if not self.config.uses_default_checks:
+                raise
+            # Checks that nobody asked for must not turn a finished run into an error.
+            self._mark_promises_uncheckable(f"{_NOT_REPEATED}: {error}")
+
+    def _check_by_replay(self, path: Path) -> None:
+        """Replay a recording of this run in the simulator, and adopt the replay's properties."""
+        with contextlib.closing(Recorded(path)) as recorded, suppress_output():
+            recorded_config = config_of(recorded.header, self.config.exercises)
+            config = replace(recorded_config, checks=self.config.checks)
+            with prepared_in_simulator(config, quiet=True, replay=recorded) as run:
+                replay = run.go()
+            went_wrong = replay.violations or self.failures
+            if went_wrong and self._is_reproduced_by(replay):
+                self.replay_config = with_recorded_decisions(replay.config, recorded)
+                self._sort_failures_like(replay)
+        self.properties = replay.emulator.properties
+        self.observers = list(replay.emulator.observers)
+
+        if not replay.departure:
+            return
+        if self.config.uses_default_checks:
+            self._mark_promises_uncheckable(_NOT_REPEATED)
+            return
+        for guard in self.properties:
+            guard.mark_inconclusive(_NOT_REPEATED, "--type async")
+        self.supervisor.notes.append(
+            f"The run that was checked differs from the real one: {replay.departure}"
+        )
+
+    def _is_reproduced_by(self, replay: Result) -> bool:
+        """Return whether a replay went as this run did, with the same devices failing.
+
+        It may not, because a process that died does not die in the simulator.
+        """
+        if replay.departure or replay.ended == "interrupted":
+            return False
+        failed_here = {failure.device for failure in self.failures}
+        failed_in_replay = {failure.device for failure in replay.failures}
+        return failed_here == failed_in_replay
+
+    def _sort_failures_like(self, replay: Result) -> None:
+        """Put the failures in the order of a replay, not that in which their reports arrived."""
+        device_order = [failure.device for failure in replay.failures + self.failures]
+        self.failures.sort(key=lambda failure: device_order.index(failure.device))
+
+    def _mark_promises_uncheckable(self, reason: str) -> None:
+        """Replace the properties by placeholders that say why no promise could be checked."""
+        self.properties = [
+            uncheckable_property(name, reason, "--type async") for name in self.config.promises
+        ]
 
     # -- after the run
 
@@ -366,7 +429,7 @@ class RealRun:
         self.supervisor.print_results()
 
     def print_statistics(self) -> None:
-        """Print the statistics, and which devices were missing."""
+        """Print the statistics, and the supervisor's notes, such as which devices were missing."""
         for line in (*self.statistics.format_lines(), *self.supervisor.notes):
             print(f"\t{line}")
 
@@ -381,65 +444,77 @@ def prepared_in_processes(
     log: Path | None = None,
     announce: Callable[[RunConfig], object] = lambda config: None,
 ) -> Iterator[RealRun]:
-    """Context manager: create a run in real processes, and end all processes with it.
+    """Context manager: start the processes of a run, and end all of them with the block.
 
-    `here` names the device that runs on this machine, None means all of them; `record` is the file
-    into which the run is written, as one that the simulator runs again; `log` is the folder for
-    what the devices of this machine log.
-    Raises `UsageError` for everything that is wrong with the configuration or the exercise file.
+    - `here` is the device to run on this machine. With None, all devices run here.
+    - `record` is a file to record the run to, in a form that the simulator can replay.
+    - `log` is the folder for the log files of this machine's devices.
+    - `announce` is called with the final configuration once the processes have started.
+
+    Raises `UsageError` for anything that is wrong with the configuration or the exercise file.
     """
     validate_config(config)
     input_limits.check_limit(
         config.devices, input_limits.MAX_PROCESSES, "devices in real processes"
     )
     if config.type == "zeromq":
-        _need_zeromq()
-    config = replace(config, seed=_seed(here) if config.seed is None else config.seed)
-    if (
-        _is_judged(config, here) and not config.uses_default_checks
-    ):  # a property that cannot be made is told before the run
+        _require_zeromq()
+    if config.seed is None:
+        config = replace(config, seed=_choose_seed(here))
+    if _has_checks(config, here) and not config.uses_default_checks:
+        # Load the run once in the simulator, to report a bad property now and not after the run.
         with suppress_output():
             LoadedRun(replace(config, type="async"), Scheduler(Seeded(0)))
+
     with contextlib.ExitStack() as stack:
-        stack.enter_context(_broken_pipes_raise())
-        file = None
+        stack.enter_context(_ignore_sigpipe())
+        recording = None
         if record is not None:
-            file = stack.enter_context(open_recording_for_writing(record))
-        made = RealRun(config, here, quiet, file, None if log is None else LogFileWriter(log))
-        stack.callback(made.supervisor.close)
-        made.supervisor.start()
+            recording = stack.enter_context(open_recording_for_writing(record))
+        logs = None if log is None else LogFileWriter(log)
+        run = RealRun(config, here, quiet, recording, logs)
+        stack.callback(run.supervisor.close)
+        run.supervisor.start()
         announce(config)
-        yield made
+        yield run
 
 
-def _is_judged(config: RunConfig, here: LocalDevice | None) -> bool:
-    """Return whether there are properties to check; unasked, only with all devices here."""
+def _ignore(*arguments: object) -> None:
+    """Do nothing. This is the callback for reports that nobody needs."""
+
+
+def _has_checks(config: RunConfig, local_device: LocalDevice | None) -> bool:
+    """Return whether a run has properties to check.
+
+    The default checks are skipped in a run on several machines, where this one has a single device.
+    """
     if config.uses_default_checks:
-        return here is None and bool(config.promises)
-    return config.checks not in ((), (NO_CHECKS,))
+        return local_device is None and bool(config.promises)
+    return bool(config.checks) and config.checks != (NO_CHECKS,)
 
 
 @contextlib.contextmanager
-def _broken_pipes_raise() -> Iterator[None]:
-    """Context manager: writing to a process that has ended raises an exception."""
-    before = None
-    with contextlib.suppress(ValueError, AttributeError):  # in another thread; on Windows
-        before = signal.signal(signal.SIGPIPE, signal.SIG_IGN)
+def _ignore_sigpipe() -> Iterator[None]:
+    """Within the block, writing to a process that has ended raises instead of killing this one."""
+    previous_handler = None
+    # Only the main thread may set a handler (ValueError), and Windows has no SIGPIPE.
+    with contextlib.suppress(ValueError, AttributeError):
+        previous_handler = signal.signal(signal.SIGPIPE, signal.SIG_IGN)
     try:
         yield
     finally:
-        if before is not None:
-            signal.signal(signal.SIGPIPE, before)
+        if previous_handler is not None:
+            signal.signal(signal.SIGPIPE, previous_handler)
 
 
-def _seed(here: LocalDevice | None) -> int:
-    """Return a random seed; on several machines, the same one computed from the addresses."""
-    if here is None:
+def _choose_seed(local_device: LocalDevice | None) -> int:
+    """Return a random seed. Several machines must agree, so they derive it from their addresses."""
+    if local_device is None:
         return draw_seed()
-    return derive_seed(0, ",".join(here.hosts.addresses)) & 0xFFFFFFFF
+    return derive_seed(0, ",".join(local_device.hosts.addresses)) & _SEED_MASK
 
 
-def _need_zeromq() -> None:
+def _require_zeromq() -> None:
     try:
         import zmq  # noqa: F401
     except ImportError:
@@ -448,10 +523,10 @@ def _need_zeromq() -> None:
         ) from None
 
 
-def _asked(config: RunConfig) -> Network:
-    """Return the network of a run, with latency and FIFO order from the options."""
+def _requested_network(config: RunConfig) -> Network:
+    """Return the scenario of a run, with its ``--latency`` and ``--fifo`` options merged in."""
     network = config.network or Network()
     if config.latency != DEFAULT_LATENCY:
-        low, high = (f"{one}s" for one in config.latency)
-        network = replace(network, latency=Latency("uniform", low=low, high=high))
+        low, high = config.latency
+        network = replace(network, latency=Latency("uniform", low=f"{low}s", high=f"{high}s"))
     return replace(network, fifo=config.fifo or network.fifo)

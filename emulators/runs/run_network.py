@@ -1,4 +1,4 @@
-"""The network of a run: that of its lecture, changed by its options."""
+"""Builds the network of a run: the lecture's network, overridden by the run's own scenario."""
 
 from __future__ import annotations
 
@@ -17,44 +17,57 @@ from emulators.stand_ins.loader import Loader
 
 
 def build_network(config: RunConfig, loader: Loader) -> Network | None:
-    """Return the network of a run: that of the lecture, changed by the options of the run.
+    """Return the lecture's network with the run's overrides, and its Byzantine classes loaded.
 
-    The classes that it names for byzantine devices are loaded; raises `UsageError` for one that
-    cannot be, and for constants of the exercise that make no network.
+    Raises `UsageError` if such a class cannot be loaded, or if the constants of the exercise give
+    an invalid network.
     """
     if config.real_run is not None:
-        return config.network  # a real one has nothing that was not asked for
-    network = _over_that_of_the_lecture(config, loader)
-    if network is not None and config.has_own_clocks:
-        network = replace(without_timing(network) or Network(), delay_self=network.delay_self)
-    if network is None or not any(isinstance(one.kind, str) for one in network.byzantine):
-        return network
-    named = tuple(
-        replace(one, kind=_class_named(one.kind, loader) if one.kind else one.kind)
-        for one in network.byzantine
-    )
-    return replace(network, byzantine=named)
+        return config.network  # real processes ignore the lecture's network
+    network = _merge_with_lecture_network(config, loader)
+    if network is None:
+        return None
+    if config.has_own_clocks:
+        untimed = without_timing(network) or Network()
+        network = replace(untimed, delay_self=network.delay_self)
+    return _load_byzantine_classes(network, loader)
 
 
-def _over_that_of_the_lecture(config: RunConfig, loader: Loader) -> Network | None:
-    def constant(name: str, default: Any) -> Any:
-        found = (vars(module)[name] for module in loader.modules() if name in vars(module))
-        return next(found, default)
+def _merge_with_lecture_network(config: RunConfig, loader: Loader) -> Network | None:
+    """Return the lecture's network, overridden by whatever the configuration sets."""
+
+    def read_constant(name: str, default: Any) -> Any:
+        for module in loader.modules():
+            if name in vars(module):
+                return vars(module)[name]
+        return default
 
     lecture = current_course().get(config.lecture, Lecture())
-    own = dict(lecture.network(constant)) if lecture.network else {}
-    if config.latency != DEFAULT_LATENCY:  # the one of the command line
-        own.pop("latency", None)
-    if not own:
+    lecture_table = dict(lecture.network(read_constant)) if lecture.network else {}
+    if config.latency != DEFAULT_LATENCY:  # --latency takes precedence
+        lecture_table.pop("latency", None)
+    if not lecture_table:
         return config.network
-    asked = {} if config.network is None else config.network.as_overrides(own)
-    return Network.parse({**own, **asked}, f"the network of {lecture}")
+    overrides = {} if config.network is None else config.network.as_overrides(lecture_table)
+    return Network.parse(lecture_table | overrides, f"the network of {lecture}")
 
 
-def _class_named(name: Any, loader: Loader) -> Any:
+def _load_byzantine_classes(network: Network, loader: Loader) -> Network:
+    """Return a network whose Byzantine entries hold classes in place of the names of classes."""
+    if not any(isinstance(entry.kind, str) for entry in network.byzantine):
+        return network
+    entries = []
+    for entry in network.byzantine:
+        # `kind` is empty for a built-in behavior, and may be a class already.
+        if entry.kind and not isinstance(entry.kind, type):
+            entries.append(replace(entry, kind=_load_class(entry.kind, loader)))
+        else:
+            entries.append(entry)
+    return replace(network, byzantine=tuple(entries))
+
+
+def _load_class(name: str, loader: Loader) -> type:
     """Load the class that ``module:Class`` names, from an exercise file or an installed module."""
-    if isinstance(name, type):
-        return name
     module_name, _, class_name = name.partition(":")
     try:
         if (loader.folder / f"{module_name}.py").is_file():
@@ -63,12 +76,12 @@ def _class_named(name: Any, loader: Loader) -> Any:
             module = importlib.import_module(module_name)
     except (Exception, SystemExit) as error:
         raise UsageError(f"[[byzantine]] {name} cannot be loaded: {describe(error)}") from None
-    kind = getattr(module, class_name, None)
-    if not isinstance(kind, type):
-        classes = [known for known, value in vars(module).items() if isinstance(value, type)]
-        hint = closest_match(class_name, classes)
-        raise UsageError(
-            f"[[byzantine]] {name}: there is no class {class_name}"
-            + (f"; did you mean {hint}?" if hint else "")
-        )
-    return kind
+
+    loaded_class = getattr(module, class_name, None)
+    if isinstance(loaded_class, type):
+        return loaded_class
+    class_names = [key for key, value in vars(module).items() if isinstance(value, type)]
+    message = f"[[byzantine]] {name}: there is no class {class_name}"
+    if suggestion := closest_match(class_name, class_names):
+        message += f"; did you mean {suggestion}?"
+    raise UsageError(message)

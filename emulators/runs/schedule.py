@@ -1,4 +1,8 @@
-"""Schedules: what decides when things happen in a run. Each builds its emulator and scheduler."""
+"""The four ways to decide when things happen in a run.
+
+Each schedule creates an emulator and a scheduler that belong together. `RunConfig.schedule` picks
+one. All but the ordinary schedule import their timing only when it is used, to keep the start fast.
+"""
 
 from __future__ import annotations
 
@@ -19,37 +23,38 @@ if TYPE_CHECKING:
 
 EmulatorFactory = Callable[..., Simulation]
 SIMULATED_TYPES = ("sync", "async", "stepping")
-"""Types of networks that are simulated."""
+"""The types of network that are simulated, as opposed to run in real processes."""
 
 
-def emulator_class(kind: str) -> type[Simulation]:
-    """Return the emulator of a type of network. Most runs need none that steps."""
-    if kind != "stepping":
-        return {"sync": SyncEmulator, "async": AsyncEmulator}[kind]
-    from emulators.simulation.stepping_emulator import SteppingEmulator
+def emulator_class(network_type: str) -> type[Simulation]:
+    """Return the emulator class for a simulated type of network."""
+    if network_type == "stepping":
+        # Imported here, because most runs do not step.
+        from emulators.simulation.stepping_emulator import SteppingEmulator
 
-    return SteppingEmulator
+        return SteppingEmulator
+    return {"sync": SyncEmulator, "async": AsyncEmulator}[network_type]
 
 
 class RunSchedule(Protocol):
-    """Interface of a schedule."""
+    """Creates the emulator and the scheduler for one way of timing a run."""
 
-    def emulator_factory(self, kind: str) -> EmulatorFactory:
-        """Return the constructor of an emulator with its timing, for a type of network."""
+    def emulator_factory(self, network_type: str) -> EmulatorFactory:
+        """Return the constructor of an emulator with this schedule's timing."""
 
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:
-        """Return a new scheduler."""
+        """Return a new scheduler that takes its decisions from `choices`."""
 
 
 class TimedSchedule:
-    """The usual schedule: one virtual clock, and perhaps the faults of an `attack`."""
+    """The ordinary schedule: one virtual clock, optionally with the faults of an `attack`."""
 
     def __init__(self, attack: Attack | None) -> None:
         self._attack = attack
 
-    def emulator_factory(self, kind: str) -> EmulatorFactory:
+    def emulator_factory(self, network_type: str) -> EmulatorFactory:
         """Return the constructor of the ordinary emulator."""
-        return partial(emulator_class(kind), attack=self._attack)
+        return partial(emulator_class(network_type), attack=self._attack)
 
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a scheduler on virtual time."""
@@ -62,7 +67,7 @@ class UntimedSchedule:
     def __init__(self, plan: ScheduleOptions) -> None:
         self._plan = plan
 
-    def emulator_factory(self, kind: str) -> EmulatorFactory:
+    def emulator_factory(self, network_type: str) -> EmulatorFactory:
         """Return the constructor of an emulator without time."""
         from emulators.simulation.timing.untimed import create_untimed_emulator
 
@@ -81,11 +86,11 @@ class OwnClocksSchedule:
     def __init__(self, steps: tuple[AttackStep, ...]) -> None:
         self._steps = steps
 
-    def emulator_factory(self, kind: str) -> EmulatorFactory:
+    def emulator_factory(self, network_type: str) -> EmulatorFactory:
         """Return the constructor of an emulator that follows the steps."""
         from emulators.simulation.timing.own_clocks import StepTiming
 
-        return partial(emulator_class(kind), timing=partial(StepTiming, steps=self._steps))
+        return partial(emulator_class(network_type), timing=partial(StepTiming, steps=self._steps))
 
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a scheduler with a clock for each device."""
@@ -96,16 +101,18 @@ class OwnClocksSchedule:
 
 @dataclass(frozen=True)
 class RealRunSchedule:
-    """The schedule of a recorded real run: when its devices started and crashed, and its end."""
+    """The schedule that repeats a recorded run in real processes."""
 
     incarnations: list[list[Any]]
+    """When each device started and crashed, in the form that a recording's header stores."""
     end: int
+    """The time at which the run ended, in ticks."""
 
-    def emulator_factory(self, kind: str) -> EmulatorFactory:
+    def emulator_factory(self, network_type: str) -> EmulatorFactory:
         """Return the constructor of an emulator that repeats the real run."""
         from emulators.processes.replay_in_simulator import make_replay_emulator
 
-        return partial(make_replay_emulator, in_steps=kind == "stepping")
+        return partial(make_replay_emulator, in_steps=network_type == "stepping")
 
     def create_scheduler(self, choices: DecisionSource) -> Scheduler:
         """Return a scheduler whose virtual time repeats the real one."""

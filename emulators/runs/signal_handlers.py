@@ -1,4 +1,4 @@
-"""Signals during a run: Ctrl-C, Ctrl-Z, `kill`, and a terminal that is closed."""
+"""Handles signals during a run: Ctrl-C, Ctrl-Z, `kill`, and the closing of the terminal."""
 
 from __future__ import annotations
 
@@ -6,52 +6,55 @@ import contextlib
 import os
 import signal
 from collections.abc import Callable, Iterator, Mapping
+from types import FrameType
 from typing import Any
 
 from emulators.runs.stuck_code import ActiveRun
 from emulators.simulation import watchdog
 
 TERMINATION_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP")
-"""Signals that end a run in good order: Ctrl-C, `kill`, a terminal that is closed."""
+"""The signals that end a run cleanly: Ctrl-C, `kill`, and the closing of the terminal."""
 
 
 @contextlib.contextmanager
 def interruptible(made: ActiveRun) -> Iterator[None]:
-    """Context manager: Ctrl-C ends the run, even if student code catches all exceptions."""
+    """Within the block, Ctrl-C ends the run `made`, even if student code catches all exceptions."""
 
-    def interrupt(number: int, frame: Any) -> None:
+    def interrupt(number: int, frame: FrameType | None) -> None:
         made.emulator.scheduler.stop("interrupted")
-        recorder = getattr(made, "recorder", None)
+        recorder = getattr(made, "recorder", None)  # a stepped run has none
+        # A recorder that is in the middle of writing postpones the interrupt until it is done.
         if recorder is None or recorder.interrupt():
             raise KeyboardInterrupt
 
-    with handle_signals(
-        {**dict.fromkeys(TERMINATION_SIGNALS, interrupt), "SIGTSTP": suspend_process}
-    ):
+    handlers = dict.fromkeys(TERMINATION_SIGNALS, interrupt) | {"SIGTSTP": suspend_process}
+    with handle_signals(handlers):
         yield
 
 
 @contextlib.contextmanager
 def handle_signals(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterator[None]:
-    """Context manager: call functions for signals such as SIGINT; keep those that `nohup`
-    ignores.
+    """Install signal handlers for the duration of the block. The keys are names such as "SIGINT".
+
+    Signals that the platform lacks are skipped, and SIGHUP stays ignored under `nohup`.
     """
-    before: dict[int, Any] = {}
-    with contextlib.suppress(ValueError):  # not in the main thread
+    previous_handlers: dict[int, Any] = {}
+    with contextlib.suppress(ValueError):  # only the main thread may install handlers
         for name, handler in handlers.items():
-            if (number := getattr(signal, name, None)) is None:
+            number = getattr(signal, name, None)
+            if number is None:
                 continue
             is_nohup = name == "SIGHUP" and signal.getsignal(number) == signal.SIG_IGN
             if not is_nohup:
-                before[number] = signal.signal(number, handler)
+                previous_handlers[number] = signal.signal(number, handler)
     try:
         yield
     finally:
-        for number, handler in before.items():
+        for number, handler in previous_handlers.items():
             signal.signal(number, handler)
 
 
-def suspend_process(number: int, frame: Any) -> None:
-    """Suspend this process, as Ctrl-Z does, and tell the watchdog."""
+def suspend_process(number: int, frame: FrameType | None) -> None:
+    """Handle Ctrl-Z: stop this process, without the watchdog taking the pause for a hang."""
     watchdog.suspend_alarm()
     os.kill(os.getpid(), signal.SIGSTOP)

@@ -1,4 +1,9 @@
-"""The final message about student code that cannot be interrupted, before the process ends."""
+"""Prints a last report when student code loops forever and cannot be interrupted.
+
+The watchdog normally ends an endless loop with an exception. If the code catches that too, the only
+way out is to end the process. Just before, the watchdog's thread calls a handler from this module.
+The stuck code is still running at that point, so whatever it prints is kept out of the report.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +26,7 @@ ENDLESS_LOOP_HINT = "make sure that the loop ends, and do not catch every except
 
 
 class ActiveRun(Protocol):
-    """Interface of a run that may have to be ended: an ordinary or a stepped one."""
+    """A run in progress, ordinary or stepped, that may have to be ended early."""
 
     @property
     def emulator(self) -> Simulation:
@@ -32,54 +37,61 @@ class ActiveRun(Protocol):
 
 
 def describe_stuck_code(place: SourceLocation) -> str:
-    """Return in words that the code at a place cannot be interrupted."""
+    """Return a phrase saying that the code at this line cannot be interrupted."""
     return f"the code at {place} does not end and cannot be interrupted"
 
 
 def print_stuck_code(place: SourceLocation) -> None:
-    """Print that the code at a place does not end, with its line and a hint."""
+    """Print that the code at this line does not end, with its source and a hint."""
     print(
-        f"The run cannot continue: {describe_stuck_code(place)}\n      {place.source}\n  try: {ENDLESS_LOOP_HINT}",
+        f"The run cannot continue: {describe_stuck_code(place)}\n"
+        f"      {place.source}\n"
+        f"  try: {ENDLESS_LOOP_HINT}",
         file=sys.stderr,
     )
 
 
 @contextlib.contextmanager
 def on_stuck_code(say: Callable[[SourceLocation], object]) -> Iterator[None]:
-    """Context manager: call `say` if the watchdog cannot interrupt student code.
+    """Within the block, call `say` with the line of any code that the watchdog cannot interrupt.
 
     `say` prints to the streams that were in use when the block began, not into a later capture.
     """
-    streams = sys.stdout, sys.stderr
+    original_stdout = sys.stdout
+    original_stderr = sys.stderr
 
-    def speak(place: SourceLocation) -> None:
-        sys.stdout, sys.stderr = map(SingleThreadOutput, streams)
-        say(place)
+    def report(location: SourceLocation) -> None:
+        sys.stdout = SingleThreadOutput(original_stdout)
+        sys.stderr = SingleThreadOutput(original_stderr)
+        say(location)
 
-    before, watchdog.on_unresponsive = watchdog.on_unresponsive, speak
+    previous_handler = watchdog.on_unresponsive
+    watchdog.on_unresponsive = report
     try:
         yield
     finally:
-        watchdog.on_unresponsive = before
+        watchdog.on_unresponsive = previous_handler
 
 
 class SingleThreadOutput(io.TextIOBase):
-    """Output stream that accepts text of one thread and discards that of all others.
+    """A stream that passes on the text of the thread that created it, and discards all other text.
 
-    It is kept until the process ends. The stuck code may be in the middle of a `print` when the
-    stream is replaced, and `print` does not keep it alive: to free it would crash Python.
+    Instances are kept until the process ends. The stuck code may be in the middle of a `print` when
+    its stream is replaced. `print` holds no reference to it, so freeing it would crash Python.
     """
 
-    _kept: ClassVar[list[SingleThreadOutput]] = []
+    _keep_alive: ClassVar[list[SingleThreadOutput]] = []
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
-        self._thread = get_ident()
-        self._kept.append(self)
+        self._owner_thread = get_ident()
+        self._keep_alive.append(self)
 
     def write(self, text: str) -> int:
-        """Write the text if this is the right thread."""
-        return self._stream.write(text) if get_ident() == self._thread else len(text)
+        """Write the text if it comes from the thread that owns the stream, and else drop it."""
+        if get_ident() != self._owner_thread:
+            return len(text)
+        return self._stream.write(text)
 
     def isatty(self) -> bool:
         """Return whether the stream is a terminal."""
@@ -92,20 +104,21 @@ class SingleThreadOutput(io.TextIOBase):
 
 @contextlib.contextmanager
 def redirect_output(stream: TextIO) -> Iterator[None]:
-    """Context manager: redirect standard output. What stuck code prints is still discarded."""
+    """Like `contextlib.redirect_stdout`, but keep discarding the output of any stuck code."""
     is_stuck = isinstance(sys.stdout, SingleThreadOutput)
     with contextlib.redirect_stdout(SingleThreadOutput(stream) if is_stuck else stream):
         yield
     stream.flush()
 
 
-def _hopeless(made: ActiveRun, place: SourceLocation) -> Failure:
-    task = made.emulator.scheduler.current
+def _stuck_code_failure(emulator: Simulation, location: SourceLocation) -> Failure:
+    """Return the failure for an endless loop at this line, blamed on the running device, if any."""
+    owner = getattr(emulator.scheduler.current, "owner", None)
     return Failure(
-        device=getattr(getattr(task, "owner", None), "index", None),
-        when=made.emulator.describe_time(),
+        device=getattr(owner, "index", None),
+        when=emulator.describe_time(),
         problem=f"{Unresponsive()}, and it cannot be interrupted",
-        place=place,
+        place=location,
         hint=ENDLESS_LOOP_HINT,
     )
 
@@ -113,13 +126,14 @@ def _hopeless(made: ActiveRun, place: SourceLocation) -> Failure:
 def finish_if_stuck(
     made: ActiveRun, finish: Callable[[Result], object]
 ) -> contextlib.AbstractContextManager[None]:
-    """Context manager: if student code cannot be interrupted, `finish` with the result so far.
+    """Return a context manager that reports the run `made` if its code cannot be interrupted.
 
-    The watchdog calls that from its own thread, and then ends the process.
+    In that case the watchdog's thread adds a failure to the run, calls `finish` with the result so
+    far, and ends the process.
     """
 
-    def speak(place: SourceLocation) -> None:
-        made.emulator.diagnostics.report(_hopeless(made, place))
+    def report_and_finish(location: SourceLocation) -> None:
+        made.emulator.diagnostics.report(_stuck_code_failure(made.emulator, location))
         finish(made.result())
 
-    return on_stuck_code(speak)
+    return on_stuck_code(report_and_finish)

@@ -1,4 +1,4 @@
-"""Runs that cannot show what their user expects, by what the lecture says about the algorithm."""
+"""Warnings for runs that cannot work, given what the lecture declares about the algorithm."""
 
 from __future__ import annotations
 
@@ -10,25 +10,27 @@ from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig, exercise_file
 
 
 def describe_role_only(config: RunConfig) -> str:
-    """Return in words that the class of a run is a role and what to run, or an empty text."""
+    """If the chosen class is only one role of a system, return advice on what to run instead.
+
+    Otherwise return an empty string.
+    """
     lecture = current_course().get(config.lecture, Lecture())
     try:
         path = exercise_file(config)
-        whole = roles_in(lecture, path).get(config.algorithm)
-    except (OSError, SyntaxError, ValueError, UsageError):  # said when it is loaded
+        system = roles_in(lecture, path).get(config.algorithm)
+    except (OSError, SyntaxError, ValueError, UsageError):  # reported when the file is loaded
         return ""
-    if whole is None:
+    if system is None:
         return ""
-    is_given = whole in role_tables(path) or config.algorithm in lecture.algorithms[whole].roles
-    return f"a role: run {whole if is_given else f'the class that creates it, as {whole} does'}"
+    if system in role_tables(path) or config.algorithm in lecture.algorithms[system].roles:
+        return f"a role: run {system}"
+    return f"a role: run the class that creates it, as {system} does"
 
 
 def describe_missing_rounds(config: RunConfig) -> str:
-    """Return in words that a run has no rounds although its algorithm needs them, or ""."""
+    """Return a warning if the algorithm needs rounds and the run has none, or an empty string."""
     algorithms = current_course().get(config.lecture, Lecture()).algorithms
-    if (
-        config.type in ("async", *REAL_PROCESS_TYPES)
-        and algorithms.get(config.algorithm, Algorithm()).in_rounds
-    ):
+    needs_rounds = algorithms.get(config.algorithm, Algorithm()).in_rounds
+    if needs_rounds and config.type in ("async", *REAL_PROCESS_TYPES):
         return f"{config.algorithm} needs --type sync: it is correct only in a network with rounds"
     return ""

@@ -1,4 +1,8 @@
-"""What a run has done to an algorithm that the algorithm is not declared to survive."""
+"""Finds the faults in a run that its algorithm is not meant to survive.
+
+A violation under such a fault may be no bug, so the verdict mentions the fault. For faults that the
+algorithm does survive, but only within bounds, see `assumptions`.
+"""
 
 from __future__ import annotations
 
@@ -12,101 +16,154 @@ from emulators.runs.config import RunConfig
 from emulators.scenarios.fault_kinds import FAULT_BY_ATTACK, FAULT_BY_EVENT, FAULT_KINDS
 from emulators.scenarios.network import Network
 
-if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+if TYPE_CHECKING:  # not imported at run time, so that an ordinary run starts faster
     from emulators.scenarios.actions import Action
+    from emulators.scenarios.attack import Attack
 
 
 def describe_untolerated_faults(
     config: RunConfig, statistics: Statistics, liars: Collection[int], too_late: Iterable[str] = ()
 ) -> str:
-    """Return in words under which conditions of a run nothing is promised, or an empty text.
+    """Return a note on the conditions of a run under which nothing is promised, or "".
 
-    `too_late` are the kinds of events that began only after the run had gone wrong.
+    `liars` are the Byzantine devices. `too_late` are the kinds of events that first happened after
+    the run had already gone wrong, and so cannot be to blame.
     """
     if config.lecture == NO_LECTURE:
         return ""
-    declared, actions = config.declared_algorithm, {action.kind for action in config.actions}
-    happened = {*_faults(config, statistics), *(["byzantine"] if liars else [])}
-    happened |= {*_faults_of_attack(config, statistics, liars)}
-    late = {FAULT_BY_EVENT[kind].name for kind in too_late if kind in FAULT_BY_EVENT}
-    late.discard("byzantine")  # a liar may have lied before without changing a message
-    happened = (happened | actions & {"timeout"}) - {*(declared.survives or ()), *late}
+    declared = config.declared_algorithm
+    late_faults = {FAULT_BY_EVENT[kind].name for kind in too_late if kind in FAULT_BY_EVENT}
+    late_faults.discard("byzantine")  # a device may have lied earlier without changing a message
+    untolerated = _faults_in_run(config, statistics, liars) - late_faults
+    untolerated -= set(declared.survives or ())
     if not _needs_timely_messages(declared):
-        happened.discard("timeout")
-    words = [kind.label for name, kind in FAULT_KINDS.items() if name in happened]
-    parts = [f"is not meant to survive {listed(words)}"] if words else []
-    in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
-    if declared.in_rounds and (not in_rounds or "swap" in actions):
-        parts.append("is meant for rounds only (--type sync)")
-    return f"{config.algorithm} {', and '.join(parts)}" if parts else ""
+        untolerated.discard("timeout")
+
+    phrases = []
+    labels = [fault.label for name, fault in FAULT_KINDS.items() if name in untolerated]
+    if labels:
+        phrases.append(f"is not meant to survive {listed(labels)}")
+    has_swapped_timing = any(action.kind == "swap" for action in config.actions)
+    if declared.in_rounds and (has_swapped_timing or not config.starts_in_rounds):
+        phrases.append("is meant for rounds only (--type sync)")
+    if not phrases:
+        return ""
+    return f"{config.algorithm} {', and '.join(phrases)}"
 
 
 def describe_untolerated_action(config: RunConfig, action: Action) -> str:
-    """Return in words that an action is outside the model of an algorithm, or an empty text."""
-    if config.lecture == NO_LECTURE or not action.fault_name:
+    """Return a warning if an action is a fault that the algorithm need not survive, or else ""."""
+    fault_name = action.fault_name
+    if config.lecture == NO_LECTURE or not fault_name:
         return ""
-    declared, name = config.declared_algorithm, action.fault_name
-    is_beyond = name not in (declared.survives or ())
-    if name == "timeout":
-        is_beyond = _needs_timely_messages(declared)
-    return f"{config.algorithm} is not meant to survive {FAULT_KINDS[name].label}" * is_beyond
+    declared = config.declared_algorithm
+    if fault_name == "timeout":
+        is_tolerated = not _needs_timely_messages(declared)
+    else:
+        is_tolerated = fault_name in (declared.survives or ())
+    if is_tolerated:
+        return ""
+    return f"{config.algorithm} is not meant to survive {FAULT_KINDS[fault_name].label}"
 
 
 def _needs_timely_messages(declared: Algorithm) -> bool:
-    """Return whether no message may be late; any other bound is among `broken_assumptions`."""
+    """Return whether an algorithm tolerates no delay at all. `assumptions` checks other bounds."""
     return declared.in_rounds or "delay" not in (declared.survives or ())
 
 
-def _faults(config: RunConfig, counted: Statistics) -> Iterator[str]:
-    """Return the faults that were asked for, and have happened.
+def _faults_in_run(
+    config: RunConfig, statistics: Statistics, byzantine_devices: Collection[int]
+) -> set[str]:
+    """Return the names of the faults that a run had, from its scenario, its user or its attack.
 
-    Those of a lecture's own network are what its algorithms are made for.
+    The faults of the lecture's own network do not count, since its algorithms are made for them.
     """
-    network, plan = config.network or Network(), config.plan
-    links, actions = network.links, {action.fault_name for action in config.actions}
-    loses = (
-        network.loss
-        or (plan and plan.losses)
-        or "loss" in actions
-        or any(link.loss for link in links)
-    )
-    doubles = network.duplicate or (plan and plan.duplicates) or "duplicate" in actions
-    crashes = network.crashes or (plan and plan.crashes) or "crash" in actions
-    is_slow = network.latency or "delay" in actions or any(link.latency for link in links)
-    found = {
-        "loss": counted.lost and loses,
-        "duplicate": counted.duplicated and (doubles or any(link.duplicate for link in links)),
-        "delay": counted.rounds and (is_slow or network.pauses),
-        "partition": "partition" in actions or (counted.partitions and network.partitions),
-        "crash": counted.crashes and crashes,
-        "restart": counted.restarts
-        and (crashes or (plan and plan.restarts) or "restart" in actions),
-        "byzantine": counted.corrupted,
+    requested = _requested_faults(config)
+    user_faults = {action.fault_name for action in config.actions}
+    # A fault that was requested counts only if the statistics show that it had a chance to matter.
+    counts = {
+        "loss": statistics.lost,
+        "duplicate": statistics.duplicated,
+        "delay": statistics.rounds,  # a delay is a fault only in a network with rounds
+        "partition": statistics.partitions,
+        "crash": statistics.crashes,
+        "restart": statistics.restarts,
     }
-    return (fault for fault, has_happened in found.items() if has_happened)
+    faults = {name for name, count in counts.items() if count and name in requested}
+    if "partition" in user_faults:
+        faults.add("partition")
+    if any(action.kind == "timeout" for action in config.actions):
+        faults.add("timeout")
+    if byzantine_devices or statistics.corrupted:
+        faults.add("byzantine")
+    if config.attack is not None:
+        faults.update(_faults_in_attack(config.attack, byzantine_devices))
+        if config.has_own_clocks:
+            faults.update(_faults_with_own_clocks(config, statistics))
+    return faults
 
 
-def _faults_of_attack(
-    config: RunConfig, counted: Statistics, liars: Collection[int]
-) -> Iterator[str]:
-    """Return the faults of an adversary. What it does to the messages of a liar is a lie."""
-    if config.attack is None:
-        return
-    for place, fault in enumerate(faults := config.attack.faults):
-        if fault.kind == "crash":
-            back = (later.device for later in faults[place:] if later.kind == "restart")
-            yield "crash" if fault.lasts is None and fault.device not in back else "restart"
-        elif FAULT_BY_ATTACK[fault.kind].is_always_allowed:
-            continue
-        elif fault.message is None or fault.message.sender not in liars:
-            yield FAULT_BY_ATTACK[fault.kind].name
-    if config.has_own_clocks:  # such a run may end before a device is back
-        may_return = "restart" in (config.declared_algorithm.survives or ())
-        found = {
-            "delay": True,
-            "loss": counted.lost and not counted.crashes,
-            "duplicate": counted.duplicated,
-            "crash": counted.crashes > counted.restarts and not may_return,
-            "restart": counted.restarts,
+def _requested_faults(config: RunConfig) -> set[str]:
+    """Return the names of the faults that the user's actions, the scenario or the plan allow."""
+    requested = {action.fault_name for action in config.actions}
+    requested.update(_faults_in_scenario(config.network or Network()))
+    plan = config.plan
+    if plan is not None:
+        budgets = {
+            "loss": plan.losses,
+            "duplicate": plan.duplicates,
+            "crash": plan.crashes,
+            "restart": plan.restarts,
         }
-        yield from (fault for fault, has_happened in found.items() if has_happened)
+        requested.update(name for name, budget in budgets.items() if budget)
+    if "crash" in requested:  # a crashed device may come back
+        requested.add("restart")
+    return requested
+
+
+def _faults_in_scenario(network: Network) -> Iterator[str]:
+    """Yield the names of the faults that a scenario sets, for the whole network or for a link."""
+    if network.loss or any(link.loss for link in network.links):
+        yield "loss"
+    if network.duplicate or any(link.duplicate for link in network.links):
+        yield "duplicate"
+    if network.latency or network.pauses or any(link.latency for link in network.links):
+        yield "delay"
+    if network.partitions:
+        yield "partition"
+    if network.crashes:
+        yield "crash"
+
+
+def _faults_in_attack(attack: Attack, byzantine_devices: Collection[int]) -> Iterator[str]:
+    """Yield the name of each fault that an adversary injected.
+
+    Tampering with the messages of a Byzantine device is part of its behavior, and does not count.
+    """
+    for position, fault in enumerate(attack.faults):
+        if fault.kind == "crash":
+            restarts_later = any(
+                later.kind == "restart" and later.device == fault.device
+                for later in attack.faults[position:]
+            )
+            yield "restart" if fault.lasts is not None or restarts_later else "crash"
+            continue
+        fault_kind = FAULT_BY_ATTACK[fault.kind]
+        is_byzantine = fault.message is not None and fault.message.sender in byzantine_devices
+        if not fault_kind.is_always_allowed and not is_byzantine:
+            yield fault_kind.name
+
+
+def _faults_with_own_clocks(config: RunConfig, statistics: Statistics) -> Iterator[str]:
+    """Yield the names of the faults of a run in which each device has its own clock."""
+    yield "delay"
+    if statistics.lost and not statistics.crashes:
+        yield "loss"
+    if statistics.duplicated:
+        yield "duplicate"
+    # Such a run may end before a device is back, so that a restart looks like a lasting crash.
+    may_restart = "restart" in (config.declared_algorithm.survives or ())
+    if statistics.crashes > statistics.restarts and not may_restart:
+        yield "crash"
+    if statistics.restarts:
+        yield "restart"

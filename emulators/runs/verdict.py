@@ -1,11 +1,15 @@
-"""Verdict of a run: how it ended, and what its properties have found, in one sentence.
+"""Sums up a run in one sentence: how it ended, and what its properties found.
 
-The terminal, JSON, the window, the page and the site only show it.
+The terminal, the JSON output, the window, the exported page and the website all show this verdict,
+and none of them forms its own. Start with `verdict_of`.
+
+The headline names the problem that is most likely to have caused the others. In order, these are an
+interruption, a diverged replay, a violation stored in the recording, an unfinished part of the
+exercise, a failure, a deadlock, and a violated property. Everything else goes into the notes.
 """
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
@@ -13,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.errors import DEADLOCK_PROBLEM, UsageError
 from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.course.unfinished import UNTOUCHED, open_parts
+from emulators.events.model import as_event
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.fault_log import FaultLog, FaultSummary
 from emulators.properties.property_verdict import (
@@ -32,31 +37,34 @@ from emulators.runs.untolerated_faults import describe_untolerated_faults
 if TYPE_CHECKING:
     from emulators.runs.prepared_run import Result
 
-_OPTIONS_OF_LIMITS = {
+_LIMIT_OPTIONS = {
     "rounds": "--max-rounds",
     "virtual": "--max-time",
     "seconds": "--max-time",
     "messages": "--max-messages",
 }
+"""The option that changes a limit, by the first word of its unit in `Result.ended`."""
+_NOT_FINISHED = "Not finished"
 CLIENTS_OFF_REASON = "the automatic clients were switched off"
 
 
 @dataclass(frozen=True)
 class RunVerdict:
-    """The verdict of a run: a `headline`, and `notes` on what it rests on.
-
-    Its `tone` is `GOOD` only if something was judged and all holds. `outcome_text` is the part of the
-    headline that says how the run has ended, if it has one. `setback_notes` are those of the notes that
-    name losses, crashes and liars, and `assumption_note` is the one on assumptions that actions broke.
-    """
+    """The verdict of a run. `str(verdict)` joins the headline and the notes into one sentence."""
 
     tone: str
+    """`GOOD`, `BAD` or `OPEN`. It is `GOOD` only if something was checked and everything holds."""
     headline: str
     notes: Sequence[str] = ()
+    """Phrases that support or qualify the headline."""
     judgements: Sequence[PropertyVerdict] = ()
+    """The verdict of each property."""
     outcome_text: str = ""
+    """A short form of how the run ended, such as "Finished", if the headline says that."""
     setback_notes: Sequence[str] = ()
+    """Those of the notes that name lost messages, crashes and Byzantine devices."""
     assumption_note: str = ""
+    """The note on the assumptions that the user's actions broke, if there is one."""
 
     def __str__(self) -> str:
         if not self.notes:
@@ -65,307 +73,487 @@ class RunVerdict:
         return f"{self.headline}{separator}{'; '.join(self.notes)}"
 
     def as_dict(self) -> dict[str, Any]:
-        """Return the verdict, without its judgements, as a dictionary for JSON."""
+        """Return the tone and the sentence as a dictionary for JSON."""
         return {"tone": self.tone, "text": str(self)}
 
 
 def verdict_of(result: Result) -> RunVerdict:
-    """Return the verdict of a run that is over, with the assumptions that actions have broken."""
-    verdict = _plain_verdict(result)
+    """Return the verdict of a run that is over.
+
+    If the user acted in the run, it also names their open requests and the assumptions they broke.
+    """
+    verdict = _base_verdict(result)
     if not result.config.actions or result.todos or result.departure:
         return verdict
     from emulators.runs.assumptions import describe_broken_assumptions
 
     verdict = _with_open_requests(verdict, result)
-    broken = describe_broken_assumptions(result.config, result.emulator, verdict.tone == BAD)
-    return (
-        replace(verdict, notes=[*verdict.notes, broken], assumption_note=broken)
-        if broken
-        else verdict
-    )
+    note = describe_broken_assumptions(result.config, result.emulator, verdict.tone == BAD)
+    if not note:
+        return verdict
+    return replace(verdict, notes=[*verdict.notes, note], assumption_note=note)
 
 
 def _with_open_requests(verdict: RunVerdict, result: Result) -> RunVerdict:
-    """Return a verdict that is not good while a device has not done what it was asked to."""
-    left = (
-        [] if _is_cut(result) or result.ended == "interrupted" else result.emulator.open_requests()
-    )
-    notes = [f"device {index} has not finished your request to {words}" for index, words in left]
-    if not notes or verdict.tone == BAD or verdict.headline.startswith("Blocked"):
+    """Add a note for each request of the user that is unfinished. Such a run is not `GOOD`."""
+    notes = []
+    if not _is_cut_short(result) and result.ended != "interrupted":
+        notes = [
+            f"device {index} has not finished your request to {task}"
+            for index, task in result.emulator.open_requests()
+        ]
+    has_worse_problem = verdict.tone == BAD or verdict.headline.startswith("Blocked")
+    if not notes or has_worse_problem:
         return replace(verdict, notes=[*verdict.notes, *notes])
-    headline = verdict.headline.replace("Finished", "Not finished", 1)
-    ending = verdict.outcome_text.replace("Finished", "Not finished", 1)
     return replace(
-        verdict, tone=OPEN, headline=headline, outcome_text=ending, notes=[*notes, *verdict.notes]
+        verdict,
+        tone=OPEN,
+        headline=verdict.headline.replace("Finished", _NOT_FINISHED, 1),
+        outcome_text=verdict.outcome_text.replace("Finished", _NOT_FINISHED, 1),
+        notes=[*notes, *verdict.notes],
     )
 
 
-def _plain_verdict(result: Result) -> RunVerdict:
-    """Return first what is the cause of the rest: a missing part, a failure, a violation."""
-    config, todos = result.config, _todos(result)
+def _base_verdict(result: Result) -> RunVerdict:
+    """Return a verdict whose headline is the problem that most likely caused the others."""
+    todos = _unfinished_parts(result)
     judgements = judgements_of(result, todos)
-    violated = _violated(judgements)
-    names = listed(found.name for found in violated if found.name != "deadlock")
-    also = [f"violated: {names}"] if names else []
+    violated = _violated_properties(judgements)
+    violation_notes = _list_violations(violated)
+
     if result.ended == "interrupted":
         headline = "Interrupted: these are the results so far"
-        return RunVerdict(BAD if violated else OPEN, headline, also, judgements)
+        return RunVerdict(BAD if violated else OPEN, headline, violation_notes, judgements)
     if result.departure:
-        return RunVerdict(BAD, "The replay departs from its recording", also, judgements)
-    liars, too_late = result.emulator.liars, _too_late(result, violated)
-    beyond = [
-        *filter(None, [describe_untolerated_faults(config, result.statistics, liars, too_late)])
-    ]
-    if _recorded(result, judgements):
-        return _verdict_of_properties(result, judgements, beyond)
+        return RunVerdict(BAD, "The replay departs from its recording", violation_notes, judgements)
+
+    untolerated = _describe_untolerated(result.config, result, violated)
+    model_notes = [untolerated] if untolerated else []
+    if _recorded_violation(result, judgements) is not None:
+        return _violation_verdict(result, judgements, model_notes)
     if todos:
-        failed = [_failure(result).lower()[:1] + _failure(result)[1:]] if result.failures else []
-        headline = f"Not implemented yet: {'; '.join(todos)}"
-        return RunVerdict(BAD if failed else OPEN, headline, failed, judgements)
+        return _unfinished_verdict(result, judgements, todos)
     if result.failures and result.failures[0].problem != DEADLOCK_PROBLEM:
-        return RunVerdict(
-            BAD, _failure(result), [*also, *beyond], judgements, "Ended with an error"
-        )
+        notes = violation_notes + model_notes
+        return RunVerdict(BAD, _describe_failure(result), notes, judgements, "Ended with an error")
     if result.failures or is_deadlock(result):
-        headline, also = (_failure(result), also) if result.failures else (_deadlock(result), [])
-        hit = _setback_notes(result)
-        return RunVerdict(
-            BAD, headline, [*hit, *also, *beyond], judgements, "No device can continue", hit
-        )
-    return _verdict_of_properties(result, judgements, beyond)
-
-
-def _verdict_of_properties(
-    result: Result, judgements: Sequence[PropertyVerdict], beyond: Sequence[str]
-) -> RunVerdict:
-    """Return the verdict of a run without a failure; `beyond` is what nothing was promised for."""
-    config, violated = result.config, _violated(judgements)
-    ending, exempt = _ending(result), [*filter(None, [describe_exemptions(*judgements)])]
-    short = ending.partition(" (")[0]
+        return _deadlock_verdict(result, judgements, violation_notes, model_notes)
     if violated:
-        first = _recorded(result, judgements) or violated[0]
-        others = [other for other in violated if other is not first]
-        word = "and" if ending.startswith("Not") else "but"
-        also = [f"also violated: {listed(other.name for other in others)}"] if others else []
-        reason = "".join(first.detail.splitlines()[:1])
-        is_missing = first.violation is not None and first.violation.at_end
-        hit = _setback_notes(result, devices_mentioned_in(reason)) if is_missing else []
-        notes = [*hit, *_cut_off(result) * is_missing, *also, *exempt, *beyond]
-        return RunVerdict(BAD, f"{ending}, {word} {reason}", notes, judgements, short, hit)
-    hit = _setback_notes(result) if ending.startswith("Not") else []
-    beyond = beyond if config.actions else []  # who has acted wants to know, however it ends
+        return _violation_verdict(result, judgements, model_notes)
+    # Although nothing went wrong, a user who injected a fault wants to know if it is untolerated.
+    return _no_violation_verdict(result, judgements, model_notes if result.config.actions else [])
+
+
+def _list_violations(violated: Sequence[PropertyVerdict]) -> list[str]:
+    """Return a note that names the violated properties other than deadlock, or no note."""
+    names = listed(judgement.name for judgement in violated if judgement.name != "deadlock")
+    return [f"violated: {names}"] if names else []
+
+
+def _unfinished_verdict(
+    result: Result, judgements: Sequence[PropertyVerdict], todos: Sequence[str]
+) -> RunVerdict:
+    """Return the verdict of a run whose exercise still has the unfinished parts `todos`."""
+    headline = f"Not implemented yet: {'; '.join(todos)}"
+    if not result.failures:
+        return RunVerdict(OPEN, headline, [], judgements)
+    failure = _describe_failure(result)
+    failure_note = failure[:1].lower() + failure[1:]
+    return RunVerdict(BAD, headline, [failure_note], judgements)
+
+
+def _deadlock_verdict(
+    result: Result,
+    judgements: Sequence[PropertyVerdict],
+    violation_notes: Sequence[str],
+    model_notes: Sequence[str],
+) -> RunVerdict:
+    """Return the verdict of a run that ended in a deadlock, whether or not a failure reports it.
+
+    `violation_notes` name the other violated properties, and `model_notes` the faults that the
+    algorithm is not meant to survive.
+    """
+    setbacks = _describe_setbacks(result)
+    if result.failures:
+        headline = _describe_failure(result)
+        notes = [*setbacks, *violation_notes, *model_notes]
+    else:
+        headline = f"Deadlock: {_describe_waiting_devices(result)}"
+        notes = [*setbacks, *model_notes]
+    return RunVerdict(BAD, headline, notes, judgements, "No device can continue", setbacks)
+
+
+def _violation_verdict(
+    result: Result, judgements: Sequence[PropertyVerdict], model_notes: Sequence[str]
+) -> RunVerdict:
+    """Return the verdict of a run that violated a property, as in "Finished, but ...".
+
+    `model_notes` name the faults of the run that the algorithm is not meant to survive.
+    """
+    violated = _violated_properties(judgements)
+    main = _recorded_violation(result, judgements) or violated[0]
+    reason = main.detail.splitlines()[0] if main.detail else ""
+    outcome = _describe_outcome(result)
+    conjunction = "and" if outcome.startswith(_NOT_FINISHED) else "but"
+
+    setbacks: list[str] = []
+    notes: list[str] = []
+    if main.violation is not None and main.violation.at_end:
+        # Something never happened. A lost message or a crash may be the reason.
+        setbacks = _describe_setbacks(result, devices_mentioned_in(reason))
+        notes = setbacks + _describe_cut_off_messages(result)
+    other_names = [judgement.name for judgement in violated if judgement is not main]
+    if other_names:
+        notes.append(f"also violated: {listed(other_names)}")
+    if exemptions := describe_exemptions(*judgements):
+        notes.append(exemptions)
+    notes += model_notes
+
+    headline = f"{outcome}, {conjunction} {reason}"
+    return RunVerdict(BAD, headline, notes, judgements, _without_limit_hint(outcome), setbacks)
+
+
+def _no_violation_verdict(
+    result: Result, judgements: Sequence[PropertyVerdict], model_notes: Sequence[str]
+) -> RunVerdict:
+    """Return the verdict of a run with neither a failure nor a violation.
+
+    `model_notes` name the faults of the run that the algorithm is not meant to survive.
+    """
+    outcome = _describe_outcome(result)
+    short_outcome = _without_limit_hint(outcome)
+    is_unfinished = outcome.startswith(_NOT_FINISHED)
+    setbacks = _describe_setbacks(result) if is_unfinished else []
     if not judgements:
-        notes = [*hit, f"nothing was checked ({_why_unchecked(config)})", *beyond]
-        return RunVerdict(OPEN, ending, notes, (), short, hit)
-    ordered = sorted(judgements, key=lambda judgement: judgement.tone != GOOD)
-    if blocked := [found for found in judgements if found.outcome == BLOCKED]:
-        notes = [str(found) for found in ordered if found.outcome != BLOCKED]
-        return RunVerdict(OPEN, f"Blocked: {blocked[0].detail}", [*notes, *beyond], judgements)
-    is_good = ordered[-1].tone == GOOD and not (ending.startswith("Not") or _is_cut(result))
-    notes = [*hit, *map(str, ordered), *exempt, *beyond]
-    return RunVerdict(GOOD if is_good else OPEN, ending, notes, judgements, short, hit)
+        notes = [*setbacks, f"nothing was checked ({_why_unchecked(result.config)})", *model_notes]
+        return RunVerdict(OPEN, outcome, notes, (), short_outcome, setbacks)
+
+    good_first = sorted(judgements, key=lambda judgement: judgement.tone != GOOD)
+    blocked = [judgement for judgement in judgements if judgement.outcome == BLOCKED]
+    if blocked:
+        notes = [str(judgement) for judgement in good_first if judgement.outcome != BLOCKED]
+        return RunVerdict(OPEN, f"Blocked: {blocked[0].detail}", [*notes, *model_notes], judgements)
+
+    notes = setbacks + [str(judgement) for judgement in good_first]
+    if exemptions := describe_exemptions(*judgements):
+        notes.append(exemptions)
+    notes += model_notes
+    all_hold = all(judgement.tone == GOOD for judgement in judgements)
+    is_good = all_hold and not is_unfinished and not _is_cut_short(result)
+    tone = GOOD if is_good else OPEN
+    return RunVerdict(tone, outcome, notes, judgements, short_outcome, setbacks)
+
+
+# -- the faults of a run
 
 
 def describe_actions_beyond_model(
     result: Result, judgements: Sequence[PropertyVerdict], step: int
 ) -> str:
-    """Return in words what a person has done up to a step for which nothing is promised."""
+    """Return a note if the user's actions up to `step` exceed what the algorithm must survive.
+
+    Otherwise return an empty string.
+    """
     actions = tuple(action for action in result.config.actions if action.step <= step)
     if not actions:
         return ""
     from emulators.runs.assumptions import describe_broken_assumptions
 
     config = replace(result.config, actions=actions)
-    too_late = _too_late(result, _violated(judgements))
-    beyond = describe_untolerated_faults(config, result.statistics, result.emulator.liars, too_late)
-    return beyond or describe_broken_assumptions(config, result.emulator, has_failed=True)
+    untolerated = _describe_untolerated(config, result, _violated_properties(judgements))
+    return untolerated or describe_broken_assumptions(config, result.emulator, has_failed=True)
 
 
-def _too_late(result: Result, violated: Sequence[PropertyVerdict]) -> set[str]:
-    """Return the kinds of faults that began only after a run had gone wrong, or never."""
-    if _is_in_processes(result):
+def _describe_untolerated(
+    config: RunConfig, result: Result, violated: Sequence[PropertyVerdict]
+) -> str:
+    """Return a note on the untolerated faults that may have caused the run's problems, or ""."""
+    blameless = _blameless_fault_events(result, violated)
+    return describe_untolerated_faults(config, result.statistics, result.emulator.liars, blameless)
+
+
+def _blameless_fault_events(result: Result, violated: Sequence[PropertyVerdict]) -> set[str]:
+    """Return the kinds of fault events that cannot have made a run go wrong.
+
+    These first happened after the earliest violation or failure. A timeout is also blameless if it
+    moved no clock ahead.
+    """
+    if _ran_in_processes(result):
         return set()
-    seen = FaultLog.for_run(result.emulator)
-    found = (judgement.violation for judgement in violated)
-    shown = (violation.events for violation in found if violation and not violation.at_end)
-    times = [max(event[1] for event in events) for events in shown if events]
-    times += [] if seen.first_failure_time is None else [seen.first_failure_time]
-    late = seen.kinds_first_seen_after(min(times)) if times else set()
-    has_timed_out = any(port.ticks_ahead for port in result.emulator.ports.values())
-    return late if has_timed_out else late | {"timeout"}
+    fault_log = FaultLog.for_run(result.emulator)
+    problem_times = []
+    for judgement in violated:
+        violation = judgement.violation
+        if violation is not None and violation.events and not violation.at_end:
+            problem_times.append(max(as_event(event).time for event in violation.events))
+    if fault_log.first_failure_time is not None:
+        problem_times.append(fault_log.first_failure_time)
+
+    blameless: set[str] = set()
+    if problem_times:
+        blameless.update(fault_log.kinds_first_seen_after(min(problem_times)))
+    if not any(port.ticks_ahead for port in result.emulator.ports.values()):
+        blameless.add("timeout")
+    return blameless
 
 
-def _cut_off(result: Result) -> list[str]:
-    """Return a note if the servers of a run were stopped while messages were in transit."""
-    count = 0 if _is_in_processes(result) else result.emulator.server_monitor.messages_cut_off
-    messages = f"{count} message{'s' * (count > 1)}"
-    return [f"the servers were stopped with {messages} in transit (see `lingers`)"] * (count > 0)
+def _describe_cut_off_messages(result: Result) -> list[str]:
+    """Return a note if the servers were stopped while messages were in transit, or else no note."""
+    if _ran_in_processes(result):
+        return []
+    count = result.emulator.server_monitor.messages_cut_off
+    if count <= 0:
+        return []
+    messages = "1 message" if count == 1 else f"{count} messages"
+    return [f"the servers were stopped with {messages} in transit (see `lingers`)"]
 
 
 def setbacks_of(result: Result, waiting: Collection[int]) -> list[FaultSummary]:
-    """Return the crashes and losses of a run in which some devices are left `waiting`."""
-    seen = FaultLog.for_run(result.emulator)
-    return [*filter(None, [seen.summarize_crashes(), seen.summarize_losses(waiting)])]
+    """Return summaries of the crashes and lost messages that may have left devices `waiting`."""
+    fault_log = FaultLog.for_run(result.emulator)
+    summaries = [fault_log.summarize_crashes(), fault_log.summarize_losses(waiting)]
+    return [summary for summary in summaries if summary is not None]
 
 
-def _setback_notes(result: Result, waiting: Collection[int] | None = None) -> list[str]:
-    """Return the faults of a run in which some are `waiting`, by default all that still run."""
-    if _is_in_processes(result):
+def _describe_setbacks(result: Result, waiting: Collection[int] | None = None) -> list[str]:
+    """Return notes on the crashes, losses and Byzantine devices that may explain a stall.
+
+    `waiting` are the devices that made no progress. By default, these are all that have not ended.
+    """
+    if _ran_in_processes(result):
         return []
-    waiting = result.emulator.standing if waiting is None else waiting
+    if waiting is None:
+        waiting = result.emulator.standing
     notes = [setback.text for setback in setbacks_of(result, waiting)]
-    liars = result.emulator.liars
-    return [*notes, f"{devices(liars)} may lie"] if liars else notes
+    if byzantine_devices := result.emulator.liars:
+        notes.append(f"{devices(byzantine_devices)} may lie")
+    return notes
+
+
+# -- the verdicts of the properties
 
 
 def judgements_of(result: Result, todos: Sequence[str]) -> list[PropertyVerdict]:
-    """Return what each property says of a run so far, in which some parts are left to do.
+    """Return the verdict of each property on the run so far. `todos` are its unfinished parts.
 
-    Nothing holds of a run that lacks a part or has failed. Unless somebody has asked, neither is
-    it blamed for what follows from that.
+    A violation that is stored in the run's recording comes first. If it applies, it replaces the
+    verdict of the property with the same name.
     """
-    emulator, is_unasked = result.emulator, result.config.uses_default_checks
-    is_cut = _is_cut(result)
-    has_failed = any(failure.fatal and failure.device is not None for failure in result.failures)
-    reason = "the program is not implemented yet" if todos else ""
-    reason = reason or ("a device has failed" if has_failed else "")
-    stuck = is_deadlock(result)
-    is_deadlocked = stuck or any(failure.problem == DEADLOCK_PROBLEM for failure in result.failures)
-
-    waived = result.config.workload().waived_properties if result.config.is_live else ()
-
-    def fair(judgement: PropertyVerdict) -> PropertyVerdict:
-        if judgement.name.partition("=")[0] in waived and judgement.tone != GOOD:
-            return PropertyVerdict(
-                judgement.name, judgement.sentence, NOT_JUDGED, CLIENTS_OFF_REASON
-            )
-        violation, why = judgement.violation, reason if judgement.tone == GOOD else ""
-        if judgement.name == "deadlock" and stuck and not todos:
-            waiting = violation or Violation("deadlock", judgement.sentence, _waiting(result))
-            return replace(judgement, outcome=VIOLATED, detail=waiting.reason, violation=waiting)
-        is_too_soon = is_cut and result.config.attack is not None
-        if violation and (is_unasked or is_too_soon) and (todos or violation.at_end):
-            why = reason or ("the devices wait forever" if is_deadlocked else "")
-            why = why or ("the recording ends before the run does" if is_cut else "")
-        return (
-            PropertyVerdict(judgement.name, judgement.sentence, NOT_JUDGED, why)
-            if why
-            else judgement
-        )
-
-    found = [guard.verdict() for guard in emulator.properties]
+    adjuster = _JudgementAdjuster(result, todos)
+    judgements = [guard.verdict() for guard in result.emulator.properties]
     if result.config.finding is None:
-        return [*map(fair, found)]
-    recorded, *others = found
-    if recorded.violation is None:
-        return [recorded, *map(fair, others)]
-    return [recorded, *(fair(other) for other in others if other.name != recorded.name)]
+        return [adjuster.adjust(judgement) for judgement in judgements]
+    recorded, *others = judgements
+    if recorded.violation is not None:
+        others = [judgement for judgement in others if judgement.name != recorded.name]
+    return [recorded] + [adjuster.adjust(judgement) for judgement in others]
 
 
-def _recorded(result: Result, judgements: Sequence[PropertyVerdict]) -> PropertyVerdict | None:
-    """Return the violation that the recording of a run has kept, if it is true of the run."""
-    return judgements[0] if result.config.finding and judgements[0].violation else None
+class _JudgementAdjuster:
+    """Corrects the verdict of a property with what is known about the run as a whole.
 
-
-def is_deadlock(result: Result) -> bool:
-    """Return whether a run has ended in a deadlock. Servers with nothing more to do are in none.
-
-    The recording of a search has no clock, and ends as soon as nothing is on its way to those who
-    wait for the critical section.
+    No property counts as holding in a run that is unfinished or has failed. Unless the user asked
+    for the check, neither is the run blamed for a violation that merely follows from that.
     """
-    emulator = result.emulator
-    if _is_in_processes(result):
-        return False
-    if emulator.deadlocked or emulator.stopped_by != "moves" or result.failures:
-        return emulator.deadlocked
-    section = emulator.critical_section
-    is_waiting = (
-        section.requests is not None and section.requests.has_waiters and not section.inside
-    )
-    has_other_cause = any(not violation.at_end for violation in result.violations)
-    return is_waiting and not emulator.statistics.in_flight and not has_other_cause
+
+    def __init__(self, result: Result, todos: Sequence[str]) -> None:
+        self._result = result
+        self._has_todos = bool(todos)
+        self._is_deadlock = is_deadlock(result)
+        config = result.config
+        self._waived_names = config.workload().waived_properties if config.is_live else ()
+
+    def adjust(self, judgement: PropertyVerdict) -> PropertyVerdict:
+        """Return the verdict to show for a property, which is usually the property's own."""
+        base_name = judgement.name.partition("=")[0]  # a name may have an argument after "="
+        if base_name in self._waived_names and judgement.tone != GOOD:
+            return _not_judged(judgement, CLIENTS_OFF_REASON)
+
+        if judgement.name == "deadlock" and self._is_deadlock and not self._has_todos:
+            violation = judgement.violation
+            if violation is None:
+                waiting = _describe_waiting_devices(self._result)
+                violation = Violation("deadlock", judgement.sentence, waiting)
+            return replace(
+                judgement, outcome=VIOLATED, detail=violation.reason, violation=violation
+            )
+
+        if self._may_excuse(judgement.violation):
+            reason = self._why_program_is_broken() or self._why_run_is_incomplete()
+        elif judgement.tone == GOOD:
+            reason = self._why_program_is_broken()
+        else:
+            reason = ""
+        return _not_judged(judgement, reason) if reason else judgement
+
+    def _may_excuse(self, violation: Violation | None) -> bool:
+        """Return whether a violation is to be ignored if the program or the run is incomplete."""
+        if violation is None:
+            return False
+        config = self._result.config
+        is_truncated_attack = config.attack is not None and _is_cut_short(self._result)
+        is_lenient = config.uses_default_checks or is_truncated_attack
+        return is_lenient and (self._has_todos or violation.at_end)
+
+    def _why_program_is_broken(self) -> str:
+        """Return the reason if the program is unfinished or a device failed, or an empty string."""
+        if self._has_todos:
+            return "the program is not implemented yet"
+        if _failed_devices(self._result):
+            return "a device has failed"
+        return ""
+
+    def _why_run_is_incomplete(self) -> str:
+        """Return the reason if the run could not reach its natural end, or an empty string."""
+        problems = [failure.problem for failure in self._result.failures]
+        if self._is_deadlock or DEADLOCK_PROBLEM in problems:
+            return "the devices wait forever"
+        if _is_cut_short(self._result):
+            return "the recording ends before the run does"
+        return ""
 
 
-def _is_in_processes(result: Result) -> bool:
-    """Return whether a run has happened in real processes, and not as their replay."""
-    return result.config.type in REAL_PROCESS_TYPES and not result.config.real_run
+def _not_judged(judgement: PropertyVerdict, reason: str) -> PropertyVerdict:
+    """Return a verdict saying that the same property was not judged, and why."""
+    return PropertyVerdict(judgement.name, judgement.sentence, NOT_JUDGED, reason)
 
 
-def _waiting(result: Result) -> str:
-    standing = result.emulator.standing
-    return f"{devices(standing)} {wait_or_waits(standing)} forever"
+def _recorded_violation(
+    result: Result, judgements: Sequence[PropertyVerdict]
+) -> PropertyVerdict | None:
+    """Return the violation stored in the run's recording, if there is one and it still applies."""
+    if result.config.finding is None:
+        return None
+    recorded = judgements[0]  # `judgements_of` puts it first
+    return recorded if recorded.violation is not None else None
 
 
-def _deadlock(result: Result) -> str:
-    return f"Deadlock: {_waiting(result)}"
-
-
-def _is_cut(result: Result) -> bool:
-    """Return whether a run ends only because its recording, of a search or of steps, does."""
-    return result.emulator.stopped_by == "moves" or not getattr(result.emulator, "ended", True)
-
-
-def _violated(judgements: Sequence[PropertyVerdict]) -> list[PropertyVerdict]:
-    """Return the violated ones: first what happened in the run, then what its end lacks."""
-    found = [judgement for judgement in judgements if judgement.violation]
-    return sorted(found, key=lambda found: bool(found.violation and found.violation.at_end))
-
-
-def _todos(result: Result) -> list[str]:
-    """Return the parts that a run has found missing, or else those still as in a template."""
-    return result.todos or untouched_parts(result.config)
-
-
-def untouched_parts(config: RunConfig) -> list[str]:
-    """Return in words which parts of an algorithm are as a template without `todo` has them."""
-    with contextlib.suppress(UsageError):  # a class of a notebook has no file
-        parts = open_parts(exercise_file(config), config.algorithm)
-        return [text for text in parts if UNTOUCHED in text]
-    return []
-
-
-def _ending(result: Result) -> str:
-    """Return in words how a run without a failure has ended."""
-    if _is_cut(result):
-        return "Stopped where the recording ends"
-    if not result.ended.startswith("limit"):
-        return "Finished"
-    number, _, unit = result.ended.removeprefix("limit: ").partition(" ")
-    config = result.config
-    must_end = config.must_end or "termination" in config.promises
-    stopped = "Not finished: stopped" if must_end and not config.is_live else "Stopped"
-    shown = f"{int(number):,}" if number.isdecimal() else number
-    option = _OPTIONS_OF_LIMITS[unit.split()[0]]
-    return f"{stopped} after {shown} {unit} ({option} sets another limit)"
-
-
-def _failure(result: Result) -> str:
-    """Return in words what has made a run fail."""
-    emulator, first = result.emulator, result.failures[0]
-    failed = {
-        failure.device
-        for failure in result.failures
-        if failure.fatal and failure.device is not None
-    }
-    if emulator.stopped_by == "fault":
-        return "Stopped by a bug in the framework: this says nothing about your program"
-    if failed and emulator.stopped_by in ("time", "failure"):
-        have = "has" if len(failed) == 1 else "have"
-        return f"Stopped: {devices(failed)} {have} failed, and the others did not end"
-    if first.problem == DEADLOCK_PROBLEM:
-        is_known = is_deadlock(result) and emulator.standing
-        return _deadlock(result) if is_known else "Deadlock: the devices wait forever"
-    where = "" if first.device is None else f" at device {first.device}"
-    return f"Failed{where}: {' '.join(first.problem.split())}"
+def _violated_properties(judgements: Sequence[PropertyVerdict]) -> list[PropertyVerdict]:
+    """Return the violated properties: first those violated during the run, then at its end."""
+    during_run = []
+    at_end = []
+    for judgement in judgements:
+        if judgement.violation is None:
+            continue
+        if judgement.violation.at_end:
+            at_end.append(judgement)
+        else:
+            during_run.append(judgement)
+    return during_run + at_end
 
 
 def _why_unchecked(config: RunConfig) -> str:
+    """Return the reason why a run has checked no property."""
     if config.checks == (NO_CHECKS,):
         return f"--check {NO_CHECKS}"
     if not config.promises:
         return f"{config.algorithm} promises nothing"
-    return (
-        "the other devices run elsewhere"
-        if config.uses_default_checks
-        else "no property was requested"
-    )
+    if config.uses_default_checks:  # skipped only in a run on several machines
+        return "the other devices run elsewhere"
+    return "no property was requested"
+
+
+# -- how a run ended
+
+
+def is_deadlock(result: Result) -> bool:
+    """Return whether a run ended in a deadlock. Servers that are merely idle do not count."""
+    emulator = result.emulator
+    if _ran_in_processes(result):
+        return False
+    if emulator.deadlocked:
+        return True
+    if emulator.stopped_by != "moves" or result.failures:
+        return False
+
+    # This run replays the moves of a search, which has no clock. It stops as soon as devices wait
+    # for a free critical section with no message in flight, and so before a deadlock is detected.
+    section = emulator.critical_section
+    has_waiters = section.requests is not None and section.requests.has_waiters
+    is_stalled = has_waiters and not section.inside and not emulator.statistics.in_flight
+    has_other_cause = any(not violation.at_end for violation in result.violations)
+    return is_stalled and not has_other_cause
+
+
+def _ran_in_processes(result: Result) -> bool:
+    """Return whether a run took place in real processes, rather than being a replay of one."""
+    return result.config.type in REAL_PROCESS_TYPES and result.config.real_run is None
+
+
+def _is_cut_short(result: Result) -> bool:
+    """Return whether a run stopped only because the moves of a search, or its steps, ran out."""
+    has_ended = getattr(result.emulator, "ended", True)  # only a stepping emulator has `ended`
+    return result.emulator.stopped_by == "moves" or not has_ended
+
+
+def _failed_devices(result: Result) -> set[int]:
+    """Return the indices of the devices that a failure has stopped."""
+    return {
+        failure.device
+        for failure in result.failures
+        if failure.fatal and failure.device is not None
+    }
+
+
+def _unfinished_parts(result: Result) -> list[str]:
+    """Return the `todo`s that a run reached, or else the parts that are still the template's."""
+    return result.todos or untouched_parts(result.config)
+
+
+def untouched_parts(config: RunConfig) -> list[str]:
+    """Describe each part of the algorithm that is unchanged from a template without `todo`s."""
+    try:
+        parts = open_parts(exercise_file(config), config.algorithm)
+        return [description for description in parts if UNTOUCHED in description]
+    except UsageError:  # a class defined in a notebook has no file
+        return []
+
+
+def _describe_outcome(result: Result) -> str:
+    """Return how a run without a failure ended, such as "Finished" or "Stopped after ..."."""
+    if _is_cut_short(result):
+        return "Stopped where the recording ends"
+    if not result.ended.startswith("limit"):
+        return "Finished"
+
+    # `ended` reads like "limit: 1000 messages" or "limit: 2.5 virtual seconds".
+    amount, _, unit = result.ended.removeprefix("limit: ").partition(" ")
+    if amount.isdecimal():
+        amount = f"{int(amount):,}"
+    option = _LIMIT_OPTIONS[unit.split()[0]]
+    config = result.config
+    must_end = config.must_end or "termination" in config.promises
+    stopped = f"{_NOT_FINISHED}: stopped" if must_end and not config.is_live else "Stopped"
+    return f"{stopped} after {amount} {unit} ({option} sets another limit)"
+
+
+def _without_limit_hint(outcome: str) -> str:
+    """Remove the parenthesis in which `_describe_outcome` names the option for a limit."""
+    return outcome.partition(" (")[0]
+
+
+def _describe_failure(result: Result) -> str:
+    """Return the headline for a run that has at least one failure."""
+    emulator = result.emulator
+    if emulator.stopped_by == "fault":
+        return "Stopped by a bug in the framework: this says nothing about your program"
+
+    failed_devices = _failed_devices(result)
+    if failed_devices and emulator.stopped_by in ("time", "failure"):
+        verb = "has" if len(failed_devices) == 1 else "have"
+        return f"Stopped: {devices(failed_devices)} {verb} failed, and the others did not end"
+
+    failure = result.failures[0]
+    if failure.problem == DEADLOCK_PROBLEM:
+        if is_deadlock(result) and emulator.standing:
+            return f"Deadlock: {_describe_waiting_devices(result)}"
+        return "Deadlock: the devices wait forever"
+    where = "" if failure.device is None else f" at device {failure.device}"
+    problem_on_one_line = " ".join(failure.problem.split())
+    return f"Failed{where}: {problem_on_one_line}"
+
+
+def _describe_waiting_devices(result: Result) -> str:
+    """Return a phrase such as "devices 0 and 2 wait forever"."""
+    waiting = result.emulator.standing
+    return f"{devices(waiting)} {wait_or_waits(waiting)} forever"

@@ -20,14 +20,14 @@ from emulators.runs.shared_memory.variables import ProgramVariable, ProgramVaria
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import Loader
 
-_FIRST_RUNS = 3
+_ALWAYS_WATCHED_RUNS = 3
 _RUN_INTERVAL = 3
-_FIRST_STEPS = 30
+_EARLY_STEPS = 30
 _LATER_INTERVAL = 13
-"""After the first steps, only every 13th is checked. A prime does not keep step with a round."""
+"""After the early steps, checks are 13 times rarer. A prime does not keep step with a round."""
 _SIZE_PER_STEP = 200
 """How many items may be compared for each step, on average."""
-_FIRST_MESSAGES = 100
+_MAX_INSPECTED_MESSAGES = 100
 
 
 @contextmanager
@@ -41,12 +41,14 @@ def watch_shared_variables(lecture: int) -> Iterator[set[str]]:
     templates: dict[str, list[TemplateVariables]] = {}
 
     def is_provided(variable: ProgramVariable) -> bool:
+        """Return whether the template's own code shares this variable."""
         if variable.file not in templates:
             templates[variable.file] = template_variables(lecture, variable.file)
         return any(variable in template for template in templates[variable.file])
 
     def watch(loader: Loader, config: RunConfig) -> AttachHook | None:
-        if not sample.takes(config):
+        """Start watching a loaded run, if it is part of the sample."""
+        if not sample.should_watch(config):
             return None
         return _Watcher(ProgramVariables(loader), is_provided, changed).attach_to
 
@@ -75,18 +77,20 @@ class _RunSample:
     """
 
     def __init__(self) -> None:
-        self._runs: Counter[object] = Counter()
+        self._run_counts: Counter[object] = Counter()
         self._first_seeds: dict[object, int | None] = {}
 
-    def takes(self, config: RunConfig) -> bool:
+    def should_watch(self, config: RunConfig) -> bool:
         """Count a run, and return whether to watch it."""
-        series = (config.algorithm, config.type, config.checks, config.limits, not config.network)
-        self._runs[series] += 1
+        has_scenario = bool(config.network)
+        series = (config.algorithm, config.type, config.checks, config.limits, has_scenario)
+        self._run_counts[series] += 1
         # A case repeats its seeds for each story, scenario and size, and each may reach other code.
-        if config.seed == self._first_seeds.setdefault(series, config.seed):
+        first_seed = self._first_seeds.setdefault(series, config.seed)
+        if config.seed == first_seed:
             return True
-        number = self._runs[series]
-        return number <= _FIRST_RUNS or number % _RUN_INTERVAL == 0
+        number = self._run_counts[series]
+        return number <= _ALWAYS_WATCHED_RUNS or number % _RUN_INTERVAL == 0
 
 
 class _Watcher(Observer):
@@ -111,59 +115,67 @@ class _Watcher(Observer):
             if variable.name not in changed and not is_provided(variable)
         ]
         # Between steps, skip constants that no code assigns to. Most variables are of that kind.
-        self._likely = [
+        self._likely_to_change = [
             watched
             for watched in self._watched
             if watched.snapshot.size or watched.variable.short_name in variables.assigned_names
         ]
-        size = sum(watched.snapshot.size for watched in self._likely)
+        size = sum(watched.snapshot.size for watched in self._likely_to_change)
         self._interval = 1 + size // _SIZE_PER_STEP
-        self._steps = 0
+        self._step_count = 0
         self._next_check = 0
-        self._messages = 0
+        self._message_count = 0
 
     def attach_to(self, run: Simulation) -> None:
         """Watch a run whose devices have been constructed."""
         run.observe(self)
         run.before_close.append(self._at_end)
-        if self._likely:
+        if self._likely_to_change:
             run.scheduler.after_step.append(self._after_step)
 
     def on_send(self, event: RawEvent) -> None:
-        """Note a field that holds a function, which is not copied with its message."""
-        self._messages += 1
-        if self._messages > _FIRST_MESSAGES:
+        """Flag a message field that holds a closure, which is shared rather than copied."""
+        self._message_count += 1
+        if self._message_count > _MAX_INSPECTED_MESSAGES:
             return
         _, _, _, envelope = event  # the hot path
-        _, _, _, _, kind, fields, _, _ = envelope
+        _, _, _, _, message_class, fields, _, _ = envelope
         if FunctionType in map(type, fields.values()):
             for name, value in fields.items():
                 if captures_state(value):
-                    self._changed.add(f"{kind.__name__}.{name}")
+                    self._changed.add(f"{message_class.__name__}.{name}")
 
     def _after_step(self, item: object) -> None:
-        self._steps += 1
-        if self._steps >= self._next_check:
-            is_early = self._steps < _FIRST_STEPS
-            self._next_check = self._steps + self._interval * (1 if is_early else _LATER_INTERVAL)
-            self._check(self._likely)
+        """Check the likely variables every so many steps, and more often early in the run."""
+        self._step_count += 1
+        if self._step_count >= self._next_check:
+            interval = self._interval
+            if self._step_count >= _EARLY_STEPS:
+                interval *= _LATER_INTERVAL
+            self._next_check = self._step_count + interval
+            self._record_changes(self._likely_to_change)
 
     def _at_end(self) -> None:
-        self._check(self._watched)
-        created = self._variables.created()
-        self._changed.update(new.name for new in created if not self._is_provided(new))
+        """Check all variables. One that the run has created counts as changed."""
+        self._record_changes(self._watched)
+        for variable in self._variables.created():
+            if not self._is_provided(variable):
+                self._changed.add(variable.name)
 
-    def _check(self, variables: list[_WatchedVariable]) -> None:
+    def _record_changes(self, variables: list[_WatchedVariable]) -> None:
         for watched in variables:
             if watched.variable.name not in self._changed and watched.has_changed():
                 self._changed.add(watched.variable.name)
 
 
 class _WatchedVariable:
+    """A variable, with a snapshot of the value that it had before the run."""
+
     def __init__(self, variable: ProgramVariable) -> None:
         self.variable = variable
         self._first_value = variable.get()
         self.snapshot = MutableStateSnapshot(self._first_value)
 
     def has_changed(self) -> bool:
+        """Return whether the variable has been reassigned, or its value has been mutated."""
         return self.variable.get() is not self._first_value or self.snapshot.has_changed()

@@ -1,6 +1,6 @@
-"""Tables of roles, which factories and constructors fill in while the devices are built.
+"""Finds the tables of roles that factories and constructors fill in while devices are built.
 
-They are no shared memory, because every process could compute them for itself.
+These do not count as shared memory, because every process could compute them for itself.
 """
 
 from __future__ import annotations
@@ -15,58 +15,82 @@ from emulators.Device import Device
 def names_used_by_factory(kind: Any, module_names: Collection[str]) -> set[str]:
     """Return the global and attribute names in the code that decides which devices to build.
 
-    That is `kind` with the functions that it calls in the program's modules, except constructors
-    of devices.
+    `kind` is the class or function that builds them. The search follows its calls within the
+    program's modules, but does not enter the constructors of devices.
     """
-    if not isinstance(kind, type):
-        pending = [kind]
-    elif issubclass(kind, Device):
-        pending = _attributes(kind, ["__new__"])
-    else:
-        pending = [member for base in kind.__mro__ for member in vars(base).values()]
     names: set[str] = set()
     visited: set[FunctionType] = set()
+    pending = _factory_entry_points(kind)
     while pending:
         member = pending.pop()
         function = member.__func__ if isinstance(member, (classmethod, staticmethod)) else member
         if not isinstance(function, FunctionType) or function in visited:
             continue
         visited.add(function)
-        used = function.__code__.co_names
-        names.update(used)
+        names.update(function.__code__.co_names)
         if function.__module__ in module_names:
-            callable_names = [name for name in used if name != "__init__"]
-            for value in [kind, *map(function.__globals__.get, used)]:
-                pending += [value, *_attributes(value, callable_names)]
+            pending += _possible_callees(function, kind)
     return names
 
 
-def complete_member_list(initial: Any, copies: Mapping[int, Any]) -> None:
-    """Enter all members in each copy of a list or set, if devices have added only their own index.
+def _factory_entry_points(factory: Any) -> list[Any]:
+    """Return the members of a factory that may run first when it is asked for a device."""
+    if not isinstance(factory, type):
+        return [factory]
+    if issubclass(factory, Device):
+        return _look_up_attributes(factory, ["__new__"])
+    return [member for base in factory.__mro__ for member in vars(base).values()]
 
-    `copies` has each device's copy as its constructor left it. Anything else that a constructor
-    adds may be the device's input, and stays with it.
+
+def _possible_callees(function: FunctionType, factory: Any) -> list[Any]:
+    """Return the values that a function might call, other than constructors.
+
+    Code lists the names that it uses, but not whose attributes they are. So each name is tried as a
+    global, and as an attribute of the factory and of each of those globals.
     """
-    kind = type(initial)
-    if kind not in (list, set) or initial:
+    used_names = function.__code__.co_names
+    attribute_names = [name for name in used_names if name != "__init__"]
+    global_values = [function.__globals__.get(name) for name in used_names]
+    callees = []
+    for owner in [factory, *global_values]:
+        callees.append(owner)
+        callees += _look_up_attributes(owner, attribute_names)
+    return callees
+
+
+def complete_member_list(initial: Any, copies: Mapping[int, Any]) -> None:
+    """If constructors have added only their own index to a list or set, give everyone all indices.
+
+    `initial` is the value before any constructor ran, and `copies` has each device's copy as its
+    constructor left it. All are changed in place. Anything else that a constructor adds may be the
+    device's input, and stays with it.
+    """
+    container_type = type(initial)
+    if container_type not in (list, set) or len(initial) > 0:
         return
-    if any(type(own) is not kind for own in copies.values()):
+    if any(type(copy) is not container_type for copy in copies.values()):
         return
-    members = [index for index, own in sorted(copies.items()) if own]
-    if any(copies[index] != kind([index]) for index in members):
+    members = sorted(index for index, copy in copies.items() if copy)
+    if any(copies[index] != container_type([index]) for index in members):
         return
-    for own in [initial, *copies.values()]:
-        own.clear()
-        if kind is list:
-            own.extend(members)
+    for container in [initial, *copies.values()]:
+        container.clear()
+        if container_type is list:
+            container.extend(members)
         else:
-            own.update(members)
+            container.update(members)
 
 
-def _attributes(owner: Any, names: Collection[str]) -> list[Any]:
-    """Return what some names may mean as attributes of a module, a class or an object."""
+def _look_up_attributes(owner: Any, names: Collection[str]) -> list[Any]:
+    """Return every value that these names have in a module, or in a class and its base classes.
+
+    For any other object, look in its class.
+    """
+    scopes: tuple[Any, ...]
     if isinstance(owner, ModuleType):
-        scopes: tuple[Any, ...] = (owner,)
+        scopes = (owner,)
+    elif isinstance(owner, type):
+        scopes = owner.__mro__
     else:
-        scopes = owner.__mro__ if isinstance(owner, type) else type(owner).__mro__
+        scopes = type(owner).__mro__
     return [vars(scope)[name] for scope in scopes for name in names if name in vars(scope)]

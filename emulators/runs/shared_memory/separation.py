@@ -48,37 +48,48 @@ class SeparateMemory(Observer):
         self._scheduler = scheduler
         self._module_names = {module.__name__ for module in loader.modules()}
         program = ProgramVariables(loader)
-        variables = _find(names, program)
-        self._constants = _constants(program, variables)
-        of_factory = names_used_by_factory(kind, self._module_names)
-        self._set_up = [variable for variable in variables if variable.short_name in of_factory]
-        self._variables = [variable for variable in variables if variable not in self._set_up]
-        self._initial = _values_of(self._variables)
-        self._of_device: dict[int, VariableValues] = {}
-        self._current: int | None = None
+        variables = _find_variables(names, program)
+        self._constants = _memo_of_constants(program, variables)
+
+        # The variables that the factory uses stay shared until `attach_to`.
+        factory_names = names_used_by_factory(kind, self._module_names)
+        self._factory_variables = [
+            variable for variable in variables if variable.short_name in factory_names
+        ]
+        self._variables = [
+            variable for variable in variables if variable.short_name not in factory_names
+        ]
+        self._initial_values = _read_values(self._variables)
+        self._values_by_device: dict[int, VariableValues] = {}
+        self._current_device: int | None = None
         self._crashed: set[int | None] = set()
         self._remote_devices: Memo = {}
-        scheduler.on_switch = self._turn_to
+        scheduler.on_switch = self._on_switch
         scheduler.after_step.append(lambda item: self._switch(None))
 
     def attach_to(self, run: Simulation) -> None:
-        """Go on with a run whose devices have been constructed."""
+        """Finish the separation, once the devices of the run have been constructed."""
         run.observe(self)
         self._first_devices = list(run.devices)  # keeps their ids from being reused
         self._remote_devices = {id(device): _RemoteDevice(device) for device in run.devices}
-        for name, initial in self._initial.items():
-            copies = {index: values[name] for index, values in self._of_device.items()}
+        for name, initial in self._initial_values.items():
+            copies = {index: values[name] for index, values in self._values_by_device.items()}
             complete_member_list(initial, copies)
-        set_up = _values_of(self._set_up)
-        self._variables += self._set_up
-        self._initial |= set_up
+        self._separate_factory_variables()
+        for device_class in {type(device) for device in self._first_devices}:
+            if device_class.__module__ in self._module_names:
+                self._switch_on_attribute_access(device_class)
+
+    def _separate_factory_variables(self) -> None:
+        """Give each device its own copy of the variables that the factory has filled in."""
+        values = _read_values(self._factory_variables)
+        self._variables += self._factory_variables
+        self._initial_values |= values
         for device in self._first_devices:
             memo = self._new_memo(keep=device)
-            self._of_device[device._id] |= _copies(set_up, memo)
-            self._redirect(vars(device), memo, set())
-        for kind in {type(device) for device in self._first_devices}:
-            if kind.__module__ in self._module_names:
-                self._show_own_memory_to_checks(kind)
+            self._values_by_device[device._id] |= _copy_values(values, memo)
+            # The device's attributes may still refer to the originals.
+            self._replace_with_copies(vars(device), memo, seen=set())
 
     def on_crash(self, event: RawEvent) -> None:
         """Note that a device has lost its memory. Checks may still read it until it restarts."""
@@ -94,45 +105,51 @@ class SeparateMemory(Observer):
 
     # -- switching
 
-    def _turn_to(self, owner: object) -> None:
+    def _on_switch(self, owner: object) -> None:
+        """Switch to the memory of the device that the scheduler is about to run, if it is one."""
         if not isinstance(owner, Port):
             self._switch(None)
             return
-        if (
-            owner.index in self._crashed and self._scheduler.current_task() is None
-        ):  # it is being rebuilt
+        is_restarting = owner.index in self._crashed and self._scheduler.current_task() is None
+        if is_restarting:  # it starts again from the initial values
             self._switch(None)
             self._crashed.remove(owner.index)
-            del self._of_device[owner.index]
+            del self._values_by_device[owner.index]
         self._switch(owner.index)
 
     def _switch(self, device: int | None) -> None:
         """Set the variables to the values of a device, or with None to their initial values."""
-        if device == self._current:
+        if device == self._current_device:
             return
-        if self._current is not None:
-            self._of_device[self._current] = _values_of(self._variables)
-        if device is not None and device not in self._of_device:
-            self._of_device[device] = _copies(self._initial, self._new_memo())
-        values = self._initial if device is None else self._of_device[device]
+        if self._current_device is not None:
+            self._values_by_device[self._current_device] = _read_values(self._variables)
+        if device is not None and device not in self._values_by_device:
+            self._values_by_device[device] = _copy_values(self._initial_values, self._new_memo())
+        values = self._initial_values if device is None else self._values_by_device[device]
         for variable in self._variables:
             variable.set(values[variable.name])
-        self._current = device
+        self._current_device = device
 
     @contextmanager
     def _memory_of(self, device: int) -> Iterator[None]:
-        before = self._current
+        """Switch to the variables of a device for the duration of the block."""
+        previous_device = self._current_device
         self._switch(device)
         try:
             yield
         finally:
-            self._switch(before)
+            self._switch(previous_device)
 
-    def _show_own_memory_to_checks(self, kind: Any) -> None:
-        """Let whoever reads a device from the outside see that device's variables."""
-        read = kind.__getattribute__
+    def _switch_on_attribute_access(self, device_class: Any) -> None:
+        """Patch a class so that outsiders, such as checks, see each device's own variables.
+
+        Reading an attribute of a device, or calling its methods, switches to its memory meanwhile.
+        """
+        original_getattribute = device_class.__getattribute__
 
         def in_memory_of(index: int, method: MethodType) -> Callable[..., Any]:
+            """Wrap a method so that it runs with the variables of device `index`."""
+
             @functools.wraps(method)
             @calls_program
             def call(*arguments: Any, **keywords: Any) -> Any:
@@ -143,29 +160,30 @@ class SeparateMemory(Observer):
 
         @calls_program
         def read_attribute(device: Device, name: str) -> Any:
+            """Read an attribute while the device's own variables are in place."""
             try:
                 index = object.__getattribute__(device, "_id")
             except AttributeError:  # its constructor has only just begun
-                return read(device, name)
-            if index == self._current:
-                return read(device, name)
+                return original_getattribute(device, name)
+            if index == self._current_device:
+                return original_getattribute(device, name)
             with self._memory_of(index):
-                value = read(device, name)
+                value = original_getattribute(device, name)
             return in_memory_of(index, value) if isinstance(value, MethodType) else value
 
-        kind.__getattribute__ = read_attribute
+        device_class.__getattribute__ = read_attribute
 
     # -- copying
 
     def _new_memo(self, keep: Device | None = None) -> Memo:
-        """Return a memo with which a copy refers to no device, except to the one to `keep`."""
+        """Return a memo for `private_copy` that replaces devices by stand-ins, except `keep`."""
         memo = self._constants | self._remote_devices
         if keep is not None:
             memo[id(keep)] = keep
         return memo
 
-    def _redirect(self, container: Any, memo: Memo, seen: set[int]) -> None:
-        """Replace the objects in a list or dictionary by their copies, at any depth."""
+    def _replace_with_copies(self, container: Any, memo: Memo, seen: set[int]) -> None:
+        """Replace the objects in a list or dictionary by their copies in `memo`, at any depth."""
         if id(container) in seen:
             return
         seen.add(id(container))
@@ -174,33 +192,38 @@ class SeparateMemory(Observer):
             if id(value) in memo:
                 container[key] = memo[id(value)]
             elif isinstance(value, (list, dict)):
-                self._redirect(value, memo, seen)
+                self._replace_with_copies(value, memo, seen)
             elif type(value).__module__ in self._module_names and hasattr(value, "__dict__"):
-                self._redirect(vars(value), memo, seen)
+                self._replace_with_copies(vars(value), memo, seen)
 
 
 class _RemoteDevice:
     """Stands for a device in another process, of which only the class and the index are known."""
 
     def __init__(self, device: Device) -> None:
+        # Bypass `__setattr__`, which refuses every assignment.
         vars(self).update(index=device.index, _kind=type(device))
 
     @property  # type: ignore[misc]
     def __class__(self) -> Any:
+        """The class of the real device, so that `isinstance` still works."""
         return self._kind
 
     def __getattr__(self, name: str) -> Any:
-        if name.startswith("__"):
+        """Fail the device that reads another device's memory."""
+        if name.startswith("__"):  # Python and its libraries probe for special methods
             raise AttributeError(name)
         raise StudentError(f"it reads {name!r} of device {int(self.index)}", _USE_MESSAGES)
 
     def __setattr__(self, name: str, value: object) -> None:
+        """Fail the device that writes to another device's memory."""
         raise StudentError(f"it sets {name!r} of device {int(self.index)}", _USE_MESSAGES)
 
 
-def _find(names: Collection[str], program: ProgramVariables) -> list[ProgramVariable]:
+def _find_variables(names: Collection[str], program: ProgramVariables) -> list[ProgramVariable]:
+    """Return the variables with these names. Raises `UsageError` if one cannot exist."""
     variables = []
-    for name in dict.fromkeys(names):
+    for name in dict.fromkeys(names):  # without duplicates, in order
         variable = program.find(name)
         if variable is None:
             holder = name.rpartition(".")[0]
@@ -209,15 +232,15 @@ def _find(names: Collection[str], program: ProgramVariables) -> list[ProgramVari
     return variables
 
 
-def _values_of(variables: Sequence[ProgramVariable]) -> VariableValues:
+def _read_values(variables: Sequence[ProgramVariable]) -> VariableValues:
     return {variable.name: variable.get() for variable in variables}
 
 
-def _copies(values: VariableValues, memo: Memo) -> VariableValues:
+def _copy_values(values: VariableValues, memo: Memo) -> VariableValues:
     return {name: private_copy(value, memo) for name, value in values.items()}
 
 
-def _constants(program: ProgramVariables, separated: Sequence[ProgramVariable]) -> Memo:
+def _memo_of_constants(program: ProgramVariables, separated: Sequence[ProgramVariable]) -> Memo:
     """Return a memo that keeps objects such as ``LEADER = Role()`` from being copied.
 
     A copy would no longer be equal to the constant.
@@ -230,4 +253,5 @@ def _constants(program: ProgramVariables, separated: Sequence[ProgramVariable]) 
 
 
 def _equals_only_itself(value: object) -> bool:
+    """Return whether a value is compared by identity, because its class defines no `__eq__`."""
     return class_attribute(type(value), "__eq__") is object.__eq__

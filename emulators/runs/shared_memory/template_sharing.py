@@ -1,4 +1,4 @@
-"""The variables through which a template's own code shares memory, which is no student's fault."""
+"""Finds the variables that a template's own code shares, for which no student is to blame."""
 
 from __future__ import annotations
 
@@ -16,7 +16,8 @@ from emulators.inspection.source import syntax_tree_or_empty
 from emulators.inspection.syntax_trees import find_nodes
 from emulators.runs.shared_memory.variables import AttributeVariable, ProgramVariable
 
-_OWN_CLASS = ("cls", "type(self)", "self.__class__")
+_CURRENT_CLASS = ("cls", "type(self)", "self.__class__")
+"""The expressions by which a method refers to its own class."""
 
 
 class TemplateVariables:
@@ -25,101 +26,117 @@ class TemplateVariables:
     def __init__(self, source: bytes) -> None:
         tree = syntax_tree_or_empty(source)
         functions = find_nodes(ast.FunctionDef, tree)
-        used = {node.id for node in find_nodes(ast.Name, *functions)}
-        used |= {node.attr for node in find_nodes(ast.Attribute, *functions)}
+        used_names = {node.id for node in find_nodes(ast.Name, *functions)}
+        used_names |= {node.attr for node in find_nodes(ast.Attribute, *functions)}
 
-        self._globals = used & _names_of_objects(tree.body)
-        self._globals |= {name for node in find_nodes(ast.Global, tree) for name in node.names}
-        self._globals |= {node.asname or node.name for node in find_nodes(ast.alias, tree)}
+        # Functions may mutate a global object that they use, assign to a name that they declare
+        # `global`, or change something that was imported.
+        self._globals = used_names & _non_constant_names(tree.body)
+        for statement in find_nodes(ast.Global, tree):
+            self._globals.update(statement.names)
+        self._globals |= {alias.asname or alias.name for alias in find_nodes(ast.alias, tree)}
 
-        classes = find_nodes(ast.ClassDef, tree)
-        self._of_class = {node.name: used & _names_of_objects(node.body) for node in classes}
-        self._class_bodies = {node.name: _assignments(node.body) for node in classes}
-        self._of_any_class: set[str] = set()
+        # Likewise, they may mutate a class variable that they use, or assign to it.
+        self._shared_by_class: dict[str, set[str]] = {}
+        self._class_assignments: dict[str, dict[str, ast.expr]] = {}
+        for node in find_nodes(ast.ClassDef, tree):
+            self._shared_by_class[node.name] = used_names & _non_constant_names(node.body)
+            self._class_assignments[node.name] = _assignments(node.body)
+        self._shared_by_any_class: set[str] = set()
         for owner, name in _assigned_attributes(functions):
-            if owner in self._of_class:
-                self._of_class[owner].add(name)
-            elif owner in _OWN_CLASS:  # it may be any subclass
-                self._of_any_class.add(name)
+            if owner in self._shared_by_class:
+                self._shared_by_class[owner].add(name)
+            elif owner in _CURRENT_CLASS:  # it may be any subclass
+                self._shared_by_any_class.add(name)
 
     def __contains__(self, variable: ProgramVariable) -> bool:
+        """Return whether the template shares a variable, even if the student has renamed it."""
         if not isinstance(variable, AttributeVariable):
             return False
         if isinstance(variable.holder, ModuleType):
             return variable.attribute in self._globals
         if not isinstance(variable.holder, type):
             return False
-        owner = variable.holder.__name__
-        names = self._of_any_class | self._class_variables(owner)
-        if any(variable.attribute == mangle_private_name(name, owner) for name in names):
+        class_name = variable.holder.__name__
+        names = self._shared_by_any_class | self._class_variables(class_name)
+        if any(variable.attribute == mangle_private_name(name, class_name) for name in names):
             return True
-        return any(variable.attribute in self._renamed(base) for base in variable.holder.__mro__)
+        return any(
+            variable.attribute in self._renamed_variables(base) for base in variable.holder.__mro__
+        )
 
-    def _renamed(self, kind: type) -> list[str]:
+    def _renamed_variables(self, student_class: type) -> list[str]:
         """Return the names that a student has given to the shared variables of a provided class.
 
         An added variable takes the place of a missing one if it has the same initial value.
         """
-        added = self._added_variables(kind)
+        added = self._added_variables(student_class)
         new_names = []
-        for initial in self._initial_values_of_missing(kind):
+        for initial in self._initial_values_of_missing(student_class):
             matches = [name for name, value in added.items() if _is_same(value, initial)]
             if matches:
                 new_names.append(matches[0])
                 del added[matches[0]]  # it cannot replace a second one
         return new_names
 
-    def _added_variables(self, kind: type) -> dict[str, object]:
+    def _added_variables(self, student_class: type) -> dict[str, object]:
         """Return the attributes of a class to which the template assigns nothing."""
-        owner = kind.__name__
-        provided = {mangle_private_name(name, owner) for name in self._class_bodies.get(owner, {})}
+        class_name = student_class.__name__
+        assigned = self._class_assignments.get(class_name, {})
+        provided = {mangle_private_name(name, class_name) for name in assigned}
         return {
             name: value
-            for name, value in vars(kind).items()
+            for name, value in vars(student_class).items()
             if name not in provided and not name.endswith("__")
         }
 
-    def _initial_values_of_missing(self, kind: type) -> list[object]:
+    def _initial_values_of_missing(self, student_class: type) -> list[object]:
         """Return the literals that the template assigns to shared variables which a class lacks."""
-        owner = kind.__name__
+        class_name = student_class.__name__
         values = []
-        for name, expression in self._class_bodies.get(owner, {}).items():
-            is_shared = name in self._of_class[owner] or name in self._of_any_class
-            if is_shared and mangle_private_name(name, owner) not in vars(kind):
-                with suppress(ValueError):  # it is no literal
+        for name, expression in self._class_assignments.get(class_name, {}).items():
+            is_shared = (
+                name in self._shared_by_class[class_name] or name in self._shared_by_any_class
+            )
+            if is_shared and mangle_private_name(name, class_name) not in vars(student_class):
+                with suppress(ValueError):  # it is not a literal
                     values.append(ast.literal_eval(expression))
         return values
 
-    def _class_variables(self, owner: str) -> set[str]:
-        if owner in self._of_class:
-            return self._of_class[owner]
+    def _class_variables(self, class_name: str) -> set[str]:
+        """Return the shared variables of a template class, or of all if none has this name."""
+        if class_name in self._shared_by_class:
+            return self._shared_by_class[class_name]
         # Students copy provided classes under other names.
-        return {name for names in self._of_class.values() for name in names}
+        return {name for names in self._shared_by_class.values() for name in names}
 
 
 def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
-    """Return the variables of the templates on which a file of the program may rest."""
+    """Return the variables of the templates that a file may be based on.
+
+    These are the template with the same file name, and the template of the lecture.
+    """
     course = current_course()
     templates = {os.path.basename(file)}
     if lecture in course:
         templates.add(f"{course[lecture].file}.py")
     sources = (provided_template_text(template, file, course.roots) for template in templates)
-    return [_variables_in(source) for source in sources if source]
+    return [_parse_template(source) for source in sources if source]
 
 
 @lru_cache(maxsize=16)
-def _variables_in(source: bytes) -> TemplateVariables:
+def _parse_template(source: bytes) -> TemplateVariables:
     return TemplateVariables(source)
 
 
 def _assigned_attributes(functions: list[ast.FunctionDef]) -> Iterator[tuple[str, str]]:
-    """Return the owner and the name of each assignment such as `Node.count = 0`."""
+    """Yield the owner and the attribute of each assignment such as `Node.count = 0`."""
     for node in find_nodes(ast.Attribute, *functions):
         if isinstance(node.ctx, ast.Store):
             yield ast.unparse(node.value), node.attr
 
 
-def _names_of_objects(statements: list[ast.stmt]) -> set[str]:
+def _non_constant_names(statements: list[ast.stmt]) -> set[str]:
     """Return the names to which some statements assign anything but a literal constant."""
     return {name for name, value in _assignments(statements).items() if not _is_constant(value)}
 
@@ -146,6 +163,7 @@ def _is_same(value: object, literal: object) -> bool:
 
 
 def _is_constant(value: ast.expr) -> bool:
+    """Return whether an expression is a literal such as `"text"`, `None` or `-1`."""
     if isinstance(value, ast.UnaryOp):  # a negative number
         value = value.operand
     return isinstance(value, ast.Constant)

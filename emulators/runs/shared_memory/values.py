@@ -23,9 +23,11 @@ from emulators.kernel.scheduler import Scheduler
 
 _CachedFunction = type(functools.lru_cache(len))
 _NOT_DATA = (type, ModuleType, FunctionType, Enum, Scheduler, Random)
-"""A generator of random numbers is among these: copies would draw the same numbers on all devices,
-which generators in separate processes do not."""
-_MACHINERY = ("logging", "typing", "typing_extensions", "pathlib")
+"""Types whose instances are neither watched nor copied.
+
+Copies of a `Random` would draw the same numbers on all devices, unlike those of separate processes.
+"""
+_MACHINERY_MODULES = ("logging", "typing", "typing_extensions", "pathlib")
 """Modules whose objects change only to cache something."""
 _PLAIN_CONTAINERS = frozenset({dict, list, set})
 """These have no attributes, unlike their subclasses."""
@@ -53,11 +55,14 @@ class MutableStateSnapshot:
             seen.add(id(part))
             if isinstance(part, (tuple, frozenset)):
                 pending.extend(part)
-            elif (state := _state_of(part)) is not None:
+                continue
+            state = _state_of(part)
+            if state is not None:
                 self._add(part, state)
                 pending.extend(state)
 
     def _add(self, part: Any, state: list[Any]) -> None:
+        """Store the current state of one mutable object, and add the cost of comparing it."""
         if type(part) in _PLAIN_CONTAINERS:
             self._containers.append(part)
             self._copies.append(part.copy())
@@ -73,8 +78,11 @@ class MutableStateSnapshot:
         try:
             if self._containers != self._copies:
                 return True
-            return bool(self._objects) and list(map(_state_of, self._objects)) != self._states
-        except Exception:  # only an item that was replaced gets its own `__eq__` called
+            if not self._objects:
+                return False
+            return list(map(_state_of, self._objects)) != self._states
+        except Exception:
+            # Identical items are not compared, so an `__eq__` that raises belongs to a new item.
             return True
 
 
@@ -102,14 +110,18 @@ def _state_of(value: Any) -> list[Any] | None:
 
 def _is_record(value: object) -> bool:
     """Return whether a value is data that consists of nothing but its attributes."""
-    kind = type(value)
-    if _is_machinery(value) or kind is object:
+    value_type = type(value)
+    if _is_machinery(value) or value_type is object:
         return False
-    return is_written_in_python(kind) or kind is SimpleNamespace
+    return is_written_in_python(value_type) or value_type is SimpleNamespace
 
 
 def _is_machinery(value: object) -> bool:
-    return isinstance(value, _NOT_DATA) or type(value).__module__.partition(".")[0] in _MACHINERY
+    """Return whether a value is code or a library's infrastructure, rather than program data."""
+    if isinstance(value, _NOT_DATA):
+        return True
+    package = type(value).__module__.partition(".")[0]
+    return package in _MACHINERY_MODULES
 
 
 def private_copy(value: Any, memo: Memo) -> Any:
@@ -128,18 +140,18 @@ def private_copy(value: Any, memo: Memo) -> Any:
         return MethodType(value.__func__, private_copy(value.__self__, memo))
     try:
         if _is_record(value) or isinstance(value, (dict, list, set, deque)):
-            return _copy_of_parts(value, memo)
-        memo[id(value)] = _copy_of_library_object(value, memo)
+            return _copy_container_or_record(value, memo)
+        memo[id(value)] = _copy_library_object(value, memo)
     except Exception:  # copying may run any code of the program or of a library
         memo[id(value)] = value
     return memo[id(value)]
 
 
-def _copy_of_parts(value: Any, memo: Memo) -> Any:
+def _copy_container_or_record(value: Any, memo: Memo) -> Any:
     """Return a copy of a container or a record, with copies of its items and attributes."""
-    is_own_class = is_written_in_python(type(value))
-    duplicate: Any = object.__new__(type(value)) if is_own_class else copy.copy(value)
-    memo[id(value)] = duplicate
+    is_python_class = is_written_in_python(type(value))
+    duplicate: Any = object.__new__(type(value)) if is_python_class else copy.copy(value)
+    memo[id(value)] = duplicate  # before the parts, which may refer back to the value
     attributes = attributes_of(value)
     if attributes:
         copies = {name: private_copy(part, memo) for name, part in attributes.items()}
@@ -157,11 +169,12 @@ def _copy_of_parts(value: Any, memo: Memo) -> Any:
     return duplicate
 
 
-def _copy_of_library_object(value: Any, memo: Memo) -> Any:
+def _copy_library_object(value: Any, memo: Memo) -> Any:
+    """Return a deep copy of any other object, including two that `copy.deepcopy` cannot copy."""
     if isinstance(value, itertools.count):  # Python 3.14 no longer copies these
         arguments = repr(value).removeprefix("count(").removesuffix(")")
         return itertools.count(*ast.literal_eval(f"[{arguments}]"))
-    if isinstance(value, _CachedFunction):
+    if isinstance(value, _CachedFunction):  # the same function, with an empty cache
         return functools.lru_cache(**value.cache_parameters())(value.__wrapped__)
     return copy.deepcopy(value, memo)
 
@@ -174,6 +187,6 @@ def captures_state(value: object) -> bool:
     for cell in value.__closure__ or ():
         try:
             captured.append(cell.cell_contents)
-        except ValueError:
+        except ValueError:  # the variable has no value yet
             continue
     return MutableStateSnapshot(tuple(captured)).size > 0

@@ -24,7 +24,7 @@ MISSING = object()
 
 @dataclass
 class ProgramVariable:
-    """A place that holds a value. `file` is the program's file in which it is used."""
+    """A variable that can be read and replaced. `file` is the program file that uses it."""
 
     name: str
     file: str
@@ -112,12 +112,14 @@ class _Holder:
     """A module, class or function, with the names of the attributes that it had at first."""
 
     prefix: str
+    """What precedes an attribute in the name of its variable, such as ``"Largest."``."""
     file: str
     value: Any
     is_imported: bool
     first_attributes: frozenset[str]
 
     def variable(self, attribute: str) -> AttributeVariable:
+        """Return the variable for an attribute of this holder, which need not exist yet."""
         return AttributeVariable(self.prefix + attribute, self.file, self.value, attribute)
 
 
@@ -143,16 +145,18 @@ class ProgramVariables:
             # The exercise file comes first, and its variables need no prefix.
             prefix = "" if module is modules[0] else module.__name__.rpartition(".")[2] + "."
             self._add_holder(prefix, file, module)
+        # Imported holders come last, because they need the `assigned_names` of all files.
         for prefix, file, value in self._imported:
             self._add_imported_holder(prefix, file, value)
 
     def created(self) -> Iterator[ProgramVariable]:
-        """Return the variables that have come into being since the program was loaded."""
+        """Yield the variables that the program has created since it was loaded."""
         for holder in self._holders:
             attributes = vars(holder.value)
             if len(attributes) == len(holder.first_attributes):
                 continue
             for name in sorted(attributes.keys() - holder.first_attributes):
+                # An imported module or class may also have gained attributes by itself.
                 is_of_program = not holder.is_imported or name in self.assigned_names
                 if is_of_program and _is_variable(name, attributes[name]):
                     yield holder.variable(name)
@@ -169,22 +173,25 @@ class ProgramVariables:
         return None
 
     def _add_holder(self, prefix: str, file: str, value: Any) -> None:
-        holder = _Holder(prefix, file, value, False, frozenset(vars(value)))
+        """Add the variables of a module, class or function of the program, and of its members."""
+        attributes = frozenset(vars(value))
+        holder = _Holder(prefix, file, value, is_imported=False, first_attributes=attributes)
         self._holders.append(holder)
         for name, member in list(vars(value).items()):
             if _is_variable(name, member):
                 self.existing.append(holder.variable(name))
-            self._look_into(prefix + name, file, member)
+            self._add_variables_of(prefix + name, file, member)
 
     def _add_imported_holder(self, prefix: str, file: str, value: Any) -> None:
-        """Add a class or module of somebody else, of which only the program's additions count."""
-        holder = _Holder(prefix, file, value, True, frozenset(vars(value)))
+        """Add an imported class or module. Only attributes that the program assigns to count."""
+        attributes = frozenset(vars(value))
+        holder = _Holder(prefix, file, value, is_imported=True, first_attributes=attributes)
         self._holders.append(holder)
         for name in sorted(self.assigned_names & holder.first_attributes):
             if _is_variable(name, vars(value)[name]):
                 self.existing.append(holder.variable(name))
 
-    def _look_into(self, name: str, file: str, value: Any) -> None:
+    def _add_variables_of(self, name: str, file: str, value: Any) -> None:
         """Add the variables of a value that is a class, a module or a function."""
         if isinstance(value, (staticmethod, classmethod)):
             value = value.__func__
@@ -201,40 +208,47 @@ class ProgramVariables:
             self._add_holder(f"{name}.", file, value)
 
     def _add_function(self, name: str, file: str, function: FunctionType) -> None:
-        code = function.__code__
-        if code.co_filename not in self._files:
+        """Add the attributes, default arguments and closure variables of a program's function."""
+        file_of_code = function.__code__.co_filename
+        if file_of_code not in self._files:
             # A library's decorator may hide a function of the program.
-            self._look_into(name, file, vars(function).get("__wrapped__"))
+            self._add_variables_of(name, file, vars(function).get("__wrapped__"))
             return
-        file = code.co_filename
-        self._add_holder(f"{name}.", file, function)
-        variables: list[ProgramVariable] = []
-        defaults = function.__defaults__ or ()
-        parameters = code.co_varnames[code.co_argcount - len(defaults) : code.co_argcount]
-        for position, parameter in enumerate(parameters):
-            variables.append(DefaultArgument(f"{name}.{parameter}", file, function, position))
-        variables += [
-            DefaultArgument(f"{name}.{keyword}", file, function, keyword)
-            for keyword in function.__kwdefaults__ or ()
-        ]
-        for free_name, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
-            variables.append(ClosureVariable(f"{name}.{free_name}", file, cell))
-        for variable in variables:
+        self._add_holder(f"{name}.", file_of_code, function)
+        for variable in _defaults_and_closure(name, function):
             if _is_variable(variable.short_name, variable.get()):
                 self.existing.append(variable)
-            self._look_into(variable.name, file, variable.get())
+            self._add_variables_of(variable.name, file_of_code, variable.get())
 
 
-_CODE = (type, ModuleType, FunctionType, staticmethod, classmethod, property)
+def _defaults_and_closure(name: str, function: FunctionType) -> list[ProgramVariable]:
+    """Return a variable for each default argument and each closure cell of the function `name`."""
+    code = function.__code__
+    file = code.co_filename
+    variables: list[ProgramVariable] = []
+    # Positional defaults belong to the last positional parameters.
+    first_with_default = code.co_argcount - len(function.__defaults__ or ())
+    for position, parameter in enumerate(code.co_varnames[first_with_default : code.co_argcount]):
+        variables.append(DefaultArgument(f"{name}.{parameter}", file, function, position))
+    keywords = function.__kwdefaults__ or {}
+    variables += [DefaultArgument(f"{name}.{key}", file, function, key) for key in keywords]
+    for free_name, cell in zip(code.co_freevars, function.__closure__ or (), strict=True):
+        variables.append(ClosureVariable(f"{name}.{free_name}", file, cell))
+    return variables
+
+
+_CODE_TYPES = (type, ModuleType, FunctionType, staticmethod, classmethod, property)
 
 
 def _is_variable(name: str, value: object) -> bool:
     """Return whether an attribute holds data, rather than code or something of Python's own."""
-    return not isinstance(value, _CODE) and not (name.startswith("__") and name.endswith("__"))
+    is_dunder = name.startswith("__") and name.endswith("__")
+    return not is_dunder and not isinstance(value, _CODE_TYPES)
 
 
 @lru_cache(maxsize=16)
 def _names_assigned_in_file(code: CodeType) -> set[str]:
+    """Like `_names_assigned_in`, but cached, because every run of a program has the same code."""
     return _names_assigned_in(code)
 
 

@@ -98,7 +98,7 @@ def test_a_promise_that_takes_too_long_cannot_tell(monkeypatch):
 def test_a_late_event_of_an_untraced_run_has_no_line_of_code_unless_somebody_asks(monkeypatch):
     untraced = Why(problem="The run could not be traced.")
     monkeypatch.setattr("emulators.explanation.queries.explain", lambda *given, **named: untraced)
-    monkeypatch.setattr("emulators.runs.default_checks._MOST_PLACES", 1)
+    monkeypatch.setattr("emulators.runs.default_checks._MAX_LOCATED_EVENTS", 1)
     run = ("--lecture", 5, "--algorithm", "BasicMulticast", "--seed", 1, "--duplicate", 1)
     advice = "--check integrity shows the lines of code"
     assert advice in command(*run, "--max-rounds", 20).out
