@@ -132,7 +132,7 @@ def test_workers_without_any_of_its_files_give_the_same_answers(program, tmp_pat
     from distributed import LocalCluster
 
     def elsewhere(config, packed=FileBundle.pack):  # a worker that is sent anything runs copies
-        return replace(packed(config), added=frozenset([program]))
+        return replace(packed(config), added_paths=frozenset([program]))
 
     monkeypatch.setattr(FileBundle, "pack", elsewhere)
     words = ("--file", "mine/a.py", "--algorithm", "Reads", "--devices", "2,3", "--seed", 1)
