@@ -1,4 +1,4 @@
-"""Allowance of time and memory for a property that nobody has asked for."""
+"""Limits the time and memory of a default check, which the user has not asked for."""
 
 from __future__ import annotations
 
@@ -13,67 +13,88 @@ from typing import Any
 
 from emulators.simulation.memory import MAX_MEMORY_GROWTH, peak_memory
 
-_MOST_CALLS = 97
-"""Calls for which a timed one stands; a prime, so that no rhythm of a run hides the slow ones."""
-_MOST_SECONDS = 0.01
-"""Time that these calls may seem to take together: one that was held up counts only once."""
-_LOOK = 0.1
+_MAX_CALLS_PER_SAMPLE = 97
+"""How many calls one timed call may represent. It is a prime, so that the samples do not fall into
+step with a periodic run and miss the slow calls."""
+_MAX_SECONDS_PER_SAMPLE = 0.01
+"""The limit on the estimated time of those calls together. A call that happened to be delayed is
+therefore charged only once."""
+_POLL_SECONDS = 0.1
+_MIN_SECONDS = 1e-9
+"""A lower bound for measured times, which avoids a division by zero."""
 
 
 class BudgetExhausted(BaseException):
-    """Raised when an allowance is used up. No ``except Exception`` swallows it."""
+    """Raised when a budget is used up. ``except Exception`` in a property does not catch it."""
 
 
 class ResourceBudget:
-    """Seconds of processor time for the events of a run, and as many again for its end.
+    """Allows a property `seconds` of CPU time for the events of a run, and as much for its end.
 
-    To read the clock takes longer than to judge most events, so only a sample of them is timed.
+    Reading the clock takes longer than checking most events, so only a sample of them is timed.
     """
 
     def __init__(self, seconds: float) -> None:
-        self._seconds, self._spent = seconds, 0.0
-        self._began, self._memory = (perf_counter(), process_time()), peak_memory()
+        self._seconds = seconds
+        self._real_seconds_spent = 0.0
+        self._real_start = perf_counter()
+        self._cpu_start = process_time()
+        self._memory_at_start = peak_memory()
 
     def run_timed(self, work: Callable[[Any], object], argument: object) -> int:
-        """Do some work, and return for how many calls it stands. Raises `BudgetExhausted`."""
-        began = perf_counter()
+        """Time `work(argument)` as a sample, and return the number of calls that it represents.
+
+        The caller should take the next sample after that many calls. Raises `BudgetExhausted`.
+        """
+        start = perf_counter()
         work(argument)
-        seconds = max(perf_counter() - began, 1e-9)
-        calls = min(_MOST_CALLS, math.ceil(_MOST_SECONDS / seconds))
-        self._spent += calls * seconds
-        if self._has_grown() or (self._spent >= self._seconds and self._used() >= self._seconds):
+        seconds = max(perf_counter() - start, _MIN_SECONDS)
+        calls = min(_MAX_CALLS_PER_SAMPLE, math.ceil(_MAX_SECONDS_PER_SAMPLE / seconds))
+        self._real_seconds_spent += calls * seconds
+        if self._is_out_of_memory():
+            raise BudgetExhausted
+        if self._real_seconds_spent >= self._seconds and self._cpu_seconds_spent() >= self._seconds:
             raise BudgetExhausted
         return calls
 
-    def _used(self) -> float:
-        """Return the processor time in the real time that was spent: a busy machine costs none."""
-        real, worked = perf_counter() - self._began[0], process_time() - self._began[1]
-        return worked * min(1.0, self._spent / max(real, 1e-9))
+    def _cpu_seconds_spent(self) -> float:
+        """Estimate the property's CPU time from its share of the real time so far.
 
-    def _has_grown(self) -> bool:
-        return peak_memory() - self._memory > MAX_MEMORY_GROWTH
+        Real time alone would charge the property for the delays of a busy machine.
+        """
+        real_elapsed = perf_counter() - self._real_start
+        cpu_elapsed = process_time() - self._cpu_start
+        share = min(1.0, self._real_seconds_spent / max(real_elapsed, _MIN_SECONDS))
+        return cpu_elapsed * share
+
+    def _is_out_of_memory(self) -> bool:
+        return peak_memory() - self._memory_at_start > MAX_MEMORY_GROWTH
 
     @contextlib.contextmanager
     def enforced(self) -> Iterator[None]:
-        """Context manager: raise `BudgetExhausted` in work that takes too much, except in a browser."""
+        """Interrupt the `with` block with `BudgetExhausted` if it takes too much time or memory.
+
+        The block gets a fresh budget. In a browser, which has no threads, nothing is enforced.
+        """
         if sys.platform == "emscripten":
             yield
             return
-        worker, until = ctypes.c_ulong(threading.get_ident()), process_time() + self._seconds
-        over, self._memory = threading.Event(), peak_memory()
+        thread_id = ctypes.c_ulong(threading.get_ident())
+        deadline = process_time() + self._seconds
+        self._memory_at_start = peak_memory()
+        finished = threading.Event()
 
-        def watch() -> None:
-            while not over.wait(_LOOK):
-                if process_time() > until or self._has_grown():
-                    ctypes.pythonapi.PyThreadState_SetAsyncExc(
-                        worker, ctypes.py_object(BudgetExhausted)
-                    )
+        def interrupt_when_exhausted() -> None:
+            while not finished.wait(_POLL_SECONDS):
+                if process_time() > deadline or self._is_out_of_memory():
+                    exception = ctypes.py_object(BudgetExhausted)
+                    ctypes.pythonapi.PyThreadState_SetAsyncExc(thread_id, exception)
                     return
 
-        thread = threading.Thread(target=watch, name="allowance", daemon=True)
-        thread.start()
+        monitor = threading.Thread(target=interrupt_when_exhausted, name="budget", daemon=True)
+        monitor.start()
         try:
             yield
         finally:
-            over.set()
-            thread.join()  # an interrupt that is on its way arrives here at the latest
+            finished.set()
+            monitor.join()  # An interrupt that is already on its way arrives here at the latest.

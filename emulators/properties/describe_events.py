@@ -1,13 +1,18 @@
-"""Describes events and messages in words."""
+"""Describes events and messages in words, for reports and for the labels of diagrams."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Collection
-from typing import Any
 
 from emulators.base.errors import safe_str
-from emulators.events.envelopes import ForgedEnvelope, open_envelope
+from emulators.events.envelopes import (
+    Envelope,
+    ForgedEnvelope,
+    RawEnvelope,
+    as_envelope,
+    open_envelope,
+)
 from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.events.text_output import (
     DEVICE_EVENT_PHRASES,
@@ -29,72 +34,88 @@ _VERBS = {
     "end": "ends",
     **DEVICE_EVENT_PHRASES,
 }
-_OF_INVENTIONS = {"send": "makes up", "corrupt": "will receive a made-up"}
-_WITH_TEXT = {
+_VERBS_FOR_FORGERIES = {"send": "makes up", "corrupt": "will receive a made-up"}
+_TEMPLATES = {
+    "log": "{who} logs: {text}",
+    "invoke": "{who} invokes {text}",
     "request": "{who} is asked to {text}",
     "idle": "{text}",
     "respond": "{who} gets the result {text}",
     "switch": "{who} switches threads: {text}",
 }
-_OF_GROUPS = {"partition": "a partition begins", "heal": "the partition heals"}
+"""The sentences for events whose subject is simply shown as text."""
+_PARTITION_PHRASES = {"partition": "a partition begins", "heal": "the partition heals"}
+
+_MAX_LABEL_LENGTH = 300
+_MESSAGE_WITH_ROUTE = re.compile(
+    r"^(?P<type>[^:]*?)\W*\b\d+\s*(?:->|→|to)\s*\d+\b[\s:,;]*(?P<content>.*)$", re.DOTALL
+)
+"""The usual text of a message, such as ``Vote 1 -> 2: 5``."""
+_SINGLE_FIELD = re.compile(r"^\w+=([^\s,]*)$")
+"""Content that consists of one named field, such as ``value=5``."""
 
 
 def describe_event(event: RawEvent, liars: Collection[int] = ()) -> str:
-    """Return an event in words without its time, such as ``device 1 sends Vote 1 -> 2: 5``.
+    """Describe an event without its time, as in ``device 1 sends Vote 1 -> 2: 5``.
 
-    The `liars` are marked where they act, and where their messages arrive.
+    `liars` are the Byzantine devices, which are marked both as actors and as senders.
     """
     kind, _, device, subject = event
-    verb = _VERBS.get(kind, kind)
     who = "the run" if device is None else f"device {format_device_index(device, liars)}"
     if kind in MESSAGE_KINDS:
-        verb = _OF_INVENTIONS.get(kind, verb) if isinstance(subject, ForgedEnvelope) else verb
-        origin = "" if device == subject[2] else byzantine_sender_note(subject, liars)
-        return f"{who} {verb} {describe_message(subject)}{origin}"
+        envelope = as_envelope(subject)
+        note = "" if device == envelope.sender else byzantine_sender_note(subject, liars)
+        return f"{who} {_message_verb(kind, envelope)} {describe_message(subject)}{note}"
+    if kind in _TEMPLATES:
+        return _TEMPLATES[kind].format(who=who, text=safe_str(subject))
     if kind == "call":
         name, value = subject
         return f"{who} calls {name}({safe_str(repr(value))})"
-    if kind == "log":
-        return f"{who} logs: {safe_str(subject)}"
-    if kind in _WITH_TEXT:
-        return _WITH_TEXT[kind].format(who=who, text=safe_str(subject))
     if kind == "todo":
-        return f"not implemented yet: {safe_str(subject[0])}"
+        text, *_ = subject
+        return f"not implemented yet: {safe_str(text)}"
     if kind == "cut":
         return f"{who} records its state for snapshot {subject}"
-    if kind == "invoke":
-        return f"{who} invokes {safe_str(subject)}"
     if kind == "refuse":
         return f"{who} {format_refusal(subject)}"
-    if kind in _OF_GROUPS:
-        return f"{_OF_GROUPS[kind]}: {format_groups(subject)}"
-    return f"{who} {verb}"
+    if kind in _PARTITION_PHRASES:
+        return f"{_PARTITION_PHRASES[kind]}: {format_groups(subject)}"
+    return f"{who} {_VERBS.get(kind, kind)}"
 
 
-def describe_message(envelope: Any) -> str:
-    """Return a message as one line of text."""
+def _message_verb(kind: str, envelope: Envelope) -> str:
+    """Return the verb for an event of a message. A forged message has its own verbs."""
+    if isinstance(envelope, ForgedEnvelope) and kind in _VERBS_FOR_FORGERIES:
+        return _VERBS_FOR_FORGERIES[kind]
+    return _VERBS.get(kind, kind)
+
+
+def describe_message(envelope: RawEnvelope) -> str:
+    """Return the message in an envelope as one line of text."""
     return safe_str(open_envelope(envelope))
 
 
-_MOST_OF_LABEL = 300
-_ROUTE = re.compile(
-    r"^(?P<type>[^:]*?)\W*\b\d+\s*(?:->|→|to)\s*\d+\b[\s:,;]*(?P<content>.*)$", re.DOTALL
-)
+def message_label(envelope: RawEnvelope) -> str:
+    """Return a short label for a message: its text without the sender and the destination."""
+    label = _remove_route(describe_message(envelope)).strip()
+    if not label:
+        label = as_envelope(envelope).cls.__name__
+    if len(label) > _MAX_LABEL_LENGTH:
+        return label[: _MAX_LABEL_LENGTH - 1] + "…"
+    return label
 
-_ONE_FIELD = re.compile(r"^\w+=([^\s,]*)$")
 
-
-def message_label(envelope: Any) -> str:
-    """Return a short label for a message: its text without sender and destination."""
-    text = safe_str(open_envelope(envelope))
-    route = _ROUTE.match(text)
-    if route is not None:
-        content, name = route["content"].strip(), route["type"].strip()
-        content = _ONE_FIELD.sub(r"\1", content)
-        if not content:
-            text = name.removesuffix("Message")
-        else:
-            says = name.endswith("Message") and not content.startswith("(")
-            text = content if says else f"{name.removesuffix('Message')} {content}"
-    text = text.strip() or envelope[4].__name__
-    return text if len(text) <= _MOST_OF_LABEL else f"{text[: _MOST_OF_LABEL - 1]}…"
+def _remove_route(text: str) -> str:
+    """Shorten the text of a message, so that ``Vote 1 -> 2: value=5`` becomes ``Vote 5``."""
+    match = _MESSAGE_WITH_ROUTE.match(text)
+    if match is None:
+        return text
+    type_name = match["type"].strip()
+    short_name = type_name.removesuffix("Message")
+    content = _SINGLE_FIELD.sub(r"\1", match["content"].strip())
+    if not content:
+        return short_name
+    # A name such as `PingMessage` is left out, unless the content looks like a mere tuple.
+    if type_name.endswith("Message") and not content.startswith("("):
+        return content
+    return f"{short_name} {content}"

@@ -1,4 +1,8 @@
-"""Reports of violated properties: describes events, devices and times in sentences."""
+"""Formats the verdicts of properties for the terminal and for JSON.
+
+In these functions, `witness` has recorded the rounds and lines of the run's events, and `liars` are
+the Byzantine devices, which are marked in the text.
+"""
 
 from __future__ import annotations
 
@@ -7,45 +11,41 @@ from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
 from emulators.base.phrases import devices, listed, wait_or_waits
+from emulators.events.model import RawEvent
 from emulators.properties.describe_events import describe_event
 from emulators.properties.event_locator import EventLocator
 from emulators.properties.property_verdict import HOLDS, PropertyVerdict, describe_exemptions
 from emulators.properties.violation import Violation
 
-__all__ = [
-    "devices",
-    "listed",
-    "format_verdicts",
-    "verdict_as_dict",
-    "wait_or_waits",
-]
+__all__ = ["devices", "listed", "format_verdicts", "verdict_as_dict", "wait_or_waits"]
 
 DEVICE_LIST_PATTERN = re.compile(r"\b[Dd]evices \d+(?:, \d+)* and \d+\b(?: more)?")
-"""Several devices in a sentence, as `devices` writes them."""
-_ANY_DEVICES = re.compile(rf"\b[Dd]evice \d+\b|{DEVICE_LIST_PATTERN.pattern}")
+"""Matches a list of several devices, as the function `devices` writes it."""
+_DEVICE_MENTION = re.compile(rf"\b[Dd]evice \d+\b|{DEVICE_LIST_PATTERN.pattern}")
 
 
 def devices_mentioned_in(sentence: str) -> list[int]:
     """Return the devices that a sentence names, as in ``device 3`` or ``devices 0 and 1``."""
-    named = " ".join(_ANY_DEVICES.findall(sentence))
-    return [int(number) for number in re.findall(r"\d+\b(?! more)", named)]
+    mentions = " ".join(_DEVICE_MENTION.findall(sentence))
+    # The number in "and 5 more" is a count, not a device.
+    return [int(number) for number in re.findall(r"\d+\b(?! more)", mentions)]
 
 
 def format_verdicts(
     judgements: Iterable[PropertyVerdict], witness: EventLocator, liars: Collection[int] = ()
 ) -> Iterator[str]:
-    """Return for each property a line that says whether it holds, and details if not."""
-    for judgement in judgements:
-        if judgement.violation is not None:
-            yield from format_violation(judgement.violation, witness, liars)
-        elif judgement.outcome == HOLDS and judgement.name != "deadlock":
-            yield f"{judgement}: {judgement.sentence}"
+    """Yield the lines of a report: whether each property holds, and the details if it does not."""
+    for verdict in judgements:
+        if verdict.violation is not None:
+            yield from format_violation(verdict.violation, witness, liars)
+        elif verdict.outcome == HOLDS and verdict.name != "deadlock":
+            yield f"{verdict}: {verdict.sentence}"
         else:
-            yield str(judgement)
-            if judgement.hint:
-                yield f"  try: {judgement.hint}"
-        if judgement.exempt:
-            yield f"  {describe_exemptions(judgement)}"
+            yield str(verdict)
+            if verdict.hint:
+                yield f"  try: {verdict.hint}"
+        if verdict.exempt:
+            yield f"  {describe_exemptions(verdict)}"
 
 
 def format_violation(
@@ -54,13 +54,18 @@ def format_violation(
     liars: Collection[int] = (),
     chain: Iterable[str] = (),
 ) -> Iterator[str]:
-    """Return a violation as lines of text: the reason, the events, its `chain` and the hint."""
-    deadlock = violation.property == "deadlock"
-    yield "deadlock:" if deadlock else f"{violation.property} is violated: {violation.sentence}"
+    """Yield the lines that report a violation: the reason, the events, and the hint.
+
+    `chain` has additional lines that explain its causes. They come before the hint.
+    """
+    if violation.property == "deadlock":
+        yield "deadlock:"
+    else:
+        yield f"{violation.property} is violated: {violation.sentence}"
     yield f"  {violation.reason}"
     for event in violation.events:
         yield f"    {witness.format_event(event, liars)}"
-    if any(map(witness.has_missed, violation.events)):
+    if any(witness.has_missed(event) for event in violation.events):
         yield f"    (--check {violation.property} shows the lines of code even for a run this long)"
     yield from chain
     if violation.hint:
@@ -70,19 +75,24 @@ def format_violation(
 def verdict_as_dict(
     judgement: PropertyVerdict, witness: EventLocator, liars: Collection[int] = ()
 ) -> dict[str, Any]:
-    """Return the result of a property, with the events of its violation, as a dictionary."""
+    """Return a verdict as a dictionary for JSON, including the events of its violation."""
     events = judgement.violation.events if judgement.violation else ()
-    return {**judgement.as_dict(), "events": [_event(event, witness, liars) for event in events]}
+    event_dicts = [_event_as_dict(event, witness, liars) for event in events]
+    return {**judgement.as_dict(), "events": event_dicts}
 
 
-def _event(event: Any, witness: EventLocator, liars: Collection[int]) -> dict[str, Any]:
-    place = witness.location_of(event)
+def _event_as_dict(
+    event: RawEvent, locator: EventLocator, byzantine: Collection[int]
+) -> dict[str, Any]:
+    """Return an event as a dictionary for JSON, with its description and its line of code."""
+    kind, time, device, _ = event
+    location = locator.location_of(event)
     return {
-        "kind": event[0],
-        "time": event[1],
-        "when": witness.format_time(event),
-        "device": event[2],
-        "text": describe_event(event, liars),
-        "file": place.file if place else None,
-        "line": place.line if place else None,
+        "kind": kind,
+        "time": time,
+        "when": locator.format_time(event),
+        "device": device,
+        "text": describe_event(event, byzantine),
+        "file": location.file if location else None,
+        "line": location.line if location else None,
     }

@@ -1,7 +1,8 @@
-"""Dispatcher: passes the events of a run to all its properties, and does once what they all need.
+"""Delivers the events of a run to all its properties, and does their common work only once.
 
-That is to give an event its names, and to look whether its device has changed. A property is
-called directly, as long as it listens: each call in between would cost as much as most properties.
+The common work is to convert an event to a named tuple, and to check whether its device has
+changed. This is a hot path. Handlers are called directly, and the loops repeat their error
+handling, because each call in between would cost as much as most handlers do.
 """
 
 from __future__ import annotations
@@ -24,211 +25,252 @@ if TYPE_CHECKING:
 
 
 class GuardInterface(Protocol):
-    """What a dispatcher needs of a `PropertyGuard`."""
+    """The part of a `PropertyGuard` that a dispatcher uses."""
 
     checker: PropertyInterface
     wants_names: bool
+    """Whether the handlers take an `Event` rather than a plain tuple."""
 
     def record_error(self, error: BaseException, method: object) -> None:
-        """Keep what a method of the property has raised; None is the watcher."""
+        """Store an exception from a method of the property, or from the watcher if it is None."""
 
     def note_violation(self, changed: int | None = None) -> None:
-        """Note that the property has a violation, perhaps a new one in a device that `changed`."""
+        """React to the property's violation. `changed` is the device whose change caused it."""
 
 
 class SharingInterface(Protocol):
-    """What a dispatcher needs of a `SharingProperty`."""
+    """The part of a `SharingProperty` that a dispatcher uses."""
 
     shared: tuple[str, ...]
+    """The names of the attributes that `follow` keeps up to date."""
 
     def sharing_key(self) -> object:
-        """Return what is equal for those that can be told as one."""
+        """Return a key that is equal for properties that can share one call of `follow`."""
 
     def follow(self, event: Event) -> Iterable[tuple[str, tuple[Any, ...]]]:
-        """Yield the names of the methods to call for an event, each with its arguments."""
+        """Update the shared records, and yield the name and arguments of each method to call."""
 
 
-_Listener = tuple[Callable[..., object], PropertyInterface, GuardInterface]
-_Listeners = dict[str, list[_Listener]]
+_Subscription = tuple[Callable[..., object], PropertyInterface, GuardInterface]
+"""A handler, its property, and that property's guard. A plain tuple is the fastest to unpack."""
 SHARED_KINDS = (CHANGE, "send", "receive")
+"""The kinds of events that go to `SharingProperty.follow`."""
 
 
-class _Group(dict[str, list[_Listener]]):
-    """Properties for which the `first` follows the run; it has their methods by name.
+class _SharingGroup(dict[str, list[_Subscription]]):
+    """Properties that share their records, which the `leader` updates for all of them.
 
-    For a dispatcher it is one guard, whose faults are those of all.
+    As a dictionary, the group caches its members' methods by name. Toward the dispatcher, it acts
+    as a single guard.
     """
 
     wants_names = True
 
-    def __init__(self, first: SharingInterface) -> None:
-        self.checker, self._first = PropertyInterface(), first
+    def __init__(self, leader: SharingInterface) -> None:
+        self.checker = PropertyInterface()  # a placeholder that is never violated
+        self._leader = leader
         self._guards: list[GuardInterface] = []
 
-    def __missing__(self, name: str) -> list[_Listener]:
-        found = ((getattr(one.checker, name, None), one.checker, one) for one in self._guards)
-        self[name] = [(method, judge, guard) for method, judge, guard in found if method]
-        return self[name]
+    def __missing__(self, name: str) -> list[_Subscription]:
+        """Collect and cache the methods of that name, from the members that have one."""
+        subscriptions: list[_Subscription] = []
+        for guard in self._guards:
+            method = getattr(guard.checker, name, None)
+            if method:
+                subscriptions.append((method, guard.checker, guard))
+        self[name] = subscriptions
+        return subscriptions
 
     def add(self, guard: GuardInterface) -> None:
-        for name in self._first.shared:
-            setattr(guard.checker, name, getattr(self._first, name))
+        """Add a guard's property, and replace its shared records with those of the leader."""
+        for name in self._leader.shared:
+            setattr(guard.checker, name, getattr(self._leader, name))
         self._guards.append(guard)
-        self.clear()
+        self.clear()  # The cached methods are out of date.
 
     def remove(self, guard: GuardInterface) -> None:
-        self._guards = [other for other in self._guards if other is not guard]
-        self.clear()
+        """Stop calling a guard's property. The leader goes on updating the records regardless."""
+        self._guards = [member for member in self._guards if member is not guard]
+        self.clear()  # The cached methods are out of date.
 
     def dispatch(self, event: Event) -> None:
-        for name, arguments in self._first.follow(event):
-            for method, judge, guard in self[name]:
+        """Let the leader follow an event, and make each call that it yields on every member."""
+        for name, arguments in self._leader.follow(event):
+            for method, checker, guard in self[name]:
                 try:
                     method(*arguments)
                 except PROPERTY_ERRORS as error:
                     guard.record_error(error, method)
-                if judge.violation is not None:
+                if checker.violation is not None:
                     guard.note_violation(event.device if event.kind == CHANGE else None)
 
     def record_error(self, error: BaseException, method: object) -> None:
+        """Pass an exception from the leader's `follow` to all members, which all depend on it."""
         for guard in self._guards:
-            guard.record_error(error, self._first.follow)
+            guard.record_error(error, self._leader.follow)
 
     def note_violation(self, changed: int | None = None) -> None:
-        """Do nothing: a violation is that of a member."""
+        """Do nothing: only the members can be violated, and `dispatch` notifies their guards."""
 
 
-class _Follower(NamedTuple):
-    """A guard that hears of changes: through `on_change`, or else its property is called."""
+class _WatchingGuard(NamedTuple):
+    """A guard whose property has `on_change`, and so depends on the shared watcher."""
 
     guard: GuardInterface
     on_change: Callable[[RawEvent], object] | None
+    """The guard's listener for changes, or None if the property's handler is called directly."""
 
 
 class Dispatcher:
-    """The dispatcher for those properties of a run that have the same `Property.watches`.
+    """Delivers events to those properties of a run that have the same `Property.watches`.
 
-    It looks at the device of an event before any of them hears of it. What that raises is the
-    fault of each that follows the devices. `event_counts` counts the events of each kind.
+    If any of them watches the devices, the device of an event is inspected before the event is
+    delivered. `event_counts` has the number of events of each kind so far.
     """
 
     def __init__(self, run: Simulation, watches: tuple[str, ...]) -> None:
-        self._run, self._watches = run, watches
+        self._run = run
+        self._watches = watches
         self.event_counts: dict[str, int] = {CHANGE: 0}
-        self._raw: _Listeners = defaultdict(list)
-        self._named: _Listeners = defaultdict(list)
-        self._followers: list[_Follower] = []
-        self._groups: dict[object, _Group] = {}
+        self._raw_subscriptions: dict[str, list[_Subscription]] = defaultdict(list)
+        self._named_subscriptions: dict[str, list[_Subscription]] = defaultdict(list)
+        self._watching_guards: list[_WatchingGuard] = []
+        self._groups: dict[object, _SharingGroup] = {}
         self._is_watching = False
 
     @classmethod
     def for_run(cls, run: Simulation, watches: tuple[str, ...]) -> Dispatcher:
-        """Return that of a run, whose properties are not yet among its observers."""
+        """Return the run's dispatcher for these `watches`, and create it if there is none.
+
+        Call this before the properties are added to the observers of the run.
+        """
         for observer in run.observers:
             if isinstance(observer, cls) and observer._watches == watches:
                 return observer
-        run.observe(dispatcher := cls(run, watches))
+        dispatcher = cls(run, watches)
+        run.observe(dispatcher)
         return dispatcher
 
     @cached_property
     def watcher(self) -> RunWatcher:
-        """The one watcher for all that `watch_devices` the devices."""
+        """The watcher that all subscribers share. The first access starts watching the devices."""
         for kind in (*EVENT_KINDS, CALL):
             self._listen_to(kind)
         self._is_watching = True
         self._run.scheduler.after_step.append(self._after_step)
-        return RunWatcher(self._run, self._changed, None, self._watches)
+        return RunWatcher(self._run, self._dispatch_change, None, self._watches)
 
     def subscribe(self, guard: GuardInterface, kind: str, method: Callable[[Any], object]) -> None:
-        """Call a method of a property with each event of a kind."""
-        if kind != CHANGE:
+        """Call `method`, a handler of the guard's property, with each event of one kind."""
+        if kind != CHANGE:  # Changes come from the watcher, not from the run.
             self._listen_to(kind)
-        (self._named if guard.wants_names else self._raw)[kind].append(
-            (method, guard.checker, guard)
-        )
+        subscriptions = self._named_subscriptions if guard.wants_names else self._raw_subscriptions
+        subscriptions[kind].append((method, guard.checker, guard))
 
-    def subscribe_shared(self, guard: GuardInterface, judge: SharingInterface) -> None:
-        """Tell a property of the `SHARED_KINDS`, as one with those that follow them alike."""
-        if (group := self._groups.get(judge.sharing_key())) is None:
-            group = self._groups[judge.sharing_key()] = _Group(judge)
+    def subscribe_shared(self, guard: GuardInterface, checker: SharingInterface) -> None:
+        """Subscribe a property to the `SHARED_KINDS`, in the group with its sharing key."""
+        key = checker.sharing_key()
+        if key not in self._groups:
+            group = _SharingGroup(checker)
+            self._groups[key] = group
             for kind in SHARED_KINDS:
                 self.subscribe(group, kind, group.dispatch)
-        group.add(guard)
+        self._groups[key].add(guard)
 
     def watch_devices(
         self, guard: GuardInterface, on_change: Callable[[RawEvent], object] | None
     ) -> RunWatcher:
-        """Watch the devices for a guard; return the watcher."""
-        self._followers.append(_Follower(guard, on_change))
+        """Watch the devices on behalf of a guard, and return the shared watcher.
+
+        `on_change` is called with each change. Pass None if the handler is subscribed directly.
+        """
+        self._watching_guards.append(_WatchingGuard(guard, on_change))
         return self.watcher
 
     def unsubscribe(self, guard: GuardInterface) -> None:
-        """Tell a property no more. The lists are replaced, since a loop may be going over them."""
-        self._followers = [other for other in self._followers if other.guard is not guard]
+        """Deliver no more events to a guard's property."""
+        # The lists are replaced rather than changed, because a loop may be iterating over them.
+        self._watching_guards = [
+            watching for watching in self._watching_guards if watching.guard is not guard
+        ]
         for group in self._groups.values():
             group.remove(guard)
-        for listeners in (self._raw, self._named):
-            for kind, some in listeners.items():
-                listeners[kind] = [other for other in some if other[2] is not guard]
+        for by_kind in (self._raw_subscriptions, self._named_subscriptions):
+            for kind, subscriptions in by_kind.items():
+                by_kind[kind] = [
+                    (method, checker, owner)
+                    for method, checker, owner in subscriptions
+                    if owner is not guard
+                ]
 
     def _listen_to(self, kind: str) -> None:
+        """Register with the run for one kind of event, unless that has been done already."""
         if kind not in self.event_counts:
             self.event_counts[kind] = 0
-            self._run.observers.listeners[kind].append(self._hear)
+            self._run.observers.listeners[kind].append(self._dispatch)
 
-    def _hear(self, event: RawEvent) -> None:
+    def _dispatch(self, event: RawEvent) -> None:
+        """Let the watcher inspect the event's device, and then call the subscribed handlers."""
         if self._is_watching:
             try:
                 self.watcher.handle_event(event, None)
             except PROPERTY_ERRORS as error:
-                self._give_up(error)
-        kind = event[0]
+                self._stop_watching(error)
+        kind, _, _, _ = event  # hot path
         self.event_counts[kind] += 1
-        listeners = self._raw[kind]
-        if others := self._named[kind]:  # a named event is a tuple, too
-            event, listeners = as_event(event), listeners + others if listeners else others
-        for method, judge, guard in listeners:
+        subscriptions = self._raw_subscriptions[kind]
+        if named := self._named_subscriptions[kind]:
+            event = as_event(event)  # A named event is a tuple, so it serves raw handlers too.
+            subscriptions = subscriptions + named if subscriptions else named
+        for method, checker, guard in subscriptions:
             try:
                 method(event)
             except PROPERTY_ERRORS as error:
                 guard.record_error(error, method)
-            if judge.violation is not None:
+            if checker.violation is not None:
                 guard.note_violation()
 
     def _after_step(self, item: Resumable | None) -> None:
+        """Let the watcher inspect the device that the scheduler has just run."""
         if self._is_watching:
             try:
                 self.watcher.after_step(item)
             except PROPERTY_ERRORS as error:
-                self._give_up(error)
+                self._stop_watching(error)
 
-    def _changed(self, event: RawEvent) -> None:
+    def _dispatch_change(self, event: RawEvent) -> None:
+        """Deliver a `change` event: first to the guards' listeners, then to the direct handlers."""
         self.event_counts[CHANGE] += 1
-        for _, on_change in self._followers:
+        for _, on_change in self._watching_guards:
             if on_change is not None:
                 on_change(event)
-        before = thread_state.active
+        previous_state = thread_state.active
         try:
-            self._show_change(as_event(event))
+            self._call_change_handlers(as_event(event))
         finally:
-            thread_state.active = before
+            thread_state.active = previous_state
 
-    def _show_change(self, event: RawEvent) -> None:
-        """Call the properties with the devices and no run. None gets the copies of another."""
+    def _call_change_handlers(self, event: Event) -> None:
+        """Call each subscribed `on_change` with copies of the devices, and with no run active.
+
+        The caller must restore `thread_state.active`.
+        """
         devices = None
-        for method, judge, guard in self._named[CHANGE]:
+        for method, checker, guard in self._named_subscriptions[CHANGE]:
+            # A property may have modified its copies, so the next one gets new ones.
             if devices is None or devices.copies:
                 devices = DeviceCopies(self.watcher.indices, self.watcher.snapshot)
-                thread_state.active = None, None, devices
-            violation = judge.violation
+                thread_state.active = (None, None, devices)
+            previous_violation = checker.violation
             try:
                 method(event)
             except PROPERTY_ERRORS as error:
                 guard.record_error(error, method)
-            if judge.violation is not violation:
-                guard.note_violation(event[2])
+            if checker.violation is not previous_violation:
+                guard.note_violation(event.device)
 
-    def _give_up(self, error: BaseException) -> None:
+    def _stop_watching(self, error: BaseException) -> None:
+        """Give up the watcher after an error, and pass that to each guard that depends on it."""
         self._is_watching = False
-        for guard, _ in self._followers:
+        for guard, _ in self._watching_guards:
             guard.record_error(error, None)

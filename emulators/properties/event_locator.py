@@ -1,11 +1,14 @@
-"""Finds the round and the line of code of each event."""
+"""Records the round of each event and the line of code that caused it, for reports of violations.
+
+Recording is a hot path, and few events are ever reported. So only code objects and instruction
+offsets are stored, and line numbers are computed on request.
+"""
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Hashable
 from types import CodeType, FrameType
-from typing import Any
 
 from emulators.base.source_locations import (
     ProvidedCodeTest,
@@ -25,90 +28,116 @@ from emulators.kernel.time_units import seconds
 from emulators.properties.describe_events import describe_event
 
 EventOrigin = tuple[int, tuple[tuple[CodeType, int], ...]]
-"""The round of an event, and the calls that led to it: each as its code and its instruction."""
-_MOST_CALLS = 8
-_OF_CODE = ("send", "receive", "call", "ask", "enter", "leave", "log")
+"""The round of an event, and its call stack as (code, instruction offset) pairs, innermost first.
+"""
+_UNKNOWN_ORIGIN: EventOrigin = (0, ())
+_MAX_STACK_DEPTH = 8
+_KINDS_WITH_LOCATION = ("send", "receive", "call", "ask", "enter", "leave", "log")
+
+# The roles of a source file on a call stack.
+_PROGRAM = "program"
+_DEVICE_RUNNER = "device runner"
+_OTHER = "other"
 
 
 class EventLocator(Observer):
-    """Observer that notes the round of each event, and the line of code that caused it.
-
-    That is the student's own line, where it has called code that `is_provided`. Unless it
-    `is_complete`, it has stopped before the end of the run.
-    """
+    """An observer that records the round of each event, and the line of code that caused it."""
 
     def __init__(self) -> None:
         self.is_provided: ProvidedCodeTest = never_provided
-        self._round = 0
-        self._seen: dict[Any, EventOrigin] = {}
-        self._kinds: dict[str, str] = {}  # by file: the hash of code is slow
+        """Recognizes the template's code. An event in it is located at the student's call."""
         self.is_complete = True
-        for kind in _OF_CODE:
+        """False if a subclass has stopped recording before the end of the run."""
+        self._round = 0
+        self._origins: dict[Hashable, EventOrigin] = {}
+        self._file_roles: dict[str, str] = {}  # Keyed by file, because hashing code is slow.
+        for kind in _KINDS_WITH_LOCATION:
             setattr(self, f"on_{kind}", self._make_listener())
-        self.on_end = self.on_invoke = self.on_respond = self.on_refuse = self._remember_round
+        self.on_end = self.on_invoke = self.on_respond = self.on_refuse = self._record_round
 
     def _make_listener(self) -> Callable[[RawEvent], None]:
-        """Return what is to be told the events of one kind."""
+        """Return the listener for one kind of event. A subclass overrides it to record less."""
         return self._record_call_stack
 
     def on_round(self, event: RawEvent) -> None:
         """Store the number of the round."""
-        self._round = event[3]
+        _, _, _, round_number = event
+        self._round = round_number
 
-    def _remember_round(self, event: RawEvent) -> None:
-        self._seen[_key(event)] = (self._round, ())
+    def _record_round(self, event: RawEvent) -> None:
+        """Record the round of an event that has no line of code."""
+        self._origins[_event_key(event)] = (self._round, ())
 
     def _record_call_stack(self, event: RawEvent) -> None:
-        """Keep the calls that have led to an event; which is the student's own is asked later."""
+        """Record the round of an event, and the program's frames on the current call stack."""
         calls: list[tuple[CodeType, int]] = []
         frame: FrameType | None = sys._getframe(1)
-        while frame is not None and len(calls) < _MOST_CALLS:
+        while frame is not None and len(calls) < _MAX_STACK_DEPTH:
             code = frame.f_code
-            kind = self._kinds.get(code.co_filename) or self._kind_of(code.co_filename)
-            if kind == "theirs":
-                calls.append((code, frame.f_lasti))  # the number of the line takes longer
-            elif calls and kind == "engine":
-                break
+            role = self._file_roles.get(code.co_filename) or self._classify_file(code.co_filename)
+            if role == _PROGRAM:
+                calls.append((code, frame.f_lasti))  # Hot path: `f_lineno` would be slower.
+            elif calls and role == _DEVICE_RUNNER:
+                break  # The device's part of the stack ends here.
             frame = frame.f_back
-        self._seen[_key(event)] = (self._round, tuple(calls))
+        self._origins[_event_key(event)] = (self._round, tuple(calls))
 
-    def _kind_of(self, file: str) -> str:
-        is_other = is_framework_file(file) or is_library_file(file)
-        self._kinds[file] = (
-            "engine" if is_device_runner_file(file) else "other" if is_other else "theirs"
-        )
-        return self._kinds[file]
+    def _classify_file(self, file: str) -> str:
+        """Return the role of a source file, and cache it."""
+        if is_device_runner_file(file):
+            role = _DEVICE_RUNNER
+        elif is_framework_file(file) or is_library_file(file):
+            role = _OTHER
+        else:
+            role = _PROGRAM
+        self._file_roles[file] = role
+        return role
 
     def format_time(self, event: RawEvent) -> str:
         """Return the time of an event as text: ``round 5`` or ``0.31 s``."""
-        number, _ = self._seen.get(_key(event), (0, None))
-        return f"round {number}" if number else f"{seconds(event[1]):.6g} s"
+        round_number, _ = self._origins.get(_event_key(event), _UNKNOWN_ORIGIN)
+        if round_number:
+            return f"round {round_number}"
+        _, time, _, _ = event
+        return f"{seconds(time):.6g} s"
 
     def location_of(self, event: RawEvent) -> SourceLocation | None:
         """Return the line of the student's code that caused an event, if it is known."""
-        _, calls = self._seen.get(_key(event), (0, ()))
-        return first_student_location(
-            ((code, _line_at(code, at)) for code, at in calls), self.is_provided
-        )
+        _, calls = self._origins.get(_event_key(event), _UNKNOWN_ORIGIN)
+        lines = ((code, _line_number(code, offset)) for code, offset in calls)
+        return first_student_location(lines, self.is_provided)
 
     def has_missed(self, event: RawEvent) -> bool:
-        """Return whether an event has a line of code, and came too late to be noted."""
-        return not self.is_complete and event[0] in _OF_CODE and _key(event) not in self._seen
+        """Return whether an event would have a location, had the recording not stopped earlier."""
+        if self.is_complete:
+            return False
+        kind, _, _, _ = event
+        return kind in _KINDS_WITH_LOCATION and _event_key(event) not in self._origins
 
     def format_event(self, event: RawEvent, liars: Collection[int] = ()) -> str:
-        """Return an event as one line of text: time, device, what happens, line of code."""
-        place = self.location_of(event)
-        where = f"  ({place.file}, line {place.line})" if place else ""
-        return f"{self.format_time(event)}: {describe_event(event, liars)}{where}"
+        """Describe an event in one line, with its time and its line of code.
+
+        `liars` are the Byzantine devices, which are marked.
+        """
+        location = self.location_of(event)
+        suffix = f"  ({location.file}, line {location.line})" if location else ""
+        return f"{self.format_time(event)}: {describe_event(event, liars)}{suffix}"
 
 
-def _line_at(code: CodeType, instruction: int) -> int:
-    lines = (line for start, end, line in code.co_lines() if start <= instruction < end)
-    return next(lines, None) or code.co_firstlineno
+def _line_number(code: CodeType, offset: int) -> int:
+    """Return the line of the instruction at an offset, or else the first line of the function."""
+    for start, end, line in code.co_lines():
+        if start <= offset < end:
+            return line or code.co_firstlineno
+    return code.co_firstlineno
 
 
-def _key(event: RawEvent) -> Any:
+def _event_key(event: RawEvent) -> Hashable:
+    """Return a key that identifies an event, and is the same for copies of the event."""
     kind, time, device, subject = event
     if kind in MESSAGE_KINDS:
-        return kind, device, subject[1]
-    return kind, time, device, repr(subject) if kind in ("call", "log") else None
+        serial = subject[1]  # Hot path: the envelope is a plain tuple.
+        return kind, device, serial
+    if kind in ("call", "log"):  # A device may have several of these at the same time.
+        return kind, time, device, repr(subject)
+    return kind, time, device, None

@@ -1,4 +1,9 @@
-"""Factories of properties: what a name of ``--check`` means, and how a run gets the property."""
+"""Turns the arguments of ``--check`` into properties.
+
+A property keeps state, so each run needs a new one. An argument is therefore resolved to a
+`PropertyFactory` first (`choose_property`), which then creates the property for each run
+(`make_properties`).
+"""
 
 from __future__ import annotations
 
@@ -34,11 +39,14 @@ from emulators.properties.textbook.mutex import (
 )
 from emulators.properties.textbook.order import Causal, Fifo, TotalOrder
 
-if TYPE_CHECKING:  # what most runs do not need is imported where it is used
+if TYPE_CHECKING:  # Most runs load no file of properties, so this is imported where it is used.
     from emulators.properties.property_files import PropertyReference
 
 Constants = Mapping[str, Any]
-"""The names of the exercise modules of a run."""
+"""The global variables of a run's exercise modules, by name."""
+_NOT_A_PROPERTY = "neither a class that extends Property nor a function of the list of devices"
+_HANDLER_NAMES = [f"on_{kind}" for kind in ("event", *EVENT_KINDS, CALL, CHANGE, QUIET)]
+_MIN_TYPO_SIMILARITY = 0.8
 
 
 class PropertyFactory(NamedTuple):
@@ -68,7 +76,7 @@ def configured(
     `numbered`, `--check name=N` passes N as an additional argument, and with `needed` that number
     is required.
     """
-    _complete(kind)
+    _fill_in_name_and_sentence(kind)
     return PropertyFactory(kind, lambda constants, *number: kind(*given, *number), numbered, needed)
 
 
@@ -84,19 +92,19 @@ reported with the values that the function has read.
 
 
 def factories_by_name(*declared: Declared) -> dict[str, PropertyFactory]:
-    """Return the factories of some properties by their names."""
+    """Return a factory for each declared property, keyed by the name of the property."""
     return {factory.kind.name: factory for factory in map(factory_of, declared)}
 
 
 def factory_of(declared: Declared) -> PropertyFactory:
     """Return the factory of a declared property. Raises `PropertyMistake` for anything else.
 
-    One without a name or a sentence gets them from its name in Python and from its docstring.
+    A missing name is derived from the Python name, and a missing sentence from the docstring.
     """
     if isinstance(declared, PropertyFactory):
         return declared
     if not _can_be_property(declared):
-        raise mistake_at_definition(f"{declared!r:.60} is {_NO_PROPERTY}", declared)
+        raise mistake_at_definition(f"{declared!r:.60} is {_NOT_A_PROPERTY}", declared)
     if isinstance(declared, type):
         return configured(declared)
     from emulators.properties.textbook.invariant import make_invariant
@@ -104,26 +112,32 @@ def factory_of(declared: Declared) -> PropertyFactory:
     return configured(make_invariant(declared))
 
 
-_NO_PROPERTY = "neither a class that extends Property nor a function of the list of devices"
-
-
 def _can_be_property(value: object) -> bool:
-    return issubclass(value, Property) if isinstance(value, type) else callable(value)
+    """Return whether a value is a subclass of `Property`, or a function that could be one."""
+    if isinstance(value, type):
+        return issubclass(value, Property)
+    return callable(value)
 
 
-def _complete(kind: type[Property]) -> type[Property]:
-    """Give a class the name and the sentence that it lacks."""
-    name = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "_", kind.__name__).lower()
-    paragraph = " ".join(cleandoc(kind.__doc__ or "").partition("\n\n")[0].split())
-    sentence = paragraph or f"{name.replace('_', ' ').strip().capitalize()}."
-    derived = dict(getattr(kind, "_derived", {}))  # a class does not pass on what it does not state
-    for attribute, text in (("name", name), ("sentence", sentence)):
-        present = getattr(kind, attribute)
-        if not present or (present == derived.get(attribute) and attribute not in vars(kind)):
-            setattr(kind, attribute, text)
-            derived[attribute] = text
-            kind._derived = derived  # type: ignore[attr-defined]
-    return kind
+def _fill_in_name_and_sentence(cls: type[Property]) -> None:
+    """Give a class a default `name` and `sentence`, from its Python name and its docstring.
+
+    A subclass inherits a value that its base class has stated, but not one that was filled in here.
+    `_derived` remembers the values that were filled in, to tell the two apart.
+    """
+    snake_case_name = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "_", cls.__name__).lower()
+    first_paragraph, _, _ = cleandoc(cls.__doc__ or "").partition("\n\n")
+    sentence = " ".join(first_paragraph.split())
+    if not sentence:
+        sentence = snake_case_name.replace("_", " ").strip().capitalize() + "."
+    derived = dict(getattr(cls, "_derived", {}))
+    for attribute, default in (("name", snake_case_name), ("sentence", sentence)):
+        current = getattr(cls, attribute)
+        is_inherited_default = current == derived.get(attribute) and attribute not in vars(cls)
+        if not current or is_inherited_default:
+            setattr(cls, attribute, default)
+            derived[attribute] = default
+            cls._derived = derived  # type: ignore[attr-defined]
 
 
 GENERAL_PROPERTIES: dict[str, PropertyFactory] = factories_by_name(
@@ -139,103 +153,121 @@ GENERAL_PROPERTIES: dict[str, PropertyFactory] = factories_by_name(
     configured(MessageBudget, numbered=True, needed=True),
     configured(Linearizable),
 )
-"""Properties that need to know no algorithm: they can be asked of any program."""
+"""The properties that depend on no particular algorithm, and so can be checked for any program."""
 
 ChosenProperty = tuple[PropertyFactory, tuple[int, ...]]
-"""What was chosen, and the number that was given with it, if any."""
+"""A factory and its arguments: `(N,)` for ``--check name=N``, and otherwise `()`."""
 
 
 def choose_property(
     text: str, known: Mapping[str, PropertyFactory], unknown: Callable[[str], str]
 ) -> ChosenProperty:
-    """Return the property that one name of ``--check`` means. Raises `UsageError`.
+    """Resolve one argument of ``--check``, such as ``fairness=3``. Raises `UsageError`.
 
-    `unknown` returns the words for a name that is not `known`. A file is executed only when the
-    property is made, and its property is called as it was typed: ``safety.py:one_leader``.
+    `unknown` returns the error message for a name that is not in `known`. A file, as in
+    ``safety.py:one_leader``, is not executed until the property is created.
     """
-    name, equals, number = text.partition("=")
+    name, equals_sign, argument = text.partition("=")
     if name not in known:
         from emulators.properties.property_files import parse_reference
 
-        if (reference := parse_reference(text)) is None:
+        reference = parse_reference(text)
+        if reference is None:
             raise UsageError(unknown(name))
-        return _from_file(reference, text), ()
-    offer = known[name]
-    if equals and offer.kind is Linearizable:
-        return _linearizable(number), ()
-    if equals and not offer.numbered:
+        return _factory_from_file(reference, text), ()
+    factory = known[name]
+    if not equals_sign:
+        if factory.needed:
+            raise UsageError(f"--check {name} needs a number, as in --check {name}=18")
+        return factory, ()
+    if factory.kind is Linearizable:
+        return _linearizable_factory(argument), ()
+    if not factory.numbered:
         raise UsageError(f"--check {text}: {name} takes no number")
-    if equals and not number.isdecimal():
+    if not argument.isdecimal():
         raise UsageError(
             f"--check {text}: the = must be followed by a whole number, as in {name}=10"
         )
-    if offer.needed and not equals:
-        raise UsageError(f"--check {name} needs a number, as in --check {name}=18")
-    return offer, (int(number),) if equals else ()
+    return factory, (int(argument),)
 
 
-def _linearizable(text: str) -> PropertyFactory:
-    """Return the factory for ``linearizable=queue`` or ``linearizable=spec.py:Name``."""
+def _linearizable_factory(argument: str) -> PropertyFactory:
+    """Return the factory for ``linearizable=ARGUMENT``, such as ``queue`` or ``spec.py:Name``."""
     from emulators.properties.property_files import parse_reference
 
-    if text in SPECIFICATIONS:
-        return configured(Linearizable, text)
-    reference = parse_reference(text)
+    if argument in SPECIFICATIONS:
+        return configured(Linearizable, argument)
+    reference = parse_reference(argument)
     if reference is None:
         names = ", ".join(SPECIFICATIONS)
-        raise UsageError(f"--check linearizable={text}: choose from {names}, or FILE.py:NAME")
+        raise UsageError(f"--check linearizable={argument}: choose from {names}, or FILE.py:NAME")
 
-    def make(constants: ChainMap[str, Any]) -> Property:
+    def load_property(constants: ChainMap[str, Any]) -> Property:
         specification = reference.load(constants.maps)
         if not is_specification(specification):
             problem = f"{reference.name} does not extend SequentialSpecification"
             raise PropertyMistake(str(reference.path), 0, problem)
         return Linearizable(specification)
 
-    return PropertyFactory(Linearizable, make)
+    return PropertyFactory(Linearizable, load_property)
 
 
-def _from_file(reference: PropertyReference, text: str) -> PropertyFactory:
-    """Return the factory for a property in a file; its `kind` only has the name."""
+def _factory_from_file(reference: PropertyReference, name: str) -> PropertyFactory:
+    """Return a factory that loads a property from a file, and names it as the user typed it."""
 
-    def make(constants: ChainMap[str, Any]) -> Property:
-        found = reference.load(constants.maps)
-        if not isinstance(found, Property) and not _can_be_property(found):
-            raise PropertyMistake(str(reference.path), 0, f"{reference.name} is {_NO_PROPERTY}")
-        if isinstance(found, Property):
-            made = found
-            made.sentence = made.sentence or _complete(type(made)).sentence
-        else:
-            with interrupt_endless_loop():
-                made = _made(factory_of(found), constants)
-        _require_handlers(made, reference)
-        made.name, made.sealed = text, is_user_defined(made)
-        return made
+    def load_property(constants: ChainMap[str, Any]) -> Property:
+        checker = _load_from_file(reference, constants)
+        _require_handlers(checker, reference)
+        checker.name = name
+        checker.sealed = is_user_defined(checker)
+        return checker
 
-    return PropertyFactory(type(reference.name, (Property,), {"name": text}), make)
+    # The real class is unknown until the file is executed, so a placeholder carries the name.
+    placeholder = type(reference.name, (Property,), {"name": name})
+    return PropertyFactory(placeholder, load_property)
 
 
-_HANDLERS = [f"on_{kind}" for kind in ("event", *EVENT_KINDS, CALL, CHANGE, QUIET)]
+def _load_from_file(reference: PropertyReference, constants: ChainMap[str, Any]) -> Property:
+    """Execute a file, and return the property that it defines as an object, class or function."""
+    definition = reference.load(constants.maps)
+    if isinstance(definition, Property):
+        if not definition.sentence:
+            _fill_in_name_and_sentence(type(definition))
+            definition.sentence = type(definition).sentence
+        return definition
+    if not _can_be_property(definition):
+        raise PropertyMistake(str(reference.path), 0, f"{reference.name} is {_NOT_A_PROPERTY}")
+    with interrupt_endless_loop():
+        return _instantiate(factory_of(definition), constants)
 
 
-def _require_handlers(judge: Property, reference: PropertyReference) -> None:
-    """Raise `PropertyMistake` for a property that would hold because nobody ever asks it."""
-    kind = type(judge)
-    own = [name for name in dir(judge) if name.startswith("on_") and name not in _HANDLERS]
-    for name in own:
-        if meant := closest_match(name, _HANDLERS, 0.8):
-            raise mistake_at_definition(
-                f"{name} is never called: did you mean {meant}?", getattr(judge, name)
-            )
-    asked = (name for name in (*_HANDLERS, "end") if hasattr(judge, name))
-    if all(getattr(kind, name, 0) is getattr(Property, name, 1) for name in asked):
+def _require_handlers(checker: Property, reference: PropertyReference) -> None:
+    """Raise `PropertyMistake` if a handler is misspelled, or if the property has none.
+
+    Such a property would always hold, because it is never called.
+    """
+    for name in dir(checker):
+        if name.startswith("on_") and name not in _HANDLER_NAMES:
+            suggestion = closest_match(name, _HANDLER_NAMES, _MIN_TYPO_SIMILARITY)
+            if suggestion:
+                problem = f"{name} is never called: did you mean {suggestion}?"
+                raise mistake_at_definition(problem, getattr(checker, name))
+    if not any(_defines_method(checker, name) for name in (*_HANDLER_NAMES, "end")):
         problem = f"{reference.name} checks nothing: give it on_change, on_quiet, on_send or end"
         raise PropertyMistake(str(reference.path), 0, problem)
 
 
-def _made(offer: PropertyFactory, constants: Constants, *number: int) -> Property:
-    with errors_as_mistakes(offer.kind.__init__, offer.make, offer.kind):
-        return offer.make(constants, *number)
+def _defines_method(checker: Property, name: str) -> bool:
+    """Return whether a property has a method of that name, other than the one of `Property`."""
+    if hasattr(Property, name):
+        return getattr(type(checker), name) is not getattr(Property, name)
+    return hasattr(checker, name)
+
+
+def _instantiate(factory: PropertyFactory, constants: Constants, *arguments: int) -> Property:
+    """Call a factory. An exception in user-defined code is raised as a `PropertyMistake`."""
+    with errors_as_mistakes(factory.kind.__init__, factory.make, factory.kind):
+        return factory.make(constants, *arguments)
 
 
 def make_properties(
@@ -243,12 +275,12 @@ def make_properties(
 ) -> list[Property]:
     """Create the chosen properties for one run. Raises `PropertyMistake`."""
     constants = ChainMap(*(vars(module) for module in modules))
-    return [_made(offer, constants, *number) for offer, number in chosen]
+    return [_instantiate(factory, constants, *arguments) for factory, arguments in chosen]
 
 
 def exempt_byzantine(properties: Iterable[Property], faulty: Iterable[int]) -> None:
-    """Exclude byzantine devices from properties that check decisions."""
-    for judge in properties:
-        pardoned = getattr(judge, "faulty", None)
-        if isinstance(pardoned, set):
-            pardoned |= {*faulty}
+    """Add the Byzantine devices `faulty` to the `faulty` set of each property that has one."""
+    for checker in properties:
+        exempt = getattr(checker, "faulty", None)
+        if isinstance(exempt, set):
+            exempt |= set(faulty)

@@ -1,4 +1,4 @@
-"""Setbacks of a run: its losses and crashes, to name them where it does not come to its goal."""
+"""Records the faults of a run, so that a report can name them if the run misses its goal."""
 
 from __future__ import annotations
 
@@ -13,87 +13,115 @@ from emulators.properties.describe_events import message_label
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-_MOST_OF_LABEL = 40
+_MAX_LABEL_LENGTH = 40
+_Channel = tuple[int, int]
+"""A sender and a destination."""
 
 
 class FaultSummary(NamedTuple):
-    """Something that has happened to a run, as in ``device 2 crashed``, and its events."""
+    """A description of some faults, such as ``device 2 crashed``, with their events."""
 
     text: str
     events: tuple[Event, ...]
 
 
 class FaultLog(Observer):
-    """Observer that keeps the last crash of each device, and the last loss of each channel."""
+    """An observer that keeps the last crash of each device, and the last loss on each channel."""
 
     wants_names = True
 
     def __init__(self) -> None:
-        self._losses: dict[tuple[int, int], tuple[int, Event]] = {}
-        self._crashes: dict[int, Event] = {}
+        self._last_losses: dict[_Channel, Event] = {}
+        """Ordered by time, so the channel with the most recent loss comes last."""
+        self._loss_counts: dict[_Channel, int] = {}
+        self._last_crashes: dict[int, Event] = {}
         self._down: set[int] = set()
-        self._first: dict[str, int] = {}
+        self._first_times: dict[str, int] = {}
+        """For each kind of fault, the time at which it first happened."""
 
     @classmethod
     def for_run(cls, run: Simulation) -> FaultLog:
-        """Return the observer of a run. It hears of the events from the first such call on."""
+        """Return the log of a run. The first call creates it, and earlier faults are not logged."""
         for observer in run.observers:
             if isinstance(observer, cls):
                 return observer
-        run.observe(setbacks := cls())
-        return setbacks
+        log = cls()
+        run.observe(log)
+        return log
 
     def on_partition(self, event: Event) -> None:
-        """Note when a kind of event has first happened."""
-        self._first.setdefault(event.kind, event.time)
+        """Record the time of an event, if it is the first of its kind."""
+        self._first_times.setdefault(event.kind, event.time)
 
     on_duplicate = on_corrupt = on_fail = on_partition
 
-    def kinds_first_seen_after(self, time: int) -> set[str]:
-        """Return the kinds of events that have happened in the run, but only after a time."""
-        return {kind for kind, first in self._first.items() if first > time}
-
-    @property
-    def first_failure_time(self) -> int | None:
-        """The time at which a device has first failed, if one has."""
-        return self._first.get("fail")
-
     def on_lose(self, event: Event) -> None:
-        """Count a loss; the channel of the latest one is the last."""
-        self._first.setdefault(event.kind, event.time)
-        channel = event.envelope.sender, event.device
-        count, _ = self._losses.pop(channel, (0, None))
-        self._losses[channel] = count + 1, event
+        """Count a lost message, and keep it as the last loss on its channel."""
+        self._first_times.setdefault(event.kind, event.time)
+        channel = (event.envelope.sender, event.device)
+        self._loss_counts[channel] = self._loss_counts.get(channel, 0) + 1
+        self._last_losses.pop(channel, None)  # Inserting it again moves the channel to the end.
+        self._last_losses[channel] = event
 
     def on_crash(self, event: Event) -> None:
-        """Note that a device is down."""
-        self._first.setdefault(event.kind, event.time)
-        self._crashes[event.device] = event
+        """Record that a device is down."""
+        self._first_times.setdefault(event.kind, event.time)
+        self._last_crashes[event.device] = event
         self._down.add(event.device)
 
     def on_restart(self, event: Event) -> None:
-        """Note that a device is back."""
-        self._first.setdefault(event.kind, event.time)
+        """Record that a device is up again."""
+        self._first_times.setdefault(event.kind, event.time)
         self._down.discard(event.device)
 
+    def kinds_first_seen_after(self, time: int) -> set[str]:
+        """Return the kinds of faults that have happened in the run, but not until after `time`."""
+        return {kind for kind, first_time in self._first_times.items() if first_time > time}
+
+    @property
+    def first_failure_time(self) -> int | None:
+        """The time of the first `fail` event, or None if no device has failed."""
+        return self._first_times.get("fail")
+
     def summarize_crashes(self) -> FaultSummary | None:
-        """Return the crashes of the devices that are still down, or else of those that are back."""
-        crashed = sorted(self._down or self._crashes)
-        if not crashed:
+        """Describe the devices that are still down or, failing that, those that have restarted.
+
+        Return None if no device has crashed.
+        """
+        if self._down:
+            crashed = sorted(self._down)
+            text = f"{devices(crashed)} crashed"
+        elif self._last_crashes:
+            crashed = sorted(self._last_crashes)
+            text = f"{devices(crashed)} crashed and restarted"
+        else:
             return None
-        text = f"{devices(crashed)} crashed{'' if self._down else ' and restarted'}"
-        return FaultSummary(text, tuple(self._crashes[device] for device in crashed))
+        return FaultSummary(text, tuple(self._last_crashes[device] for device in crashed))
 
     def summarize_losses(self, waiting: Collection[int]) -> FaultSummary | None:
-        """Return the losses, and name the last to a device that is `waiting`, or else from one.
+        """Name the most relevant lost message and count the others, or return None without any.
 
-        What was sent to a device that is down belongs to its crash.
+        That is the last loss on the way to a device in `waiting`, or else from such a device.
+        Messages to a device that is down are left out, because its crash explains them.
         """
-        channels = [channel for channel in reversed(self._losses) if channel[1] not in self._down]
+        channels = [
+            (sender, destination)
+            for sender, destination in reversed(self._last_losses)
+            if destination not in self._down
+        ]
         if not channels:
             return None
-        sender, to = max(channels, key=lambda ends: (ends[1] in waiting, ends[0] in waiting))
-        event, count = self._losses[sender, to][1], sum(self._losses[ends][0] for ends in channels)
-        label = textwrap.shorten(message_label(event.envelope), _MOST_OF_LABEL, placeholder=" …")
-        others = f"and {count - 1:,} other message{'s' * (count > 2)} were" if count > 1 else "was"
-        return FaultSummary(f"{label} from device {sender} to device {to} {others} lost", (event,))
+
+        def relevance(channel: _Channel) -> tuple[bool, bool]:
+            sender, destination = channel
+            return destination in waiting, sender in waiting
+
+        sender, destination = max(channels, key=relevance)  # A tie goes to the most recent loss.
+        event = self._last_losses[sender, destination]
+        label = textwrap.shorten(message_label(event.envelope), _MAX_LABEL_LENGTH, placeholder=" …")
+        message = f"{label} from device {sender} to device {destination}"
+        other_count = sum(self._loss_counts[channel] for channel in channels) - 1
+        if other_count == 0:
+            return FaultSummary(f"{message} was lost", (event,))
+        noun = "message" if other_count == 1 else "messages"
+        return FaultSummary(f"{message} and {other_count:,} other {noun} were lost", (event,))

@@ -1,4 +1,13 @@
-"""Guard between a run and a property: neither its mistakes nor its looks reach the run."""
+"""The guard between a run and a property, which keeps the property from affecting the run.
+
+A guard catches the property's exceptions, shows it copies of the devices, and computes its verdict.
+An event reaches the property along one of two paths:
+
+- If the handler only needs to be called, the guard subscribes it to the run's `Dispatcher`, which
+  calls it directly. This is the fast path.
+- Otherwise the guard observes the run itself, with an ``on_<kind>`` attribute that wraps the
+  handler. The wrapper can copy the event, provide the devices, and measure the time.
+"""
 
 from __future__ import annotations
 
@@ -59,61 +68,78 @@ from emulators.properties.snapshots.device_copies import (
     make_class_translator,
 )
 
-if TYPE_CHECKING:  # what a run without properties does not need is imported where it is used
+if TYPE_CHECKING:  # These are imported where they are used: a run without properties needs none.
     from emulators.properties.dispatcher import Dispatcher, SharingInterface
     from emulators.properties.run_watcher import RunWatcher
     from emulators.simulation.simulation import Simulation
 
+_NEVER = 0
+"""A call number that is never reached, because calls are counted from 1."""
+_BUG_HINT = "this is a bug in the property, not in the program: please report it"
+_EVENT_NOUNS = {CHANGE: "state", QUIET: "quiet moment", "round": "round", CALL: "call"}
 
-class _Ear:
-    """Does some work for a guard with each event, while its property listens, and never raises.
 
-    `method` is the one of the property that the work calls; `calls` says how often it was done.
+class _GuardedListener:
+    """Wraps a callback so that its exceptions go to a guard, and its time to the guard's budget.
+
+    `method` is the property's method that the callback calls, which is blamed for exceptions. It is
+    None if the callback belongs to the `RunWatcher`. `call_count` counts the calls that were made.
     """
 
-    __slots__ = ("_guard", "_judge", "_method", "_next_timed", "_work", "calls")
+    __slots__ = ("_callback", "_checker", "_guard", "_method", "_next_timed_call", "call_count")
 
-    def __init__(self, guard: PropertyGuard, work: EventListener, method: object = None) -> None:
-        self._guard, self._judge, self._work, self._method = guard, guard.checker, work, method
-        self.calls, self._next_timed = 0, _NEVER if guard.budget is None else 1
+    def __init__(
+        self, guard: PropertyGuard, callback: EventListener, method: object = None
+    ) -> None:
+        self._guard = guard
+        self._checker = guard.checker
+        self._callback = callback
+        self._method = method
+        self.call_count = 0
+        self._next_timed_call = _NEVER if guard.budget is None else 1
 
-    def hear(self, event: object) -> None:
-        """Do the work."""
-        if self._guard._fault is None and (self._judge.violation is None or not self._judge.final):
-            self.calls = calls = self.calls + 1
-            work = self._work
-            try:
-                if calls != self._next_timed:
-                    work(event)
-                elif allowance := self._guard.budget:
-                    self._next_timed += allowance.run_timed(work, event)
-            except (Exception, BudgetExhausted, Unresponsive) as error:
-                self._guard.record_error(error, self._method)
-            if self._judge.violation is not None:
-                self._guard.note_violation()
+    def handle(self, event: object) -> None:
+        """Pass an event to the callback, unless the property has failed or is finally violated."""
+        # Hot path: this repeats `PropertyGuard._is_listening` to save a call.
+        checker = self._checker
+        if self._guard._error is not None or (checker.violation is not None and checker.final):
+            return
+        self.call_count += 1
+        callback = self._callback
+        try:
+            if self.call_count != self._next_timed_call:
+                callback(event)
+            elif budget := self._guard.budget:
+                self._next_timed_call += budget.run_timed(callback, event)
+        except (Exception, BudgetExhausted, Unresponsive) as error:
+            self._guard.record_error(error, self._method)
+        if checker.violation is not None:
+            self._guard.note_violation()
 
 
-_NEVER = 0
+def _combine(listeners: list[_GuardedListener]) -> EventListener:
+    """Return one function that passes an event to all the listeners, in order."""
+    if len(listeners) == 1:
+        return listeners[0].handle
 
+    def handle_all(event: object) -> None:
+        for listener in listeners:
+            listener.handle(event)
 
-def _all_of(ears: list[_Ear]) -> EventListener:
-    """Return a function that lets one or more ears hear an event."""
-
-    def hear(event: object) -> None:
-        for ear in ears:
-            ear.hear(event)
-
-    return ears[0].hear if len(ears) == 1 else hear
+    return handle_all
 
 
 class PropertyGuard(Observer):
-    """Passes the events of a run to a property, and catches the exceptions that it raises.
+    """Passes the events of a run to the property `judge`, and catches its exceptions.
 
-    What it raises is kept as its `fault`: in the middle of a run it would look as if the device had
-    raised it. After that, and after a final violation, it is told no more. With `raises`, the end
-    of the run raises the fault. `modules` have the classes that the property knows, if the devices
-    have their own. One with `patience` is judged unasked: after so many seconds of work it cannot
-    tell, and it never keeps a run from beginning. `on_decided` is called at a final violation.
+    An exception is stored in `error`, because in the middle of a run it would look as if a device
+    had raised it. After an error or a final violation, the property receives no more events.
+
+    - `modules` contain the classes that the property knows. Pass them if the devices have loaded
+      their classes separately, so that copies of devices and messages can be translated.
+    - With `raises`, `end` raises the stored error.
+    - `patience` is set for a default check, which the user has not asked for. After that many
+      seconds of work, its verdict is *cannot tell*. It never keeps a run from starting.
     """
 
     def __init__(
@@ -123,80 +149,163 @@ class PropertyGuard(Observer):
         raises: bool = False,
         patience: float | None = None,
     ) -> None:
-        self.budget = None if patience is None else ResourceBudget(patience)
-        self._is_outside = is_user_defined(judge)
-        self.is_over = self._end_has_looked = False
-        self._judgement: PropertyVerdict | None = None
         self.checker = judge
         self.name = judge.name
-        self._fault: Exception | None = None
+        self.budget = None if patience is None else ResourceBudget(patience)
+        self.is_over = False
+        self.on_decided: Callable[[], object] = lambda: None
+        """Called when the property has a final violation."""
         self._raises = raises
         self._translate = make_class_translator(modules) if modules else None
-        self._is_raw, follows = takes_raw_events(judge), watches_devices(judge)
-        self.wants_names = self._is_raw and self._is_outside  # `_asking` names its copies itself
-        self._copies_events = judge.sealed or follows
+        self._error: Exception | None = None
+        self._cached_verdict: PropertyVerdict | None = None
+        self._end_has_read_run = False
         self._run: Simulation | None = None
-        self._copies: DeviceCopies | None = None
-        self.on_decided: Callable[[], object] = bool
         self._dispatcher: Dispatcher | None = None
-        self._methods = {
+        self._copies: DeviceCopies | None = None
+
+        self._is_user_defined = is_user_defined(judge)
+        self._takes_raw_events = takes_raw_events(judge)
+        # Only direct calls need named events from the run: `_isolate` adds the names itself.
+        self.wants_names = self._takes_raw_events and self._is_user_defined
+        needs_watcher = watches_devices(judge)
+        self._copies_events = judge.sealed or needs_watcher
+        self._handlers = {
             kind: methods
             for kind, methods in handlers_by_kind(judge).items()
-            if not (self._is_raw and judge.ignores(kind))
+            if not (self._takes_raw_events and judge.ignores(kind))
         }
-        if QUIET in self._methods:
+        if QUIET in self._handlers:
             judge.awaits_quiet = True
-        # The work of a watcher is charged to one allowance, and quiet is told after an event.
-        self._watches_alone = follows and (patience is not None or QUIET in self._methods)
-        self._dispatched = [*filter(self._can_be_dispatched, self._methods)]
-        self._ears: dict[str, list[_Ear]] = {}
-        self._listeners: dict[str, EventListener] = {}
-        self._listen_to([kind for kind in self._methods if kind not in self._dispatched])
-        if self._watches_alone:
-            follow = _Ear(self, self._follow).hear
-            for kind in HANDLER_NAMES:
-                setattr(self, f"on_{kind}", follow)
+        # The dispatcher's shared watcher does not serve two cases: its time cannot be charged to
+        # one budget, and `quiet` must follow the property's handler for the event that caused it.
+        self._has_private_watcher = needs_watcher and (
+            patience is not None or QUIET in self._handlers
+        )
 
-    def _can_be_dispatched(self, kind: str) -> bool:
-        """Return whether there is one method for a kind, and it needs no more than to be called."""
-        if not self._is_raw or self._watches_alone or self.budget is not None:
+        self._dispatched_kinds = [kind for kind in self._handlers if self._can_dispatch(kind)]
+        self._guarded_listeners: dict[str, list[_GuardedListener]] = {}
+        self._listeners: dict[str, EventListener] = {}
+        self._listen_to([kind for kind in self._handlers if kind not in self._dispatched_kinds])
+        if self._has_private_watcher:
+            listener = _GuardedListener(self, self._pass_through_watcher).handle
+            for kind in HANDLER_NAMES:
+                setattr(self, f"on_{kind}", listener)
+
+    # -- connecting the property to a run
+
+    def _can_dispatch(self, kind: str) -> bool:
+        """Return whether the dispatcher can call the handler for a kind of event directly."""
+        if not self._takes_raw_events or self._has_private_watcher or self.budget is not None:
             return False
-        sees_shared_devices = self.wants_names and self._translate is None
-        return len(self._methods[kind]) == 1 and (kind != CHANGE or sees_shared_devices)
+        if len(self._handlers[kind]) != 1:
+            return False
+        if kind == CHANGE:
+            # The dispatcher passes changes only as named events, with untranslated device copies.
+            return self.wants_names and self._translate is None
+        return True
 
     def _listen_to(self, kinds: Iterable[str]) -> None:
-        """Pass on the events of some kinds, as an observer."""
+        """Give the guard an ``on_<kind>`` method for each kind, which calls the property."""
         for kind in kinds:
-            self._ears[kind] = [self._ear(kind, method) for method in self._methods[kind]]
-            self._listeners[kind] = _all_of(self._ears[kind])
+            guarded = [self._guard_handler(kind, method) for method in self._handlers[kind]]
+            self._guarded_listeners[kind] = guarded
+            self._listeners[kind] = _combine(guarded)
             setattr(self, f"on_{kind}", self._listeners[kind])
 
-    def _ear(self, kind: str, method: EventListener) -> _Ear:
-        sees_devices = self._is_outside and kind in (CHANGE, QUIET)
-        is_direct = self._is_raw and not sees_devices
-        return _Ear(self, method if is_direct else self._asking(kind, method), method)
+    def _guard_handler(self, kind: str, method: EventListener) -> _GuardedListener:
+        """Wrap an event handler of the property, and isolate it unless it takes raw events."""
+        needs_devices = self._is_user_defined and kind in (CHANGE, QUIET)
+        if self._takes_raw_events and not needs_devices:
+            return _GuardedListener(self, method, method)
+        return _GuardedListener(self, self._isolate(kind, method), method)
 
-    def _asking(self, kind: str, method: EventListener) -> EventListener:
-        """Return a function that calls a method with a named event, the devices, and no run."""
-        judge, copies = self.checker, self._copies_events
-        with_names = as_event if kind in MESSAGE_KINDS else partial(tuple.__new__, Event)
-        if copies:
+    def _isolate(self, kind: str, method: EventListener) -> EventListener:
+        """Return a function that calls a handler through `call_guarded`, with a named event."""
+        checker = self.checker
+        copies_events = self._copies_events
+        # Without an envelope to convert, the tuple's constructor is a faster `as_event`.
+        add_names = as_event if kind in MESSAGE_KINDS else partial(tuple.__new__, Event)
+        if copies_events:
             from emulators.properties.snapshots.value_snapshot import copy_event_subject
 
-        def asking(event: RawEvent) -> None:
+        def call_handler(event: RawEvent) -> None:
+            event_kind, time, device, subject = event  # hot path
             if kind == QUIET:
-                judge.awaits_quiet = False
-            if copies and event[3] is not None:
-                event = (*event[:3], copy_event_subject(event[3], self._translate))
-            before = judge.violation
-            call_guarded(judge, method, self._devices(), with_names(event))
-            if kind == CHANGE and judge.violation is not before:
-                self.note_violation(event[2])
+                checker.awaits_quiet = False
+            if copies_events and subject is not None:
+                event = (event_kind, time, device, copy_event_subject(subject, self._translate))
+            previous_violation = checker.violation
+            call_guarded(checker, method, self._device_copies(), add_names(event))
+            if kind == CHANGE and checker.violation is not previous_violation:
+                self.note_violation(device)
 
-        return asking
+        return call_handler
 
-    def _too_slow(self) -> CannotTell:
-        return CannotTell("the run is too large to be checked by default", f"--check {self.name}")
+    def attach_to(self, run: Simulation) -> PropertyGuard:
+        """Connect the property to a run, and return the observer that the run should add."""
+        self._run = run
+        self.checker.note_clocks(run)
+        FaultLog.for_run(run)  # The report will need the faults from the start of the run.
+        if self._has_private_watcher:
+            run.scheduler.after_step.append(_GuardedListener(self, self._watcher.after_step).handle)
+        elif self.budget is None:
+            self._subscribe_to_dispatcher(run)
+        return self
+
+    def _subscribe_to_dispatcher(self, run: Simulation) -> None:
+        from emulators.properties.dispatcher import SHARED_KINDS, Dispatcher
+
+        dispatcher = Dispatcher.for_run(run, self.checker.watches)
+        self._dispatcher = dispatcher
+        kinds = self._dispatched_kinds
+        if self.checker.sharing_key() and set(kinds).issuperset(SHARED_KINDS):
+            dispatcher.subscribe_shared(self, cast("SharingInterface", self.checker))
+            kinds = [kind for kind in kinds if kind not in SHARED_KINDS]
+        for kind in kinds:
+            (handler,) = self._handlers[kind]
+            dispatcher.subscribe(self, kind, handler)
+        if CHANGE in self._handlers:
+            self._watcher = dispatcher.watch_devices(self, self._listeners.get(CHANGE))
+
+    def _unsubscribe(self) -> None:
+        if self._dispatcher is not None:
+            self._dispatcher.unsubscribe(self)
+
+    # -- showing the devices
+
+    @cached_property
+    def _watcher(self) -> RunWatcher:
+        """The source of device snapshots, created lazily: most properties inspect no device."""
+        from emulators.properties.run_watcher import RunWatcher
+
+        assert self._run is not None
+        on_change = self._listeners.get(CHANGE)
+        on_quiet = self._listeners.get(QUIET)
+        return RunWatcher(self._run, on_change, on_quiet, self.checker.watches)
+
+    def _pass_through_watcher(self, event: RawEvent) -> None:
+        """Let the private watcher inspect the event's device, and then call the property."""
+        kind, _, _, _ = event  # hot path
+        self._watcher.handle_event(event, self._listeners.get(kind))
+
+    def _device_copies(self) -> Mapping[int, Any]:
+        """Return the devices for one call of the property. An untouched mapping is reused."""
+        if self._run is None:
+            return {}
+        if self._copies is None or self._copies.was_used:
+            self._copies = DeviceCopies(self._live_indices, self._snapshot, self._translate)
+        return self._copies
+
+    def _live_indices(self) -> Collection[int]:
+        """Forward to the watcher, so that it is not created until a device is requested."""
+        return self._watcher.indices()
+
+    def _snapshot(self, index: int) -> Any:
+        """Forward to the watcher, so that it is not created until a device is requested."""
+        return self._watcher.snapshot(index)
+
+    # -- violations and errors
 
     @property
     def violation(self) -> Any:
@@ -204,102 +313,67 @@ class PropertyGuard(Observer):
         return self.checker.violation
 
     @property
-    def _is_listening(self) -> bool:
-        return self.error is None and not (self.checker.violation and self.checker.final)
-
-    def attach_to(self, run: Simulation) -> PropertyGuard:
-        """Let the property see the devices of a run; return what is to be told of the run."""
-        self._run = run
-        self.checker.note_clocks(run)
-        FaultLog.for_run(run)
-        if self._watches_alone:
-            run.scheduler.after_step.append(_Ear(self, self._watcher.after_step).hear)
-        elif self.budget is None:
-            self._join_dispatcher(run)
-        return self
-
-    def _join_dispatcher(self, run: Simulation) -> None:
-        from emulators.properties.dispatcher import SHARED_KINDS, Dispatcher
-
-        dispatcher = self._dispatcher = Dispatcher.for_run(run, self.checker.watches)
-        kinds = self._dispatched
-        if self.checker.sharing_key() and {*kinds}.issuperset(SHARED_KINDS):
-            dispatcher.subscribe_shared(self, cast("SharingInterface", self.checker))
-            kinds = [kind for kind in kinds if kind not in SHARED_KINDS]
-        for kind in kinds:
-            dispatcher.subscribe(self, kind, self._methods[kind][0])
-        if CHANGE in self._methods:
-            self._watcher = dispatcher.watch_devices(self, self._listeners.get(CHANGE))
-
-    def note_violation(self, changed: int | None = None) -> None:
-        """Note that the property has a violation, perhaps a new one in a device that `changed`."""
-        judge = self.checker
-        if judge.violation is not None and changed is not None:
-            judge.violation = replace(judge.violation, changed=changed)
-        if judge.violation is not None and judge.final:
-            self._stop_listening()
-            self.on_decided()
-
-    def _stop_listening(self) -> None:
-        if self._dispatcher is not None:
-            self._dispatcher.unsubscribe(self)
-
-    @property
     def error(self) -> Exception | None:
-        """What the property has raised, or why it cannot tell."""
-        return self._fault
+        """The property's exception, or a `CannotTell`. Setting it stops the flow of events."""
+        return self._error
 
     @error.setter
-    def error(self, fault: Exception | None) -> None:
-        self._fault = fault
-        if fault is not None:
-            self._stop_listening()
+    def error(self, error: Exception | None) -> None:
+        self._error = error
+        if error is not None:
+            self._unsubscribe()
 
-    @cached_property
-    def _watcher(self) -> RunWatcher:
-        """Made when it is needed: most properties never look at a device."""
-        from emulators.properties.run_watcher import RunWatcher
+    @property
+    def _is_listening(self) -> bool:
+        """Whether the property still gets events: it has no error and no final violation."""
+        return self.error is None and not (self.checker.violation and self.checker.final)
 
-        assert self._run is not None
-        on_change, on_quiet = map(self._listeners.get, (CHANGE, QUIET))
-        return RunWatcher(self._run, on_change, on_quiet, self.checker.watches)
+    def note_violation(self, changed: int | None = None) -> None:
+        """React to the property's violation, if it has one: a final one stops the flow of events.
 
-    def _devices(self) -> Mapping[int, Any]:
-        if self._run is None:
-            return {}
-        if self._copies is None or self._copies.was_used:
-            self._copies = DeviceCopies(self._indices, self._snapshot, self._translate)
-        return self._copies
-
-    def _indices(self) -> Collection[int]:
-        return self._watcher.indices()
-
-    def _snapshot(self, index: int) -> Any:
-        return self._watcher.snapshot(index)
-
-    def _follow(self, event: RawEvent) -> None:
-        self._watcher.handle_event(event, self._listeners.get(event[0]))
+        `changed` is the device whose change has just caused the violation, if any.
+        """
+        checker = self.checker
+        if checker.violation is None:
+            return
+        if changed is not None:
+            checker.violation = replace(checker.violation, changed=changed)
+        if checker.final:
+            self._unsubscribe()
+            self.on_decided()
 
     def record_error(self, error: BaseException, method: object) -> None:
-        """Keep what a method of the property has raised as its `fault`; None is the watcher."""
+        """Store an exception from a method of the property, or from the watcher if it is None.
+
+        An interruption that is not the property's mistake, such as `SystemExit`, is raised again.
+        """
         if isinstance(error, BudgetExhausted):
-            self.error = self._too_slow() if self._is_listening else self.error
+            if self._is_listening:
+                self.error = self._out_of_budget_error()
             return
-        found = error if method is None else blame_property(error, self.checker, method)
-        if not isinstance(found, Exception):
+        blamed = error if method is None else blame_property(error, self.checker, method)
+        if not isinstance(blamed, Exception):
             raise error
-        self.error = found
+        self.error = blamed
+
+    def _out_of_budget_error(self) -> CannotTell:
+        return CannotTell("the run is too large to be checked by default", f"--check {self.name}")
 
     def mark_inconclusive(self, reason: str, hint: str) -> None:
-        """Note that the devices which a property of one's own has seen were not the real ones."""
+        """Make the verdict *cannot tell*, because the devices in this run were not the real ones.
+
+        This affects only a property that is sealed or watches the devices.
+        """
         if self._copies_events and self.error is None:
             self.error = CannotTell(reason, hint)
 
+    # -- the start and the end of the run
+
     def begin(self, number_of_devices: int) -> None:
-        """Prepare the property for a run. Raises `PropertyMistake`."""
+        """Prepare the property for a run. Raises `PropertyMistake`, except in a default check."""
         self.checker.number_of_devices = number_of_devices
-        if self._dispatcher is None:  # it is not attached to a run
-            self._listen_to(self._dispatched)
+        if self._dispatcher is None:  # The guard is not attached, so it must pass on all events.
+            self._listen_to(self._dispatched_kinds)
         try:
             with interrupt_endless_loop(self.checker.sealed and overrides(self.checker, "begin")):
                 call_guarded(self.checker, self.checker.begin, {}, number_of_devices)
@@ -309,129 +383,175 @@ class PropertyGuard(Observer):
             self.error = error
         self.note_violation()
 
+    def holds_at_rest(self) -> bool:
+        """Return the property's `holds_at_rest()`. If that fails, store the error instead."""
+
+        def true_or_none() -> bool | None:
+            # `call_guarded` would take a result of False for a mistake.
+            return self.checker.holds_at_rest() or None
+
+        try:
+            return bool(call_guarded(self.checker, true_or_none, self._device_copies()))
+        except Exception as error:
+            self.error = error
+            return False
+
     def end(self, run: Simulation) -> None:
         """Let the property check the end of the run."""
-        judge, before = self.checker, self.checker.violation
         self.is_over = True
+        was_violated = self.checker.violation is not None
         try:
             if self._is_listening:
-                self._ask_end(run)
-                found = judge.violation
-                if before is None and found is not None:
-                    failed = any(
-                        failure.fatal and failure.device is not None for failure in run.failures
-                    )
-                    hint = "see the failure report" if failed else found.hint
-                    judge.violation = replace(found, at_end=not judge.prefix_closed, hint=hint)
+                self._call_end(run)
+                if not was_violated:
+                    self._annotate_violation_at_end(run)
         except Exception as error:
             self.error = error
         if self._raises and self.error is not None:
             raise self.error
 
-    def holds_at_rest(self) -> bool:
-        """Return what the property says to that. What it raises is its `fault`."""
-        try:  # `call_guarded` takes a plain False for a mistake
-            return bool(
-                call_guarded(
-                    self.checker, lambda: self.checker.holds_at_rest() or None, self._devices()
-                )
-            )
-        except Exception as error:
-            self.error = error
-            return False
-
-    def _ask_end(self, run: Simulation) -> None:
-        judge, seen = self.checker, run_view_for(self.checker, run)
-        if not overrides_end(judge):
+    def _call_end(self, run: Simulation) -> None:
+        """Call the property's `end` under a time limit, and note whether it inspected anything."""
+        checker = self.checker
+        if not overrides_end(checker):
             return
-        devices = _NotedDevices(self._devices())
+        run_view = run_view_for(checker, run)
+        devices = _NotedDevices(self._device_copies())
         if self.budget is None:
-            with interrupt_endless_loop(judge.sealed and judge.is_checked_only_at_end()):
-                call_guarded(judge, judge.end, devices, seen)
+            with interrupt_endless_loop(checker.sealed and checker.is_checked_only_at_end()):
+                call_guarded(checker, checker.end, devices, run_view)
         else:
             try:
                 with self.budget.enforced():
-                    call_guarded(judge, judge.end, devices, seen)
+                    call_guarded(checker, checker.end, devices, run_view)
             except BudgetExhausted:
-                raise self._too_slow() from None
-        self._end_has_looked = devices.was_read or getattr(seen, "was_read", True)
+                raise self._out_of_budget_error() from None
+        # Only the view for a sealed property tracks reads. Any other is assumed to have been read.
+        self._end_has_read_run = devices.was_read or getattr(run_view, "was_read", True)
 
-    # -- afterwards
+    def _annotate_violation_at_end(self, run: Simulation) -> None:
+        """Mark a violation as found by `end`. If a device has failed, the hint points to that."""
+        violation = self.checker.violation
+        if violation is None:
+            return
+        has_failed = any(failure.fatal and failure.device is not None for failure in run.failures)
+        hint = "see the failure report" if has_failed else violation.hint
+        at_end = not self.checker.prefix_closed
+        self.checker.violation = replace(violation, at_end=at_end, hint=hint)
+
+    # -- the verdict
 
     @classmethod
     def for_finished_run(cls, judge: PropertyInterface) -> PropertyGuard:
-        """Return a guard for a property that has seen a whole run without one."""
-        awaits_quiet, guard = judge.awaits_quiet, cls(judge)
-        judge.awaits_quiet, guard.is_over, guard._is_outside = awaits_quiet, True, False
+        """Return a guard that gives the verdict of a property that has observed a run unguarded."""
+        awaits_quiet = judge.awaits_quiet
+        guard = cls(judge)
+        judge.awaits_quiet = awaits_quiet  # The constructor has reset it for a new run.
+        guard.is_over = True
+        # The guard has counted no events, so it must not conclude that the property saw none.
+        guard._is_user_defined = False
         return guard
 
     def verdict(self) -> PropertyVerdict:
-        """Return what the property has found so far. What it raises for that is its `fault`."""
-        if self._judgement is not None and self.error is None:
-            return self._judgement
-        judge, violation, exempt = self.checker, self.checker.violation, {}
-        outcome, detail = NOT_JUDGED, RUN_NOT_OVER
+        """Return the property's verdict so far. An exception on the way is stored in `error`."""
+        if self._cached_verdict is not None and self.error is None:
+            return self._cached_verdict
+        checker = self.checker
+        violation = checker.violation
+        exempt: dict[int, str] = {}
+        outcome = NOT_JUDGED
+        detail = RUN_NOT_OVER
         try:
             if self.error is None and self.is_over:
-                exempt = dict(sorted(call_guarded(judge, judge.exempt, self._devices()).items()))
+                reasons = call_guarded(checker, checker.exempt, self._device_copies())
+                exempt = dict(sorted(reasons.items()))
                 if violation is None:
-                    outcome, detail = self._without_violation()
+                    outcome, detail = self._outcome_without_violation()
         except Exception as error:
             self.error = error
-        made = partial(PropertyVerdict, judge.name, judge.sentence, exempt=exempt)
+
+        make_verdict = partial(PropertyVerdict, checker.name, checker.sentence, exempt=exempt)
         if violation is not None:
-            return made(VIOLATED, violation.reason, violation.hint, violation)
-        if isinstance(self.error, CannotTell):
-            return made(UNDECIDED, str(self.error), self.error.hint)
-        if isinstance(self.error, UsageError):
-            return made(NOT_JUDGED, str(self.error))
+            return make_verdict(VIOLATED, violation.reason, violation.hint, violation)
         if self.error is not None:
-            return made(NOT_JUDGED, f"the property itself fails: {describe(self.error)}", _REPORT)
-        self._judgement = made(outcome, detail) if self.is_over else None
-        return made(outcome, detail)
+            outcome, detail, hint = _outcome_of_error(self.error)
+            return make_verdict(outcome, detail, hint)
+        verdict = make_verdict(outcome, detail)
+        if self.is_over:
+            self._cached_verdict = verdict
+        return verdict
 
     def has_checked_anything(self) -> bool:
-        """Return whether the property has had something to judge in the run so far."""
+        """Return whether the run so far has given the property something to check."""
         with contextlib.suppress(Exception):
             if self.error is None and (self.is_over or not overrides_end(self.checker)):
-                return self._without_violation()[0] != NOTHING_TO_JUDGE
+                outcome, _ = self._outcome_without_violation()
+                return outcome != NOTHING_TO_JUDGE
         return False
 
-    def _without_violation(self) -> tuple[str, str]:
-        """Return `HOLDS` and of what, or else `BLOCKED` or `NOTHING_TO_JUDGE` and why."""
-        judge, devices = self.checker, self._devices()
-        if judge._blocked_because:
-            return BLOCKED, judge._blocked_because
-        if reason := call_guarded(judge, judge.not_judged, devices):
+    def _outcome_without_violation(self) -> tuple[str, str]:
+        """Return the outcome and the detail of the verdict, given that nothing was violated.
+
+        That is `HOLDS` with what was examined, or `BLOCKED` or `NOTHING_TO_JUDGE` with the reason.
+        """
+        checker = self.checker
+        devices = self._device_copies()
+        if checker._blocked_because:
+            return BLOCKED, checker._blocked_because
+        if reason := call_guarded(checker, checker.not_judged, devices):
             return NOTHING_TO_JUDGE, str(reason)
-        looked_at = str(call_guarded(judge, judge.looked_at, devices) or "")
-        if looked_at or not self._is_outside:
-            return HOLDS, looked_at
-        calls = {kind: sum(ear.calls for ear in ears) for kind, ears in self._ears.items()}
+        examined = str(call_guarded(checker, checker.looked_at, devices) or "")
+        if examined or not self._is_user_defined:
+            return HOLDS, examined
+        # The property does not say what it has examined, so count what it was shown.
+        if shown := self._describe_what_was_shown():
+            return HOLDS, listed(shown)
+        return NOTHING_TO_JUDGE, describe_missing_events(checker)
+
+    def _describe_what_was_shown(self) -> list[str]:
+        """Return a phrase for each part of the run that the property saw, such as ``3 rounds``."""
+        counts = {
+            kind: sum(listener.call_count for listener in listeners)
+            for kind, listeners in self._guarded_listeners.items()
+        }
         if self._dispatcher is not None:
-            calls |= {kind: self._dispatcher.event_counts[kind] for kind in self._dispatched}
-        told = [
-            _counted(kind, calls[kind]) for kind in handled_event_kinds(judge) if calls.get(kind)
+            for kind in self._dispatched_kinds:
+                counts[kind] = self._dispatcher.event_counts[kind]
+        phrases = [
+            _format_event_count(kind, counts[kind])
+            for kind in handled_event_kinds(self.checker)
+            if counts.get(kind)
         ]
-        if told or self._end_has_looked:
-            return HOLDS, listed([*told, *(["the end of the run"] * self._end_has_looked)])
-        return NOTHING_TO_JUDGE, describe_missing_events(judge)
+        if self._end_has_read_run:
+            phrases.append("the end of the run")
+        return phrases
 
 
-_REPORT = "this is a bug in the property, not in the program: please report it"
-_MOMENTS = {CHANGE: "state", QUIET: "quiet moment", "round": "round", CALL: "call"}
+def _outcome_of_error(error: Exception) -> tuple[str, str, str]:
+    """Return the outcome, the detail and the hint for a property that an error has stopped."""
+    if isinstance(error, CannotTell):
+        return UNDECIDED, str(error), error.hint
+    if isinstance(error, UsageError):
+        return NOT_JUDGED, str(error), ""
+    return NOT_JUDGED, f"the property itself fails: {describe(error)}", _BUG_HINT
 
 
-def _counted(kind: str, number: int) -> str:
-    noun = _MOMENTS.get(kind, f"{kind} event")
-    return f"{number:,} {noun}{'' if number == 1 else 's'}{' of devices' * (kind == CHANGE)}"
+def _format_event_count(kind: str, count: int) -> str:
+    """Return a phrase such as ``1 send event`` or ``12 states of devices``."""
+    noun = _EVENT_NOUNS.get(kind, f"{kind} event")
+    if count != 1:
+        noun += "s"
+    if kind == CHANGE:
+        noun += " of devices"
+    return f"{count:,} {noun}"
 
 
 class _NotedDevices(Mapping[int, Any]):
-    """Devices that note whether somebody has looked at them."""
+    """Wraps a mapping of devices, and sets `was_read` as soon as a property uses it."""
 
     def __init__(self, devices: Mapping[int, Any]) -> None:
-        self._devices, self.was_read = devices, False
+        self._devices = devices
+        self.was_read = False
 
     def __iter__(self) -> Iterator[int]:
         self.was_read = True
@@ -447,7 +567,7 @@ class _NotedDevices(Mapping[int, Any]):
 
 
 def raise_first_mistake(guards: Iterable[PropertyGuard]) -> None:
-    """Raise the first `PropertyMistake` of the properties that a run was asked to check."""
+    """Raise the first `PropertyMistake` that a guard has stored. Default checks are skipped."""
     for guard in guards:
         if isinstance(guard.error, PropertyMistake) and guard.budget is None:
             raise guard.error

@@ -1,4 +1,7 @@
-"""Finds out which methods a property defines, and calls them safely."""
+"""Finds out which methods a property defines, and calls them safely. Runs and searches share this.
+
+Throughout this module, the parameter `judge` is the property.
+"""
 
 from __future__ import annotations
 
@@ -29,52 +32,92 @@ from emulators.simulation.watchdog import Watchdog
 HANDLER_NAMES = {
     kind: ("on_event", f"on_{kind}") if kind in EVENT_KINDS else (f"on_{kind}",)
     for kind in (*EVENT_KINDS, CALL, CHANGE, QUIET)
-    if kind != "switch"  # it only describes the schedule, and a search has no such event
+    if kind != "switch"  # It only describes the schedule, and a search has no such event.
 }
-_EVENTS_ONLY = ("events_only", "raw_events")
+"""For each kind of event that properties receive, the names of the methods that may handle it.
+`on_event` gets only the kinds that a trace stores."""
+_EVENTS_ONLY_FLAGS = ("events_only", "raw_events")
+_MAX_KINDS_NAMED = 3
 EventListener = Callable[[Any], object]
 
 
 def handlers_for(judge: PropertyInterface, kind: str) -> list[Callable[[RawEvent], Any]]:
-    """Return the methods of a property for a kind of event; `on_event` gets those of a trace."""
-    names = HANDLER_NAMES.get(kind) or (f"on_{kind}",)  # a search has kinds of its own
+    """Return the methods of the property `judge` that handle one kind of event."""
+    names = HANDLER_NAMES.get(kind) or (f"on_{kind}",)  # A search has additional kinds.
     return [method for name in names if (method := getattr(judge, name, None)) is not None]
 
 
-def handlers_by_kind(judge: PropertyInterface) -> dict[str, list[EventListener]]:
-    """Return the `handlers_for` of each kind that has some."""
-    hears_all = hasattr(judge, "on_event")
-    kinds = [
-        kind for kind, names in HANDLER_NAMES.items() if hears_all or hasattr(judge, names[-1])
+def handlers_by_kind(checker: PropertyInterface) -> dict[str, list[EventListener]]:
+    """Return a property's event handlers, for each kind of event that it handles."""
+    has_catch_all = hasattr(checker, "on_event")
+    handlers: dict[str, list[EventListener]] = {}
+    for kind, names in HANDLER_NAMES.items():
+        # Most kinds have no handler. Testing for the specific name first skips them cheaply.
+        if has_catch_all or hasattr(checker, names[-1]):
+            methods = handlers_for(checker, kind)
+            if methods:
+                handlers[kind] = methods
+    return handlers
+
+
+def handled_event_kinds(judge: PropertyInterface) -> list[str]:
+    """Return the kinds of events that the property `judge` handles.
+
+    The `on_round` that every property inherits does not count, because it checks nothing.
+    """
+    return [
+        kind
+        for kind, methods in handlers_by_kind(judge).items()
+        if any(getattr(method, "__qualname__", "") != "Property.on_round" for method in methods)
     ]
-    return {kind: methods for kind in kinds if (methods := handlers_for(judge, kind))}
+
+
+def describe_missing_events(judge: PropertyInterface) -> str:
+    """Say that none of the events that the property `judge` handles has happened."""
+    kinds = handled_event_kinds(judge)
+    if not kinds:
+        return "it saw no events"
+    if len(kinds) > _MAX_KINDS_NAMED:
+        return "there was no event"
+    return f"there was no {' or '.join(kinds)} event"
 
 
 def takes_raw_events(judge: PropertyInterface) -> bool:
-    """Return whether a property can be told the events of a run without copies."""
-    kind = type(judge)
-    of_its_file = (base for base in kind.__mro__ if base.__module__ == kind.__module__)
-    is_declared = any(vars(base).get(name) for base in of_its_file for name in _EVENTS_ONLY)
-    return not is_user_defined(judge) or (is_declared and not judge.sealed)
+    """Return whether a property's event handlers may be called directly, without `call_guarded`.
+
+    That is true of the framework's properties, and of others that set `events_only` and are not
+    `sealed`. The flag counts only if it is set in the same file as the property's class.
+    """
+    if not is_user_defined(judge):
+        return True
+    if judge.sealed:
+        return False
+    cls = type(judge)
+    bases_in_same_file = [base for base in cls.__mro__ if base.__module__ == cls.__module__]
+    return any(vars(base).get(flag) for base in bases_in_same_file for flag in _EVENTS_ONLY_FLAGS)
 
 
 def watches_devices(judge: PropertyInterface) -> bool:
-    """Return whether a property wants to hear when a device changes, or the network is quiet."""
+    """Return whether a property has `on_change` or `on_quiet`, which need device snapshots."""
     return bool(handlers_for(judge, CHANGE) or handlers_for(judge, QUIET))
 
 
 def overrides_end(judge: PropertyInterface) -> bool:
-    """Return whether a property has an `end` of its own."""
+    """Return whether a property overrides `end`, and so checks something when the run is over."""
     return overrides(judge, "end")
 
 
-def overrides(judge: PropertyInterface, name: str) -> bool:
+def overrides(checker: PropertyInterface, name: str) -> bool:
     """Return whether a property overrides the method `name` of `PropertyInterface`."""
-    return getattr(getattr(judge, name), "__qualname__", "") != f"PropertyInterface.{name}"
+    method = getattr(checker, name)
+    return getattr(method, "__qualname__", "") != f"PropertyInterface.{name}"
 
 
 class _RunWithCopies:
-    """A run that is over, whose `devices` are those of `Property.devices`."""
+    """A proxy for a finished run that hands out copies of the devices instead of the real ones.
+
+    `was_read` records whether the property has read any other attribute of the run.
+    """
 
     def __init__(self, run: object) -> None:
         self._run = run
@@ -83,7 +126,7 @@ class _RunWithCopies:
     @property
     def devices(self) -> list[Any]:
         """Copies of the devices that have not crashed."""
-        return [*visible_devices().values()]
+        return list(visible_devices().values())
 
     def __getattr__(self, name: str) -> Any:
         self.was_read = True
@@ -91,7 +134,7 @@ class _RunWithCopies:
 
 
 def run_view_for(judge: PropertyInterface, run: object) -> object:
-    """Return what a property gets as the run that is over."""
+    """Return the argument for a property's `end`. A sealed property gets no real devices."""
     return _RunWithCopies(run) if judge.sealed else run
 
 
@@ -101,51 +144,40 @@ def call_guarded(
     devices: Mapping[int, Any],
     *arguments: object,
 ) -> Any:
-    """Call a method of a property, which sees `devices` and no run. Raises `PropertyMistake`."""
-    before, thread_state.active = thread_state.active, (None, None, devices)
+    """Call a method of the property `judge`, isolated from the run, and return its result.
+
+    During the call, the property sees `devices`, and no scheduler or emulator is active. An
+    exception in user-defined code is raised as a `PropertyMistake`.
+    """
+    previous_state = thread_state.active
+    thread_state.active = (None, None, devices)
     try:
         result = method(*arguments)
     except PROPERTY_ERRORS as error:
-        found = blame_property(error, judge, method)
-        if found is error:
+        blamed = blame_property(error, judge, method)
+        if blamed is error:
             raise
-        raise found from error
+        raise blamed from error
     finally:
-        thread_state.active = before
+        thread_state.active = previous_state
+    # An author who returns False or yields probably means to report a violation.
     if result is not None and judge.sealed and (result is False or hasattr(result, "__next__")):
         problem = "what this method returns or yields is ignored: call self.violated(reason)"
         raise mistake_at_definition(problem, method, type(judge))
     return result
 
 
-class _Standstill:
-    """What a watchdog watches while only a property is at work."""
+class _NoProgress:
+    """Takes the place of a run for a watchdog, while only a property is running."""
 
     def progress(self) -> int:
-        """Return the same number each time."""
+        """Return a constant, so that the watchdog fires unless the property returns in time."""
         return 0
 
 
 def interrupt_endless_loop(is_watched: bool = True) -> contextlib.AbstractContextManager[None]:
-    """Return a context manager that interrupts a property which does not return."""
-    return Watchdog(_Standstill()) if is_watched else contextlib.nullcontext()
+    """Return a context manager that interrupts a property that does not return.
 
-
-def handled_event_kinds(judge: PropertyInterface) -> list[str]:
-    """Return the kinds of events for which a property has a method of its own."""
-    return [
-        kind
-        for kind, methods in handlers_by_kind(judge).items()
-        if any(getattr(method, "__qualname__", "") != _OF_ALL for method in methods)
-    ]
-
-
-_OF_ALL = "Property.on_round"
-
-
-def describe_missing_events(judge: PropertyInterface) -> str:
-    """Return in words that none of the events has happened that a property waits for."""
-    kinds = handled_event_kinds(judge)
-    if not kinds:
-        return "it saw no events"
-    return f"there was no {'event' if len(kinds) > 3 else ' or '.join(kinds) + ' event'}"
+    If `is_watched` is false, the context manager does nothing.
+    """
+    return Watchdog(_NoProgress()) if is_watched else contextlib.nullcontext()

@@ -1,4 +1,4 @@
-"""Mistakes in properties from outside the framework: each is told with its file and line."""
+"""Turns exceptions in user-defined properties into one-line reports with a file and a line."""
 
 from __future__ import annotations
 
@@ -16,18 +16,21 @@ from emulators.Device import Device
 from emulators.events.model import is_framework_class
 
 PROPERTY_ERRORS = (Exception, SystemExit, Unresponsive)
-"""What the code of a property may raise."""
+"""The exceptions to catch around a call of a property."""
+_MIN_TYPO_SIMILARITY = 0.75
 
 
 class PropertyMistake(UsageError):
-    """Raised for a mistake in a property: its `file`, its `line` (0: not known), the `problem`.
+    """Raised for a mistake in a user-defined property.
 
-    `__cause__` is what its code has raised, if anything.
+    `line` is 0 if it is unknown. `__cause__` is the exception that the property raised, if any.
     """
 
     def __init__(self, file: str, line: int, problem: str) -> None:
         super().__init__(file, line, problem)
-        self.file, self.line, self.problem = display_path(file), line, problem
+        self.file = display_path(file)
+        self.line = line
+        self.problem = problem
 
     def __str__(self) -> str:
         line = f", line {self.line}" if self.line else ""
@@ -35,68 +38,95 @@ class PropertyMistake(UsageError):
 
 
 def is_user_defined(judge: object) -> bool:
-    """Return whether the class of a property comes from outside the framework."""
+    """Return whether the class of the property `judge` is defined outside the framework."""
     return not is_framework_class(type(judge))
 
 
 def user_code_objects(*authored: object) -> list[CodeType]:
-    """Return the code outside the framework of some functions, or of classes with their bases."""
-    members: list[object] = []
-    for thing in authored:
-        bases = thing.__mro__ if isinstance(thing, type) else ()
-        members += [thing, *(member for base in bases for member in vars(base).values())]
-    inner = (getattr(member, "__func__", getattr(member, "func", member)) for member in members)
-    codes = (getattr(unwrap(member), "__code__", None) for member in inner if callable(member))
-    found = (code for code in codes if isinstance(code, CodeType))
-    return [code for code in found if not is_engine_file(code.co_filename)]
+    """Return the code objects of some functions and classes, except those of the framework.
+
+    A class contributes all its methods, including the inherited ones.
+    """
+    candidates: list[object] = []
+    for definition in authored:
+        candidates.append(definition)
+        if isinstance(definition, type):
+            for base in definition.__mro__:
+                candidates.extend(vars(base).values())
+    code_objects = []
+    for candidate in candidates:
+        function = getattr(candidate, "func", candidate)  # as in `functools.partial`
+        function = getattr(candidate, "__func__", function)  # a bound, class or static method
+        if callable(function):
+            code = getattr(unwrap(function), "__code__", None)
+            if isinstance(code, CodeType) and not is_engine_file(code.co_filename):
+                code_objects.append(code)
+    return code_objects
+
+
+def user_callback_code(judge: object) -> list[CodeType]:
+    """Return the code of the user-defined functions that a property holds in its attributes."""
+    callbacks = [
+        value for value in vars(judge).values() if callable(value) and not isinstance(value, type)
+    ]
+    return user_code_objects(*callbacks)
 
 
 def mistake_at_definition(problem: str, *authored: object) -> PropertyMistake:
-    """Return a mistake at the beginning of the first of some functions or classes."""
-    for code in user_code_objects(*authored):
+    """Return a mistake that points to the first user-defined function or class in `authored`.
+
+    If there is none, the mistake names the module of the last one, without a line.
+    """
+    code_objects = user_code_objects(*authored)
+    if code_objects:
+        code = code_objects[0]
         return PropertyMistake(code.co_filename, code.co_firstlineno, problem)
-    return PropertyMistake(str(getattr(authored[-1], "__module__", "")), 0, problem)
+    module = getattr(authored[-1], "__module__", "")
+    return PropertyMistake(str(module), 0, problem)
 
 
 def mistake_from_error(error: BaseException, files: set[str], *authored: object) -> PropertyMistake:
-    """Return an exception as a mistake in the last line of these files that it has passed."""
-    passed = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
+    """Convert an exception to a mistake at the innermost line of its traceback within `files`.
+
+    If the traceback touches none of the files, the mistake points to the definition of `authored`.
+    """
+    locations = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
     if isinstance(error, SyntaxError) and error.filename:
-        passed.append((error.filename, error.lineno or 0))
-    places = [place for place in passed if place[0] in files]
-    problem = _in_words(error)
-    mistake = (
-        PropertyMistake(*places[-1], problem)
-        if places
-        else mistake_at_definition(problem, *authored)
-    )
+        locations.append((error.filename, error.lineno or 0))
+    user_locations = [(file, line) for file, line in locations if file in files]
+    problem = _describe_error(error)
+    if user_locations:
+        file, line = user_locations[-1]
+        mistake = PropertyMistake(file, line, problem)
+    else:
+        mistake = mistake_at_definition(problem, *authored)
     mistake.__cause__ = error
     return mistake
 
 
 def blame_property(error: BaseException, judge: object, method: object) -> BaseException:
-    """Return what a method of a property has raised, as a mistake unless the framework made it."""
+    """Convert an exception from a method of the property `judge` to a `PropertyMistake`.
+
+    The exception is returned unchanged if it needs no conversion, or if only the framework's code
+    was involved.
+    """
     if isinstance(error, (CannotTell, PropertyMistake, MemoryError)):
         return error
-    given = user_callback_code(judge)
-    passed = {frame.f_code for frame, _ in walk_tb(error.__traceback__)}
-    if not is_user_defined(judge) and passed.isdisjoint(given):
+    callback_code = user_callback_code(judge)
+    code_in_traceback = {frame.f_code for frame, _ in walk_tb(error.__traceback__)}
+    if not is_user_defined(judge) and code_in_traceback.isdisjoint(callback_code):
         return error
-    files = {code.co_filename for code in (*user_code_objects(type(judge)), *given)}
+    files = {code.co_filename for code in user_code_objects(type(judge)) + callback_code}
     return mistake_from_error(error, files, method, type(judge))
-
-
-def user_callback_code(judge: object) -> list[CodeType]:
-    """Return the code of the functions from outside the framework that a property was given."""
-    values = vars(judge).values()
-    return user_code_objects(
-        *(value for value in values if callable(value) and not isinstance(value, type))
-    )
 
 
 @contextlib.contextmanager
 def errors_as_mistakes(*authored: object) -> Iterator[None]:
-    """Context manager: raise a mistake for an exception, if any of this code is from outside."""
+    """Convert exceptions in the `with` block to a `PropertyMistake` in the code of `authored`.
+
+    These are the functions or classes that the block calls. If none of them is user-defined, the
+    exception passes through.
+    """
     try:
         yield
     except (UsageError, CannotTell, MemoryError):
@@ -108,13 +138,16 @@ def errors_as_mistakes(*authored: object) -> Iterator[None]:
         raise mistake_from_error(error, files, *authored) from error
 
 
-def _in_words(error: BaseException) -> str:
+def _describe_error(error: BaseException) -> str:
+    """Describe an exception in one line, with advice for the common mistakes in properties."""
     if isinstance(error, Unresponsive):
         return "endless loop: it does not return"
     if isinstance(error, SyntaxError):
         return f"SyntaxError: {error.msg}"
     if isinstance(error, AttributeError) and isinstance(error.obj, Device) and error.name:
-        meant = closest_match(error.name, [*vars(error.obj), *dir(type(error.obj))], 0.75)
-        advice = f"did you mean {meant}?" if meant else "is it set in __init__?"
-        return f"device {error.obj._id} has no attribute {error.name!r}; {advice}"
+        device = error.obj
+        attribute_names = list(vars(device)) + dir(type(device))
+        suggestion = closest_match(error.name, attribute_names, _MIN_TYPO_SIMILARITY)
+        advice = f"did you mean {suggestion}?" if suggestion else "is it set in __init__?"
+        return f"device {device._id} has no attribute {error.name!r}; {advice}"
     return explain_missing_package(error) or describe(error)

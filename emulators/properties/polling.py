@@ -1,7 +1,8 @@
-"""Rest of a device: whether it can act without a message or a timeout. Runs and searches share it.
+"""Detects tasks that poll without effect, so that runs and searches can tell when all is quiet.
 
-A task rests while it is blocked, as in `wait_for_message`. One that polls rests from the moment at
-which it waits in the same place and with the same variables as before, without an event in between.
+A task is idle while it is blocked, as in `wait_for_message`. A task that polls is never blocked. It
+counts as idle once it waits at the same position and with the same local variables as before,
+without an event in between.
 """
 
 from __future__ import annotations
@@ -12,45 +13,54 @@ from emulators.base.source_locations import is_framework_file
 from emulators.kernel.scheduler import Task
 from emulators.properties.snapshots.value_snapshot import snapshot_of
 
-_MOST_PLACES = 16
-"""Waits in one turn of a loop that polls."""
+_MAX_WAITS_PER_LOOP = 16
+"""A polling loop is recognized only if it waits at most this often in one iteration."""
 
 
 class PollingDetector:
-    """Notes where the tasks of one device have waited since it last did something."""
+    """Remembers where the tasks of one device have waited since the device last did anything."""
 
     def __init__(self) -> None:
-        self._places: dict[Task, list[Hashable]] = {}
+        self._recent_waits: dict[Task, list[Hashable]] = {}
         self._polling: set[Task] = set()
 
     def reset(self) -> None:
-        """Note that the device has had an event, or has changed."""
-        self._places.clear()
+        """Forget all waits, because the device has had an event or has changed."""
+        self._recent_waits.clear()
         self._polling.clear()
 
     def note_wait(self, task: Task, is_blocked: bool) -> None:
-        """Note that a task has run, and now waits or has ended."""
+        """Record that a task has run and now waits, or has ended. A repeated wait means polling."""
         self._polling.discard(task)
         if not task.alive:
-            self._places.pop(task, None)
-        elif not is_blocked and (place := _place_of(task)) is not None:
-            places = self._places.setdefault(task, [])
-            if place in places:
-                self._polling.add(task)
-            else:
-                places[:] = [*places[1 - _MOST_PLACES :], place]
+            self._recent_waits.pop(task, None)
+            return
+        if is_blocked:
+            return
+        position = _position_key(task)
+        if position is None:
+            return
+        waits = self._recent_waits.setdefault(task, [])
+        if position in waits:
+            self._polling.add(task)
+        else:
+            waits.append(position)
+            del waits[:-_MAX_WAITS_PER_LOOP]
 
     def are_all_polling(self, tasks: Iterable[Task]) -> bool:
-        """Return whether all these tasks go round without doing anything."""
+        """Return whether all these tasks are looping without any effect."""
         return self._polling.issuperset(tasks)
 
     def state(self, tasks: Iterable[Task]) -> Hashable:
-        """Return what is known about some tasks, for the state of a device in a search."""
-        return tuple((task in self._polling, *self._places.get(task, ())) for task in tasks)
+        """Return what is known about these tasks, as part of a device's state in a search."""
+        return tuple((task in self._polling, *self._recent_waits.get(task, ())) for task in tasks)
 
 
-def _place_of(task: Task) -> Hashable | None:
-    """Return where a task stands in the program, with its variables; None if it has not begun."""
+def _position_key(task: Task) -> Hashable | None:
+    """Return a key for a task's position in the program and its local variables.
+
+    Return None if the task has not entered the program's code yet.
+    """
     assert task.coroutine is not None
     frames = [
         (id(frame.f_code), frame.f_lasti, dict(frame.f_locals))

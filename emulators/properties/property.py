@@ -1,7 +1,7 @@
-"""Base class of all properties: an observer that checks a run and says how it is violated.
+"""The base class of all properties: observers that check a run and report how it violates them.
 
 A property is a monitor in the sense of runtime verification (Leucker and Schallhart 2009): a
-function of the events so far, with a state of its own. It sees and never changes a run.
+function of the events so far, with its own state. It observes a run, but never changes it.
 """
 
 from __future__ import annotations
@@ -31,7 +31,10 @@ _Function = TypeVar("_Function", bound=Callable[..., object])
 
 
 class _Computed(Generic[_Value]):
-    """Attribute that is computed at each access, unless a subclass assigns to the same name."""
+    """An attribute that is computed at each access.
+
+    Unlike a `property`, it lets a subclass assign an instance attribute of the same name.
+    """
 
     def __init__(self, compute: Callable[[], _Value]) -> None:
         self._compute = compute
@@ -115,7 +118,7 @@ class Property(PropertyInterface):
     """Copies of the devices that have not crashed, in their current state, by index:
     `self.device[2]`.
     """
-    devices: _Computed[list[Any]] = _Computed(lambda: [*visible_devices().values()])
+    devices: _Computed[list[Any]] = _Computed(lambda: list(visible_devices().values()))
     """A list of copies of the devices that have not crashed, in their current state."""
 
     def __init__(self) -> None:
@@ -128,15 +131,15 @@ class Property(PropertyInterface):
         Use it when several properties derive the same thing from a device. Do not change the
         result.
         """
-        devices: Mapping[int, Any] = thread_state.active[2]  # `visible_devices`, without the call
+        _, _, devices = thread_state.active  # Hot path: `visible_devices()` without the call.
         if isinstance(devices, DeviceCopies):
             return devices.summary(index, function)  # type: ignore[no-any-return]
         return function(devices[index])
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind can matter to the property.
+        """Return whether events of this kind can matter to the property.
 
-        A search joins what only differs in events that matter to nobody.
+        A search merges executions that differ only in events that matter to no property.
         """
         return hasattr(self, f"on_{kind}") or hasattr(self, "on_event")
 
@@ -149,12 +152,14 @@ class Property(PropertyInterface):
         `needs_pace` needs the whole run, unless this method returns True, for example once the
         servers agree.
         """
-        waits = self.needs_clock or self.needs_pace or hasattr(self, "on_quiet") or not self.final
-        return not waits and (type(self).end is PropertyInterface.end or self.prefix_closed)
+        if self.needs_clock or self.needs_pace or hasattr(self, "on_quiet") or not self.final:
+            return False
+        return type(self).end is PropertyInterface.end or self.prefix_closed
 
     def on_round(self, event: AnyEvent) -> None:
         """Store the number of the round, to name it in a report."""
-        self._round = event[3]
+        _, _, _, round_number = event
+        self._round = round_number
 
     @property
     def present_round(self) -> int:
@@ -165,7 +170,8 @@ class Property(PropertyInterface):
         """Return the current round or the time of an event in words, such as `"in round 3"`."""
         if self._round:
             return f"in round {self._round}"
-        return f"at {seconds(event[1]):.6g} virtual seconds"
+        _, time, _, _ = event
+        return f"at {seconds(time):.6g} virtual seconds"
 
     def clock_of(self, device: int) -> DriftingClock:
         """Return the clock of a device. `self.clock_of(2).at(event.seconds)` is the time that
@@ -174,7 +180,10 @@ class Property(PropertyInterface):
         return self._drifting_clocks.get(device, DriftingClock())
 
     def attach_to(self, run: Simulation) -> Property | PropertyGuard:
-        """Return what is to be told of a run in the place of this property."""
+        """Return the observer that a run should add: this property, or a guard around it.
+
+        A guard is needed if the property runs any user-defined code.
+        """
         if is_user_defined(self) or user_callback_code(self):
             return PropertyGuard(self, raises=True).attach_to(run)
         self.note_clocks(run)
@@ -203,17 +212,19 @@ class Property(PropertyInterface):
             raise TypeError("violated takes a reason, and then only events")
         if isinstance(notes, str):
             raise TypeError("notes must be a list with one string for each event")
-        if self.violation is None:
-            shown = [at for at, event in enumerate(events) if event[0] not in (CHANGE, QUIET)]
-            self.violation = Violation(
-                self.name,
-                self.sentence,
-                str(reason),
-                tuple(as_event(events[at]) for at in shown),
-                str(hint),
-                notes=tuple(str(notes[at]) for at in shown if at < len(notes)),
-                about=as_subjects(about),
-            )
+        if self.violation is not None:
+            return
+        # A trace has no `change` or `quiet` events, so a diagram could not show them.
+        shown = [index for index, (kind, *_) in enumerate(events) if kind not in (CHANGE, QUIET)]
+        self.violation = Violation(
+            self.name,
+            self.sentence,
+            str(reason),
+            tuple(as_event(events[index]) for index in shown),
+            str(hint),
+            notes=tuple(str(notes[index]) for index in shown if index < len(notes)),
+            about=as_subjects(about),
+        )
 
     def report_blocked(self, reason: str) -> None:
         """Report from `end` that the run is blocked, but not incorrect. The reason says who is
@@ -226,14 +237,14 @@ class Property(PropertyInterface):
     def fork(self) -> Property:
         """Return an independent copy, for another continuation of the run."""
         copied = object.__new__(type(self))
-        copied.__dict__ = {name: _copied(value) for name, value in vars(self).items()}
+        copied.__dict__ = {name: _copy_collections(value) for name, value in vars(self).items()}
         return copied
 
     def state(self) -> Hashable:
         """Return a value that is equal for equal states of this property.
 
-        Two copies with equal states judge every future alike; times and serial numbers do not
-        belong in it where they do not matter.
+        Two copies with equal states must reach the same verdict in every continuation. Leave out
+        times and serial numbers unless they matter. By default, private attributes are left out.
         """
         return tuple(
             frozen(value) for name, value in vars(self).items() if not name.startswith("_")
@@ -241,32 +252,35 @@ class Property(PropertyInterface):
 
 
 def _is_event(value: object) -> bool:
+    """Return whether a value has the shape of an event: four fields, starting with the kind."""
     return isinstance(value, tuple) and len(value) == 4 and isinstance(value[0], str)
 
 
-def _copied(value: Any) -> Any:
-    """Return a deep copy of collections; other objects in them are shared."""
+def _copy_collections(value: Any) -> Any:
+    """Copy nested dictionaries, sets, lists and deques. All other objects are shared."""
     if isinstance(value, dict):
-        copied = value.copy()
+        copied = value.copy()  # This keeps the class, such as `defaultdict`.
         for key, item in copied.items():
-            copied[key] = _copied(item)
+            copied[key] = _copy_collections(item)
         return copied
     if isinstance(value, set):
         return value.copy()
     if isinstance(value, (list, deque)):
-        return type(value)(map(_copied, value))
+        return type(value)(map(_copy_collections, value))
     return value
 
 
 class Held(tuple[Any, ...]):  # noqa: SLOT001  (a tuple has no slots for more)
-    """Contents of an object in a hashable form: its class, and its attributes by name."""
+    """The frozen form of an object: its class name, followed by (attribute, value) pairs."""
 
     def __repr__(self) -> str:
-        name, *fields = self
-        return f"{name}({', '.join(f'{key}={value!r}' for key, value in fields)})"
+        class_name, *attributes = self
+        arguments = ", ".join(f"{name}={value!r}" for name, value in attributes)
+        return f"{class_name}({arguments})"
 
 
-_BY_IDENTITY: tuple[Any, ...] = (object.__hash__, None)
+_NO_VALUE_HASH: tuple[Any, ...] = (object.__hash__, None)
+"""The `__hash__` of a class whose objects are hashed by identity, or cannot be hashed."""
 
 
 def frozen(value: Any, depth: int = 3) -> Hashable:
@@ -286,11 +300,13 @@ def frozen(value: Any, depth: int = 3) -> Hashable:
         return frozenset(frozen(item, depth) for item in value)
     if isinstance(value, (list, tuple, deque)):
         return tuple([frozen(item, depth) for item in value])
+    cls = type(value)
     variables = variables_of(value)
-    has_state = variables or type(value).__dictoffset__
-    if type(value).__hash__ in _BY_IDENTITY and has_state and not callable(value):
-        held = variables.items() if depth else ()
-        return Held((type(value).__name__, *((key, frozen(item, depth - 1)) for key, item in held)))
+    has_attributes = bool(variables) or cls.__dictoffset__ != 0  # The latter: it has a `__dict__`.
+    if cls.__hash__ in _NO_VALUE_HASH and has_attributes and not callable(value):
+        followed = variables if depth else {}
+        attributes = [(name, frozen(item, depth - 1)) for name, item in followed.items()]
+        return Held((cls.__name__, *attributes))
     try:
         hash(value)
     except TypeError:

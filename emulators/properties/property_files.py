@@ -1,7 +1,7 @@
-"""Files with properties of one's own, as in ``--check safety.py:one_leader``.
+"""Loads user-defined properties from files, as in ``--check safety.py:one_leader``.
 
-Such a file is executed anew for each run. What it imports of the program are the modules of that
-run, so that classes and enumerations are the ones that the devices use.
+Such a file is executed anew for each run. If it imports a module of the program, it gets the one
+that the run has loaded, so that it sees the same classes and enumerations as the devices do.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _REFERENCE = re.compile(r"(?P<file>.+\.py)(?::(?P<name>[^:/\\]*))?", re.IGNORECA
 
 
 class PropertyReference(NamedTuple):
-    """A name in a file, as in ``safety.py:one_leader``."""
+    """A reference to a name in a Python file, as in ``safety.py:one_leader``."""
 
     path: Path
     name: str
@@ -33,88 +33,108 @@ class PropertyReference(NamedTuple):
     def load(self, program: Iterable[Namespace]) -> Any:
         """Execute the file, and return the value of the name. Raises `PropertyMistake`.
 
-        `program` are the global names of each module of the run.
+        `program` has the global variables of each of the run's modules.
         """
-        loader = _Loader(self.path.parent, program)
+        loader = _PropertyFileLoader(self.path.parent, program)
         try:
             with interrupt_endless_loop():
                 module = loader.load(self.path)
         except PROPERTY_ERRORS as error:
-            mistake = mistake_from_error(error, {*map(str, loader.modules)}, None)
-            if not mistake.line:
+            loaded_files = {str(path) for path in loader.modules}
+            mistake = mistake_from_error(error, loaded_files, None)
+            if not mistake.line:  # The traceback names none of these files.
                 mistake = PropertyMistake(str(self.path), 0, mistake.problem)
             raise mistake from error
         if not hasattr(module, self.name):
-            raise self._missing(module)
+            raise self._missing_name_error(module)
         return getattr(module, self.name)
 
-    def _missing(self, module: ModuleType) -> PropertyMistake:
-        own = [
+    def _missing_name_error(self, module: ModuleType) -> PropertyMistake:
+        """Return the mistake for a name that the module lacks, with the names that it defines."""
+        defined_names = [
             name
             for name, value in vars(module).items()
             if getattr(value, "__module__", "") == module.__name__ and not name.startswith("_")
         ]
-        meant = closest_match(self.name, own)
-        problem = f"there is no {self.name}" + (f"; did you mean {meant}?" if meant else "")
-        there = f"; it has {', '.join(own)}" if own and not meant else ""
-        return PropertyMistake(str(self.path), 0, problem + there)
+        problem = f"there is no {self.name}"
+        if suggestion := closest_match(self.name, defined_names):
+            problem += f"; did you mean {suggestion}?"
+        elif defined_names:
+            problem += f"; it has {', '.join(defined_names)}"
+        return PropertyMistake(str(self.path), 0, problem)
 
 
 def parse_reference(text: str) -> PropertyReference | None:
-    """Return what a text such as ``safety.py:one_leader`` refers to; None if it names no file.
+    """Parse a text such as ``safety.py:one_leader``, or return None if it names no Python file.
 
     Raises `UsageError` for a file that cannot be read or compiled. Nothing is executed.
     """
-    found = _REFERENCE.fullmatch(text)
-    if found is None:
+    match = _REFERENCE.fullmatch(text)
+    if match is None:
         return None
-    path, name = Path(found["file"]).expanduser(), found["name"] or ""
-    input_limits.read_bytes(path, "file of properties")
+    path = Path(match["file"]).expanduser()
+    name = match["name"] or ""
+    input_limits.read_bytes(path, "file of properties")  # Only to raise if it cannot be read.
     if not name.isidentifier():
         raise UsageError(
-            f"--check {text}: add the name of a property in the file, as in {found['file']}:NAME"
+            f"--check {text}: add the name of a property in the file, as in {match['file']}:NAME"
         )
     path = path.resolve()
     try:
         compile_file(path)
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
-        problem = f"SyntaxError: {getattr(error, 'msg', 'it is nested too deeply, or is not text')}"
-        raise PropertyMistake(str(path), getattr(error, "lineno", 0) or 0, problem) from error
+        # Only a `SyntaxError` has a message and a line.
+        message = getattr(error, "msg", "it is nested too deeply, or is not text")
+        line = getattr(error, "lineno", None) or 0
+        raise PropertyMistake(str(path), line, f"SyntaxError: {message}") from error
     return PropertyReference(path, name)
 
 
-class _Loader:
-    """Executes a file of properties, and the files beside it that it imports."""
+class _PropertyFileLoader:
+    """Executes a file of properties, and the files in the same `folder` that it imports.
+
+    `program` has the global variables of each of the run's modules.
+    """
 
     def __init__(self, folder: Path, program: Iterable[Namespace]) -> None:
-        self._folder, self._program = folder, [names for names in program if names]
+        self._folder = folder
+        self._program = [namespace for namespace in program if namespace]
         self._builtins = {**vars(builtins), "__import__": self._import}
         self.modules: dict[Path, ModuleType] = {}
 
     def load(self, path: Path) -> ModuleType:
-        """Return the module of a file: that of the run, if the file is a part of the program."""
-        if path not in self.modules:
-            module = self.modules[path] = ModuleType(str(path))
-            own = next((names for names in self._program if names["__file__"] == str(path)), None)
-            if own is not None:
-                vars(module).update(own)
+        """Return the module for a file. A file of the program is not executed a second time."""
+        if path in self.modules:
+            return self.modules[path]
+        module = ModuleType(str(path))
+        self.modules[path] = module
+        for namespace in self._program:
+            if namespace["__file__"] == str(path):
+                vars(module).update(namespace)
                 return module
-            vars(module).update(__file__=str(path), __builtins__=self._builtins)
-            sys.modules[module.__name__] = module  # where a dataclass looks for it
-            try:
-                exec(compile_file(path), vars(module))
-            finally:
-                sys.modules.pop(module.__name__, None)
-        return self.modules[path]
+        vars(module).update(__file__=str(path), __builtins__=self._builtins)
+        sys.modules[module.__name__] = module  # `dataclass` looks for the module there.
+        try:
+            exec(compile_file(path), vars(module))
+        finally:
+            sys.modules.pop(module.__name__, None)
+        return module
 
-    def _import(self, name: str, *arguments: Any, **named: Any) -> Any:
-        """Import a module of the program as its run does, but Python's own without stand-ins."""
-        if name.partition(".")[0] in sys.stdlib_module_names:
-            return builtins.__import__(name, *arguments, **named)
-        for names in self._program:
-            if Path(names["__file__"]).stem == name:
-                return self.load(Path(names["__file__"]))
-        if (beside := self._folder / f"{name}.py").is_file():
-            return self.load(beside)
-        of_run = self._program[0]["__builtins__"] if self._program else vars(builtins)
-        return of_run["__import__"](name, *arguments, **named)
+    def _import(self, name: str, *arguments: Any, **keywords: Any) -> Any:
+        """Serve as `__import__` for the loaded files.
+
+        The standard library is the real one, without the run's stand-ins. Next come the program's
+        modules and the files in the folder. Anything else is imported as the run would import it.
+        """
+        top_level_name = name.partition(".")[0]
+        if top_level_name in sys.stdlib_module_names:
+            return builtins.__import__(name, *arguments, **keywords)
+        for namespace in self._program:
+            path = Path(namespace["__file__"])
+            if path.stem == name:
+                return self.load(path)
+        sibling = self._folder / f"{name}.py"
+        if sibling.is_file():
+            return self.load(sibling)
+        run_builtins = self._program[0]["__builtins__"] if self._program else vars(builtins)
+        return run_builtins["__import__"](name, *arguments, **keywords)

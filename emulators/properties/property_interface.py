@@ -1,4 +1,7 @@
-"""What the framework asks a property, with the answers of one that says nothing of its own."""
+"""The attributes and methods through which the framework uses a property, with their defaults.
+
+They are separate from `Property`, because the guard needs them and `Property` imports the guard.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,7 @@ if TYPE_CHECKING:
 
 
 class PropertyInterface(Observer):
-    """The attributes and methods that a subclass of `Property` may replace, and a guard reads."""
+    """The attributes and methods that a subclass of `Property` may override, and a guard uses."""
 
     name = ""
     """The name that `--check` takes. The default is the name of the class in snake case."""
@@ -23,14 +26,16 @@ class PropertyInterface(Observer):
     """What must hold, in one sentence. The default is the first paragraph of the class's docstring.
     """
     final = True
-    """Whether a violation remains one, whatever comes. If not, the property is told further."""
+    """Whether a violation is permanent. If not, the property still receives events after one."""
     safety = False
-    """Whether a run shows a violation before its end already, although there is an `end`."""
+    """Whether the property can be violated in the middle of a run, although it overrides `end`."""
     prefix_closed = False
-    """Whether what `end` finds would stay wrong, however the run went on."""
+    """Whether a violation that `end` finds would remain one, however the run continued."""
 
     vacuous = ("", "")
-    """An attribute that stays empty where there was nothing to judge, and the words for that."""
+    """The name of an attribute that stays empty if there was nothing to check, and the reason that
+    `not_judged` then returns.
+    """
 
     sealed = False
     """Set this to True to get copies of all events, and to make a search compare all attributes.
@@ -60,7 +65,7 @@ class PropertyInterface(Observer):
     """
 
     awaits_quiet = False
-    """Whether it has `on_quiet`, and the network of its run has not been quiet so far."""
+    """Whether the property has `on_quiet`, but the network has not been quiet yet."""
 
     has_own_clocks = False
     """Whether each device in this run has its own clock, as in some runs of `stress`. In such a
@@ -78,15 +83,21 @@ class PropertyInterface(Observer):
     _drifting_clocks: Mapping[int, DriftingClock] = {}
 
     def ignores(self, kind: str) -> bool:
-        """Return whether, with `events_only`, the method for a kind does nothing in this run."""
+        """Return whether the handler for a kind of event does nothing in this run.
+
+        The guard then skips the handler. It asks only properties that take raw events.
+        """
         return False
 
     def sharing_key(self) -> object:
-        """Return what is equal for the `SharingProperty` objects that can be told as one."""
+        """Return a key that is equal for properties that can share their records, or None.
+
+        Only a `SharingProperty` has one.
+        """
         return None
 
     def note_clocks(self, run: Simulation) -> None:
-        """Keep the clocks of a run for `clock_of`."""
+        """Record how the run keeps time, for `clock_of`, `has_own_clocks` and `in_real_time`."""
         if run.clocks:
             self._drifting_clocks = run.clocks
         if run.scheduler.has_own_clocks:
@@ -106,9 +117,9 @@ class PropertyInterface(Observer):
         """
 
     def holds_at_rest(self) -> bool:
-        """Return whether it would hold if only servers were left, and these repeated themselves.
+        """Return whether the property would hold if only servers were left, repeating themselves.
 
-        If all properties say so, `stress` may end its faults, or a run that has come to rest.
+        If all properties return True, `stress` may stop its faults, or end a run that is at rest.
         """
         return False
 
@@ -122,8 +133,10 @@ class PropertyInterface(Observer):
         """
         if self.awaits_quiet:
             return "the network was never quiet"
-        name, reason = self.vacuous
-        return reason if name and not getattr(self, name) else ""
+        attribute, reason = self.vacuous
+        if attribute and not getattr(self, attribute):
+            return reason
+        return ""
 
     def looked_at(self) -> str:
         """Override this to return what was examined, such as `"10 of 10 arrived"`.

@@ -1,4 +1,4 @@
-"""Judgement of one property: whether it holds, of what, and whom it has left out."""
+"""The verdict of one property: whether it holds, what it examined, and whom it exempted."""
 
 from __future__ import annotations
 
@@ -19,40 +19,48 @@ NOT_JUDGED = "not judged"
 """The run is unfinished, or the property itself has a mistake."""
 RUN_NOT_OVER = "the run is not over"
 
-GOOD, BAD, OPEN = "good", "bad", "open"
-"""The tones of a verdict: green, red, and yellow for all that is neither right nor wrong."""
+# The severities ("tones") of a verdict, which are shown in green, red and yellow.
+GOOD = "good"
+BAD = "bad"
+OPEN = "open"
+"""The severity of everything that is neither right nor wrong."""
+_TONES_BY_SEVERITY = (GOOD, OPEN, BAD)
 
 
 def worst(*tones: str) -> str:
-    """Return the worst of some tones."""
-    return max(tones, key=(GOOD, OPEN, BAD).index)
+    """Return the most severe of the arguments, each of which is `GOOD`, `OPEN` or `BAD`."""
+    return max(tones, key=_TONES_BY_SEVERITY.index)
 
 
 def describe_holds(name: str) -> str:
-    """Return in words that a property holds."""
+    """Return the phrase which says that the property of this name holds."""
     return "no deadlock" if name == "deadlock" else f"{name} holds"
 
 
 @dataclass(frozen=True)
 class PropertyVerdict:
-    """What a property has found. `detail` is what it looked at if it holds, and else the reason."""
+    """The result of checking one property in one run."""
 
     name: str
     sentence: str
+    """What must hold."""
     outcome: str
+    """`HOLDS`, `VIOLATED`, `BLOCKED`, `NOTHING_TO_JUDGE`, `UNDECIDED` or `NOT_JUDGED`."""
     detail: str = ""
+    """What the property examined if it holds, and otherwise the reason for the outcome."""
     hint: str = ""
     violation: Violation | None = None
     exempt: Mapping[int, str] = field(default_factory=dict)
+    """The devices that the property left out, each with the reason."""
 
     @property
     def tone(self) -> str:
-        """`GOOD`, `BAD` or `OPEN`."""
+        """The severity of the verdict: `GOOD`, `BAD` or `OPEN`."""
         return {HOLDS: GOOD, VIOLATED: BAD}.get(self.outcome, OPEN)
 
     @property
     def is_conclusive(self) -> bool:
-        """Whether the property has had something to judge, and has come to a result."""
+        """Whether the property had something to check, and reached a result."""
         return self.outcome in (HOLDS, VIOLATED, BLOCKED)
 
     def __str__(self) -> str:
@@ -66,7 +74,7 @@ class PropertyVerdict:
         return f"{holds} ({self.detail})" if self.detail else holds
 
     def as_dict(self) -> dict[str, Any]:
-        """Return the judgement as a dictionary for JSON."""
+        """Return the verdict as a dictionary for JSON. "holds" is None if that is left open."""
         return {
             "name": self.name,
             "sentence": self.sentence,
@@ -81,10 +89,12 @@ class PropertyVerdict:
 
 
 def describe_exemptions(*judgements: PropertyVerdict) -> str:
-    """Return the devices that some properties have left out, with the reasons; or an empty text."""
-    by_reason: dict[str, set[int]] = {}
-    for judgement in judgements:
-        for index, reason in judgement.exempt.items():
-            by_reason.setdefault(reason, set()).add(index)
-    named = ", ".join(f"{devices(indices)} ({reason})" for reason, indices in by_reason.items())
-    return f"exempt: {named}" if named else ""
+    """List the devices that these verdicts exempt, grouped by reason, or return ""."""
+    devices_by_reason: dict[str, set[int]] = {}
+    for verdict in judgements:
+        for index, reason in verdict.exempt.items():
+            devices_by_reason.setdefault(reason, set()).add(index)
+    if not devices_by_reason:
+        return ""
+    groups = [f"{devices(indices)} ({reason})" for reason, indices in devices_by_reason.items()]
+    return f"exempt: {', '.join(groups)}"

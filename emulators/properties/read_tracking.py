@@ -1,4 +1,7 @@
-"""What a plain function of the devices reads of them: the subjects of its violation."""
+"""Finds out which attributes of the devices a function reads.
+
+If a property is a plain function, these attributes become the subjects of its violation.
+"""
 
 from __future__ import annotations
 
@@ -11,49 +14,61 @@ from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 
 AttributeReads = dict[int, dict[str, Any]]
-"""For each device, the attributes that were read, with their values."""
-_MOST_SUBJECTS = 6
+"""For each device index, the attributes that were read, with their values."""
+_MAX_SUBJECTS = 6
 
 
 def track_reads(function: Callable[[list[Any]], object], devices: Iterable[Any]) -> AttributeReads:
-    """Call a function with some devices; return what it reads. Its exceptions do not count."""
-    read: AttributeReads = {}
-    kinds = [(device, type(device)) for device in devices]
+    """Call a function with the devices, and return the attributes that it reads.
+
+    For the duration of the call, each device's class is replaced with a subclass that records the
+    reads. An exception in the function is ignored.
+    """
+    reads: AttributeReads = {}
+    originals = [(device, type(device)) for device in devices]
     try:
         with contextlib.suppress(Exception):
-            noting = {kind: _noting(kind, read) for kind in {kind for _, kind in kinds}}
-            for device, kind in kinds:
-                object.__setattr__(device, "__class__", noting[kind])
-            function([device for device, _ in kinds])
+            classes = {cls for _, cls in originals}
+            tracking_classes = {cls: _make_tracking_class(cls, reads) for cls in classes}
+            for device, cls in originals:
+                object.__setattr__(device, "__class__", tracking_classes[cls])
+            function([device for device, _ in originals])
     finally:
-        for device, kind in kinds:
-            object.__setattr__(device, "__class__", kind)
-    return read
+        for device, cls in originals:
+            object.__setattr__(device, "__class__", cls)
+    return reads
 
 
-def reads_as_subjects(read: AttributeReads, first: Iterable[int] = ()) -> list[Subject]:
-    """Return what was read as subjects: that of some devices `first`, then what was read last."""
-    indices = dict.fromkeys(index for index in (*first, *reversed(read)) if index in read)
-    values = (subjects.value(index, name) for index in indices for name in reversed(read[index]))
-    return [*values][:_MOST_SUBJECTS]
+def reads_as_subjects(reads: AttributeReads, first: Iterable[int] = ()) -> list[Subject]:
+    """Convert the most relevant reads to subjects.
+
+    The devices in `first` come first. Apart from that, later reads come before earlier ones.
+    """
+    preferred = [index for index in first if index in reads]
+    indices = dict.fromkeys([*preferred, *reversed(reads)])
+    values = [subjects.value(index, name) for index in indices for name in reversed(reads[index])]
+    return values[:_MAX_SUBJECTS]
 
 
 def subjects_read_by(
     function: Callable[[list[Any]], object], devices: Iterable[Any]
 ) -> list[Subject]:
-    """Return the values that a function of the devices reads, as subjects."""
+    """Call a function with the devices, and return the attributes that it reads as subjects."""
     return reads_as_subjects(track_reads(function, devices))
 
 
-def _noting(kind: Any, read: AttributeReads) -> type:
-    """Return a subclass whose objects write into `read` which of their attributes are read."""
+def _make_tracking_class(cls: Any, reads: AttributeReads) -> type:
+    """Return a subclass of a device class that records reads of instance variables in `reads`."""
 
-    def look(self: Any, name: str) -> Any:
-        value = kind.__getattribute__(self, name)
+    def get_and_record(self: Any, name: str) -> Any:
+        value = cls.__getattribute__(self, name)
         if name in variables_of(self):
-            read.setdefault(kind.__getattribute__(self, "_id"), {})[name] = value
+            index = cls.__getattribute__(self, "_id")
+            reads.setdefault(index, {})[name] = value
         return value
 
-    members = {"__getattribute__": look, "__slots__": (), "__module__": kind.__module__}
-    made: type = type(kind)(kind.__name__, (kind,), members)
-    return made
+    # Empty slots keep the layout of the objects, which assigning to `__class__` requires.
+    members = {"__getattribute__": get_and_record, "__slots__": (), "__module__": cls.__module__}
+    metaclass = type(cls)
+    subclass: type = metaclass(cls.__name__, (cls,), members)
+    return subclass

@@ -1,7 +1,7 @@
-"""Watcher of a run for a property: finds out when a device changes, and when the network is quiet.
+"""Produces the `change` and `quiet` events of a run, by comparing snapshots of its devices.
 
-A device is looked at before each of its events and whenever it waits. These are the moments at
-which a search looks at it, too.
+A device is inspected before each of its events and whenever it waits. A search inspects it at the
+same points, so a property sees the same states in both. This module is a hot path.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from collections import defaultdict
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING
 
+from emulators.events.envelopes import as_envelope
 from emulators.events.model import CHANGE, CHANNEL_FAULT_KINDS, QUIET, RawEvent
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.properties.polling import PollingDetector
@@ -20,15 +21,17 @@ if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 EventCallback = Callable[[RawEvent], object]
-_WITHOUT_LOOK = CHANNEL_FAULT_KINDS | {"switch"}
-"""A thread that is switched out may be in the middle of a change."""
+_KINDS_WITHOUT_INSPECTION = CHANNEL_FAULT_KINDS | {"switch"}
+"""No device takes part in a channel fault, and a thread that is switched out may be in the middle
+of a change."""
 
 
 class RunWatcher:
-    """Knows the devices of a run that have not crashed, from the moment when all are constructed.
+    """Keeps a snapshot of each device that has not crashed, once all devices are constructed.
 
-    It calls `on_change` with each change of a device, and `on_quiet` with each quiet. Unless it
-    listens for quiet, only the attributes that it `watches` count, if it names any.
+    It calls `on_change` when a device has changed, and `on_quiet` when the network has become
+    quiet. If `watches` names attributes, only changes to those count. `watches` is ignored if there
+    is an `on_quiet`, because a change to any attribute means that a device is still active.
     """
 
     def __init__(
@@ -38,127 +41,150 @@ class RunWatcher:
         on_quiet: EventCallback | None,
         watches: tuple[str, ...] = (),
     ) -> None:
-        self._run, self._on_change, self._on_quiet = run, on_change, on_quiet
-        self._listens = on_quiet is not None
+        self._run = run
+        self._on_change = on_change
+        self._on_quiet = on_quiet
+        self._detects_quiet = on_quiet is not None
+        self._cache = _shared_snapshot_cache(run, () if self._detects_quiet else watches)
         self._snapshots: dict[int, ValueSnapshot | PlainSnapshot] = {}
-        names = () if self._listens else watches
-        lenses = (
-            lens
-            for lens in run.observers
-            if isinstance(lens, SnapshotCache) and lens.names == names
-        )
-        self._lens = next(lenses, SnapshotCache(names))
-        if self._lens not in run.observers:  # where the watchers of other properties find it
-            run.observe(self._lens)
-        self._rests: dict[int, PollingDetector] = defaultdict(PollingDetector)
-        self._has_begun, self._has_news = False, True
+        self._polling_detectors: dict[int, PollingDetector] = defaultdict(PollingDetector)
+        self._has_begun = False
+        self._was_active_since_quiet = True
 
     def indices(self) -> Collection[int]:
-        """Return the devices that can be looked at, in any order."""
+        """Return the indices of the devices that can be inspected, in any order."""
         if self._has_begun:
             return self._snapshots
-        ports = self._run.ports.values()
-        return [port.index for port in ports if port.main_task is not None]
+        return [port.index for port in self._run.ports.values() if port.main_task is not None]
 
     def snapshot(self, index: int) -> ValueSnapshot | PlainSnapshot:
-        """Return a device as it is now."""
-        return self._snapshots.get(index) or self._lens.snapshot(index, self._run.device_at(index))
+        """Return the latest snapshot of a device, or take one if there is none."""
+        return self._snapshots.get(index) or self._cache.snapshot(index, self._run.device_at(index))
 
     def handle_event(self, event: RawEvent, tell: EventCallback | None) -> None:
-        """Look at the device of an event, `tell` the event, and see whether it brings quiet."""
-        kind, _, index, _ = event
+        """Inspect the event's device, pass the event to the callback `tell`, and check for quiet.
+
+        In this order, a property learns of a change before the event that follows from it.
+        """
+        kind, _, index, _ = event  # hot path
         if kind == "round":
             if not self._has_begun:
                 self._begin()
-            for present in sorted(self._snapshots):  # `after_round` may have changed it
-                self._look(present)
+            for live_index in sorted(self._snapshots):  # `after_round` may have changed any device.
+                self._inspect(live_index)
         elif self._has_begun and index is not None:
-            self._has_news = True
+            self._was_active_since_quiet = True
             if kind == "crash":
                 self._snapshots.pop(index, None)
-            elif kind not in _WITHOUT_LOOK and (index in self._snapshots or kind == "restart"):
-                self._look(index)
-                if self._listens:
-                    self._rests[index].reset()
+            elif kind not in _KINDS_WITHOUT_INSPECTION and (
+                index in self._snapshots or kind == "restart"
+            ):
+                self._inspect(index)
+                if self._detects_quiet:
+                    self._polling_detectors[index].reset()
         if tell is not None:
             tell(event)
+        # A loss or a crash can make the network quiet. If a task is running, `after_step` checks.
         if (
             kind in ("lose", "crash")
             and self._has_begun
             and self._run.scheduler.current_task() is None
         ):
-            self._listen()
+            self._report_if_quiet()
 
     def after_step(self, item: Resumable | None) -> None:
-        """Look at the device that has just run, and see whether the network is quiet."""
+        """Inspect the device whose task `item` has just run, and check for quiet."""
         if not self._has_begun:
             self._begin()
         scheduler = self._run.scheduler
         if scheduler.stop_reason not in ("", "ended"):
             return
         if not isinstance(item, Task):
-            if self._listens and item is not None and self._run.attack_injector is not None:
-                self._listen()  # the time to get over the faults may have passed
+            if self._detects_quiet and item is not None and self._run.attack_injector is not None:
+                self._report_if_quiet()  # The time for recovering from the faults may have passed.
             return
         index = item.owner.index
-        is_stepped = scheduler.interrupted and item in scheduler.ready
+        # A task that was interrupted or preempted is not waiting: it may be in mid-change.
+        was_interrupted = scheduler.interrupted and item in scheduler.ready
         if (
             index in self._snapshots
-            and not is_stepped
+            and not was_interrupted
             and item.owner not in scheduler.preempted_owners
         ):
-            self._look(index)
-            if self._listens:
-                self._rests[index].note_wait(item, self._is_blocked(item) or self._is_held(index))
-                self._listen()
+            self._inspect(index)
+            if self._detects_quiet:
+                is_blocked = self._is_blocked(item) or self._is_paused_or_slowed(index)
+                self._polling_detectors[index].note_wait(item, is_blocked)
+                self._report_if_quiet()
 
     def _begin(self) -> None:
+        """Take the first snapshot of every device, and report each as a change."""
         self._snapshots = {index: self.snapshot(index) for index in self.indices()}
         self._has_begun = True
         for index in self._snapshots:
-            self._changed(index)
+            self._report_change(index)
 
-    def _look(self, index: int) -> None:
-        before, device = self._snapshots.get(index), self._run.ports[index].device
-        if before is None or not before.is_up_to_date(device):
-            now = self._lens.snapshot(index, device)
-            self._snapshots[index] = now
-            if before is None or (before is not now and before.key != now.key):
-                self._changed(index)
+    def _inspect(self, index: int) -> None:
+        """Bring the snapshot of a device up to date, and report a change if it differs."""
+        previous = self._snapshots.get(index)
+        device = self._run.ports[index].device
+        if previous is None or not previous.is_up_to_date(device):
+            current = self._cache.snapshot(index, device)
+            self._snapshots[index] = current
+            if previous is None or (previous is not current and previous.key != current.key):
+                self._report_change(index)
 
-    def _changed(self, index: int) -> None:
-        self._has_news = True
-        if self._listens:
-            self._rests[index].reset()
+    def _report_change(self, index: int) -> None:
+        """Note that a device has been active, and call `on_change` for it."""
+        self._was_active_since_quiet = True
+        if self._detects_quiet:
+            self._polling_detectors[index].reset()
         if self._on_change is not None:
             self._on_change((CHANGE, self._run.scheduler.now, index, None))
 
-    def _listen(self) -> None:
-        if self._on_quiet and self._has_news and self._run.is_settled and self._is_quiet():
-            self._has_news = False
+    def _report_if_quiet(self) -> None:
+        """Call `on_quiet` if the network is quiet, but only once for each period of quiet."""
+        if self._on_quiet is None or not self._was_active_since_quiet:
+            return
+        if self._run.is_settled and self._is_quiet():
+            self._was_active_since_quiet = False
             self._on_quiet((QUIET, self._run.scheduler.now, None, None))
 
     def _is_quiet(self) -> bool:
+        """Return whether all tasks are idle, and no message is on its way to a running device."""
         run = self._run
         if run.scheduler.preempted_owners:
             return False
         for task in run.scheduler.tasks:
-            is_over = task.owner.ended or self._is_blocked(task)
-            if not is_over and not self._rests[task.owner.index].are_all_polling([task]):
+            if task.owner.ended or self._is_blocked(task):
+                continue
+            if not self._polling_detectors[task.owner.index].are_all_polling([task]):
                 return False
-        return all(run.ports[envelope[3]].ended for envelope in run.raw_in_transit())
+        in_transit = map(as_envelope, run.raw_in_transit())
+        return all(run.ports[envelope.destination].ended for envelope in in_transit)
 
     def _is_blocked(self, task: Task) -> bool:
-        """Return whether only a message, another task or a timeout lets a task go on."""
+        """Return whether a task can continue only through a message, another task or a timeout."""
         scheduler = self._run.scheduler
-        question: str = getattr(scheduler, "wait_reasons", {}).get(task, "")  # under a schedule
-        if question:
-            return question.startswith("listen")
+        # Only the scheduler that follows a fixed schedule has `wait_reasons`.
+        scheduled_reason: str = getattr(scheduler, "wait_reasons", {}).get(task, "")
+        if scheduled_reason:
+            return scheduled_reason.startswith("listen")
         return bool(task.wait_reason) and task not in scheduler.ready
 
-    def _is_held(self, index: int) -> bool:
-        """Return whether the scenario lets a device wait, so that its waits say nothing of it."""
+    def _is_paused_or_slowed(self, index: int) -> bool:
+        """Return whether a fault holds a device back, so that its waits are no sign of polling."""
         injector = self._run.fault_injector
-        return injector is not None and (
-            index in injector.paused_until or injector.slowdowns.get(index, 1) > 1
-        )
+        if injector is None:
+            return False
+        return index in injector.paused_until or injector.slowdowns.get(index, 1) > 1
+
+
+def _shared_snapshot_cache(run: Simulation, names: tuple[str, ...]) -> SnapshotCache:
+    """Return the run's snapshot cache for the attributes `names`, and create it if necessary."""
+    for observer in run.observers:
+        if isinstance(observer, SnapshotCache) and observer.names == names:
+            return observer
+    cache = SnapshotCache(names)
+    run.observe(cache)  # It handles no events, but other watchers can find it among the observers.
+    return cache

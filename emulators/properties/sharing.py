@@ -1,4 +1,4 @@
-"""Base class of properties that follow a run in the same way, so that one can do it for all."""
+"""The base class of properties that keep the same records, so that one can update them for all."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class SharingProperty(Property):
         raise NotImplementedError
 
     def on_change(self, event: Event) -> None:
-        """Make the calls for an event."""
+        """Follow an event, and make the resulting calls on this property alone."""
         for name, arguments in self.follow(event):
             if method := getattr(self, name, None):
                 method(*arguments)
@@ -45,7 +45,11 @@ class SharingProperty(Property):
     on_send = on_receive = on_change
 
     def sharing_key(self) -> object:
-        """Return its `follow`, unless a subclass hears one of these events in a way of its own."""
-        kind = type(self)
-        is_usual = kind.on_change is kind.on_send is kind.on_receive is SharingProperty.on_change
-        return kind.follow if is_usual and self.final else None
+        """Return the class's `follow`, or None if the property cannot share its records.
+
+        It cannot if it overrides one of the three handlers, or if its violations are not final.
+        """
+        cls = type(self)
+        default = SharingProperty.on_change
+        has_default_handlers = cls.on_change is cls.on_send is cls.on_receive is default
+        return cls.follow if has_default_handlers and self.final else None

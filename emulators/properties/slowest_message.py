@@ -1,12 +1,15 @@
-"""The time that the slowest message of a run takes: a deadline must not blame a slow network."""
+"""Measures the slowest message of a run, so that a deadline does not punish a slow network."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import RawEnvelope, as_envelope
 
 
 def longest_way(envelopes: Iterable[RawEnvelope], at_least: int = 0) -> int:
-    """Return the most ticks that one of some messages takes from its sender to the inbox."""
-    return max([at_least, *(envelope[0] - envelope[7] for envelope in envelopes)])
+    """Return the longest transit time of these messages in ticks, or `at_least` if that is more."""
+    longest = at_least
+    for envelope in map(as_envelope, envelopes):
+        longest = max(longest, envelope.arrives - envelope.sent)
+    return longest

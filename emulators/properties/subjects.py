@@ -1,6 +1,6 @@
-"""Subjects of a violation: the values, messages and calls that it is about.
+"""The subjects of a violation: the values, messages and calls that it is about.
 
-A property names them, and `emulators.explanation` follows them back to the lines of the program.
+A property names them, and `emulators.explanation` traces them back to the lines of the program.
 """
 
 from __future__ import annotations
@@ -8,12 +8,17 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable
 from typing import Any, NamedTuple
 
+from emulators.events.envelopes import as_envelope
 from emulators.events.model import MESSAGE_KINDS, RawEvent
 
-VALUE, MESSAGE, IGNORED, EVENT, CALL, MISSING, DEVICE = SUBJECT_KINDS = (
-    *("value", "message", "ignored", "event"),
-    *("call", "missing", "device"),
-)
+VALUE = "value"
+MESSAGE = "message"
+IGNORED = "ignored"
+EVENT = "event"
+CALL = "call"
+MISSING = "missing"
+DEVICE = "device"
+SUBJECT_KINDS = (VALUE, MESSAGE, IGNORED, EVENT, CALL, MISSING, DEVICE)
 
 
 class Subject(NamedTuple):
@@ -28,7 +33,7 @@ class Subject(NamedTuple):
 
 
 Subjects = Subject | Iterable[Subject]
-"""One subject or several, the most telling first."""
+"""One subject, or several with the most informative one first."""
 
 
 def value(device: int, attribute: str, *keys: Hashable) -> Subject:
@@ -37,7 +42,7 @@ def value(device: int, attribute: str, *keys: Hashable) -> Subject:
     Each key is an index, a dictionary key or an attribute name that leads further into the value.
     The report shows what wrote the value, or what kept it from being written.
     """
-    return Subject(VALUE, int(device), (attribute, *map(_hashable, keys)))
+    return Subject(VALUE, int(device), (attribute, *map(_to_hashable, keys)))
 
 
 def message(sent: Any, field: str = "") -> Subject:
@@ -45,7 +50,8 @@ def message(sent: Any, field: str = "") -> Subject:
 
     Pass the message as an event, an envelope or a serial number. The report shows why it was sent.
     """
-    return Subject(MESSAGE, None, (_serial_of(sent), *filter(None, [field])))
+    serial = _serial_of(sent)
+    return Subject(MESSAGE, None, (serial, field) if field else (serial,))
 
 
 def ignored(sent: Any) -> Subject:
@@ -62,7 +68,9 @@ def event(happened: RawEvent) -> Subject:
     The report shows what led to it.
     """
     kind, time, index, subject = happened
-    return Subject(EVENT, index, (kind, time, *([subject[1]] if kind in MESSAGE_KINDS else [])))
+    if kind in MESSAGE_KINDS:
+        return Subject(EVENT, index, (kind, time, as_envelope(subject).serial))
+    return Subject(EVENT, index, (kind, time))
 
 
 def call(device: int | None, function: str, *arguments: Hashable) -> Subject:
@@ -71,9 +79,8 @@ def call(device: int | None, function: str, *arguments: Hashable) -> Subject:
     With `arguments`, it is the last call with those arguments. Pass lists as tuples. A `device` of
     None means any device. The report shows how the call arrived at its result.
     """
-    return Subject(
-        CALL, None if device is None else int(device), (function, *map(_hashable, arguments))
-    )
+    index = None if device is None else int(device)
+    return Subject(CALL, index, (function, *map(_to_hashable, arguments)))
 
 
 def missing(device: int | None, name: str) -> Subject:
@@ -82,7 +89,8 @@ def missing(device: int | None, name: str) -> Subject:
     An example is `about.missing(1, "Grant")`. A `device` of None means any device. The report shows
     the conditions that prevented the send or the call.
     """
-    return Subject(MISSING, None if device is None else int(device), (name,))
+    index = None if device is None else int(device)
+    return Subject(MISSING, index, (name,))
 
 
 def device(index: int) -> Subject:
@@ -95,23 +103,28 @@ def device(index: int) -> Subject:
 
 def as_subjects(about: Subjects) -> tuple[Subject, ...]:
     """Return one subject or several as a tuple. Raises `TypeError` for anything else."""
-    given: Any = about
-    is_single = isinstance(given, (Subject, str)) or not isinstance(given, Iterable)
-    subjects = (given,) if is_single else tuple(given)
-    found = tuple(subject for subject in subjects if isinstance(subject, Subject))
-    if len(found) < len(subjects):
+    argument: Any = about  # It comes from a user, and may be of any type.
+    is_single = isinstance(argument, (Subject, str)) or not isinstance(argument, Iterable)
+    subjects = (argument,) if is_single else tuple(argument)
+    if not all(isinstance(subject, Subject) for subject in subjects):
         raise TypeError('about takes subjects, such as about.value(1, "routing_table", 5)')
-    return found
+    return subjects
 
 
 def _serial_of(sent: Any) -> int:
+    """Return the serial number of a message that is given as an event, an envelope or a number."""
     if isinstance(sent, int):
         return sent
-    envelope = sent[3] if isinstance(sent[0], str) else sent
-    return int(envelope[1])
+    is_event = isinstance(sent[0], str)  # An event starts with its kind, an envelope with a time.
+    if is_event:
+        _, _, _, envelope = sent
+    else:
+        envelope = sent
+    return int(as_envelope(envelope).serial)
 
 
-def _hashable(key: Any) -> Hashable:
-    """Return a key with tuples for its lists; for one that still has no hash, its text."""
-    key = tuple(map(_hashable, key)) if isinstance(key, (list, tuple)) else key
+def _to_hashable(key: Any) -> Hashable:
+    """Make a key hashable: lists become tuples, and other unhashable values become their `repr`."""
+    if isinstance(key, (list, tuple)):
+        return tuple(map(_to_hashable, key))
     return key if isinstance(key, Hashable) else repr(key)

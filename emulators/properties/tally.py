@@ -1,4 +1,4 @@
-"""Tally of a property over many runs: in how many it held, was violated, or was not judged."""
+"""Counts the verdicts of a property over many runs: held, violated, or not checked."""
 
 from __future__ import annotations
 
@@ -15,70 +15,75 @@ from emulators.properties.property_verdict import (
 
 
 class TallyEntry(NamedTuple):
-    """What one run adds to the tally of a property. With `is_fault`, the property has failed."""
+    """The verdict of a property in one run, reduced to what a tally needs."""
 
     name: str
     outcome: str
     detail: str
     has_error: bool
+    """Whether the property itself failed, or could not tell."""
 
     @classmethod
     def from_verdict(cls, judgement: PropertyVerdict, is_fault: bool) -> TallyEntry:
-        """Return the vote of a judgement."""
-        exempt = describe_exemptions(judgement) if judgement.outcome == HOLDS else ""
-        detail = "; ".join(filter(None, [judgement.detail, exempt]))
-        return cls(judgement.name, judgement.outcome, detail, is_fault)
+        """Return the entry for a verdict. `is_fault` says whether the property had an error."""
+        details = [judgement.detail] if judgement.detail else []
+        if judgement.outcome == HOLDS and judgement.exempt:
+            details.append(describe_exemptions(judgement))
+        return cls(judgement.name, judgement.outcome, "; ".join(details), is_fault)
 
 
 @dataclass
 class PropertyTally:
-    """Numbers of runs by the verdict of a property; `undecided` are those where it cannot tell.
-
-    `first_violation` and `first_doubt` name a run, and give its reason; `first_held` names
-    one, and what was looked at in it.
-    """
+    """The number of runs with each verdict of one property, and the first example of each."""
 
     name: str
     held: int = 0
     violated: int = 0
     not_judged: int = 0
     undecided: int = 0
+    """The runs in which the property failed, or could not tell."""
     first_violation: str = ""
+    """The first run that violated the property, with the reason."""
     first_doubt: str = ""
+    """The first run that counts as `not_judged` or `undecided`, with the reason."""
     first_held: str = ""
+    """The first run in which the property held and said what it examined, with that text."""
 
     @property
     def is_bad(self) -> bool:
-        """Whether one of the runs would have exit status 1."""
+        """Whether any of the runs would have had exit status 1."""
         return bool(self.violated or self.undecided)
 
     def add(self, vote: TallyEntry, run: str) -> None:
-        """Add the verdict of a finished run, which the options `run` repeat."""
+        """Count the verdict `vote` of a finished run. `run` has the options that repeat the run."""
         example = f"{run}: {vote.detail}"
         if vote.outcome == VIOLATED:
             self.violated += 1
             self.first_violation = self.first_violation or example
-        elif vote.outcome != HOLDS:
-            self.undecided += vote.has_error
-            self.not_judged += not vote.has_error
-            self.first_doubt = self.first_doubt or example
-        else:
+        elif vote.outcome == HOLDS:
             self.held += 1
-            self.first_held = self.first_held or (vote.detail and example)
+            if vote.detail and not self.first_held:
+                self.first_held = example
+        else:
+            if vote.has_error:
+                self.undecided += 1
+            else:
+                self.not_judged += 1
+            self.first_doubt = self.first_doubt or example
 
 
 def format_tallies(tallies: Sequence[PropertyTally]) -> Iterator[str]:
-    """Return in words what several tallies of the same property say together."""
+    """Yield the lines that sum up several tallies of the same property."""
     name = tallies[0].name
     violated = sum(tally.violated for tally in tallies)
-    unknown = sum(tally.not_judged + tally.undecided for tally in tallies)
-    runs = violated + unknown + sum(tally.held for tally in tallies)
+    unchecked = sum(tally.not_judged + tally.undecided for tally in tallies)
+    runs = violated + unchecked + sum(tally.held for tally in tallies)
     if violated:
         first = next(tally.first_violation for tally in tallies if tally.violated)
         yield f"{name} is violated in {violated} of {runs} runs, first with {first}"
-    if unknown:
+    if unchecked:
         first = next(tally.first_doubt for tally in tallies if tally.first_doubt)
-        yield f"{name} is not checked in {unknown} of {runs} runs, first with {first}"
-    if not violated and not unknown:
+        yield f"{name} is not checked in {unchecked} of {runs} runs, first with {first}"
+    if not violated and not unchecked:
         example = f" (with {tallies[0].first_held})" if tallies[0].first_held else ""
         yield f"{name} is violated in none of {runs} runs{example}"

@@ -1,4 +1,4 @@
-"""Violation of a property: the reason, and the events that show it."""
+"""The record of a violated property: the reason, and the events that prove it."""
 
 from __future__ import annotations
 

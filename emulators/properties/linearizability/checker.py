@@ -1,4 +1,8 @@
-"""Decides whether a history is linearizable, and finds a small conflict if not."""
+"""Decides whether a history is linearizable, and shrinks it to a small conflict if it is not.
+
+A history is linearizable if the operations on each key are (Herlihy and Wing 1990). So the keys are
+searched separately. They take turns, so that one hard key cannot hide a conflict on another.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +10,7 @@ import time
 from bisect import bisect
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TypeVar
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
@@ -22,23 +26,25 @@ from emulators.properties.linearizability.sequential_objects import (
 )
 
 SEARCH_TIMEOUT = 10.0 * TIME_LIMIT_FACTOR
-"""Seconds after which a search without a verdict is given up. To make a conflict smaller may take
-half as long again."""
+"""The seconds after which a search gives up. Shrinking a conflict may take half as long again."""
 STEPS_PER_TURN = 500
-"""Steps that one key is searched before the next has its turn."""
+"""How many steps one key is searched before the next key has its turn."""
+
+_FailureTest = Callable[[Sequence[Operation]], bool]
+"""Returns whether some operations are known to have no valid order."""
+_Item = TypeVar("_Item")
 
 
 @dataclass(frozen=True)
 class Linearization:
-    """Result of a linearizability check: the order of operations for each key, or a `conflict`.
-
-    The conflict are operations on one key, as few as possible, that cannot be put into an order
-    even if all others are left out; the last of them to return is the first operation of the
-    history (in the order of responses) that does not fit what was before.
-    """
+    """The result of a linearizability check: a valid order for each key, or else a conflict."""
 
     orders: dict[Hashable, tuple[Operation, ...]] = field(default_factory=dict)
+    """For each key, its operations in a valid order."""
     conflict: tuple[Operation, ...] = ()
+    """As few operations on one key as possible that have no valid order, even without all others.
+    The last of them to return is the first response in the history that does not fit.
+    """
 
     @property
     def linearizable(self) -> bool:
@@ -61,123 +67,139 @@ def linearize(
     `patience` seconds are not enough.
     """
     specification = specification or Register()
-    parts = _by_key(operations)
-    searches = {key: make_search(part, specification) for key, part in parts.items()}
+    histories = _group_by_key(operations)
+    searches = {key: make_search(history, specification) for key, history in histories.items()}
     orders: dict[Hashable, tuple[Operation, ...]] = {}
     deadline = time.monotonic() + patience
-    while len(orders) < len(parts):
-        for key in [key for key in parts if key not in orders]:
-            found = searches[key].advance(STEPS_PER_TURN)
-            if found:
-                orders[key] = searches[key].order()
-            elif found is False:
-                others = [parts[other] for other in parts if other not in orders and other != key]
-                return Linearization(
-                    conflict=_conflict(parts[key], others, specification, patience / 2)
-                )
-        if time.monotonic() > deadline and len(orders) < len(parts):
-            many = len(parts[key])
+    while searches:
+        for key in list(searches):
+            has_order = searches[key].advance(STEPS_PER_TURN)
+            if has_order is None:
+                continue
+            search = searches.pop(key)
+            if not has_order:
+                undecided = [histories[other_key] for other_key in searches]
+                conflict = _find_conflict(histories[key], undecided, specification, patience / 2)
+                return Linearization(conflict=conflict)
+            orders[key] = search.order()
+        if searches and time.monotonic() > deadline:
+            count = len(histories[key])
             raise CannotTell(
-                f"{patience:.2g} s was not enough to try the orders of {many} operations",
+                f"{patience:.2g} s was not enough to try the orders of {count} operations",
                 "use fewer concurrent clients, or never write the same value twice",
             )
-    return Linearization({key: orders[key] for key in parts})
+    return Linearization({key: orders[key] for key in histories})
 
 
-def _by_key(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
-    parts: dict[Hashable, list[Operation]] = {}
+def _group_by_key(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
+    histories: dict[Hashable, list[Operation]] = {}
     for operation in operations:
-        parts.setdefault(operation.key, []).append(operation)
-    return parts
+        histories.setdefault(operation.key, []).append(operation)
+    return histories
 
 
-# -- the conflict
+# -- shrinking a history that is not linearizable
 
 
-def _conflict(
-    part: list[Operation],
-    others: Iterable[list[Operation]],
+def _find_conflict(
+    failing: list[Operation],
+    undecided: Iterable[list[Operation]],
     specification: SequentialSpecification,
-    patience: float,
+    timeout: float,
 ) -> tuple[Operation, ...]:
-    """Return the smallest part of a history that is not linearizable.
+    """Return a small set of operations that shows the earliest violation of linearizability.
 
-    There is no order of `part`; whether there is one of the `others` is not known. When the time
-    is over, what was found by then is returned.
+    `failing` is the history of a key that has no valid order. `undecided` has the histories of the
+    keys whose search has not finished, because one of them may fail earlier. After `timeout`
+    seconds, the best conflict so far is returned.
     """
-    deadline = time.monotonic() + patience
+    deadline = time.monotonic() + timeout
 
     def fails(operations: Sequence[Operation]) -> bool:
+        """Return whether the search proves before the deadline that there is no valid order."""
         search = make_search(operations, specification)
         while time.monotonic() < deadline:
-            found = search.advance(STEPS_PER_TURN)
-            if found is not None:
-                return not found
+            has_order = search.advance(STEPS_PER_TURN)
+            if has_order is not None:
+                return not has_order
         return False
 
-    end = _first_misfit(part, fails)
-    for other in others:
-        before = history_until(other, end)
-        if fails(before):
-            part, end = other, _first_misfit(before, fails)
-    return tuple(_smallest(history_until(part, end), specification, fails, deadline))
+    end = _first_failing_response(failing, fails)
+    for history in undecided:
+        prefix = history_until(history, end)
+        if fails(prefix):
+            failing = history
+            end = _first_failing_response(prefix, fails)
+    return tuple(_shrink_history(history_until(failing, end), specification, fails, deadline))
 
 
-def _first_misfit(part: list[Operation], fails: Callable[[Sequence[Operation]], bool]) -> int:
-    """Return the time of the first response after which no valid order exists."""
-    ends = sorted(one.end for one in part if one.end is not None)
-    return ends[
-        bisect(ends, False, hi=len(ends) - 1, key=lambda end: fails(history_until(part, end)))
-    ]
+def _first_failing_response(history: list[Operation], fails: _FailureTest) -> int:
+    """Return the position of the earliest response after which a history has no valid order."""
+    ends = sorted(operation.end for operation in history if operation.end is not None)
+    # Once a prefix fails, all longer ones do. The whole history is known to fail, and is not tried.
+    index = bisect(
+        ends, False, hi=len(ends) - 1, key=lambda end: fails(history_until(history, end))
+    )
+    return ends[index]
 
 
 def history_until(operations: Iterable[Operation], end: int) -> list[Operation]:
-    """Return a history as it was at the time `end`: later operations and results removed."""
-    return [
-        one if one.end is not None and one.end <= end else one._replace(end=None, result=None)
-        for one in operations
-        if one.start < end
-    ]
+    """Return a history as it was at the position `end`.
+
+    Operations that start later are left out, and those that return later become pending.
+    """
+    prefix = []
+    for operation in operations:
+        if operation.start >= end:
+            continue
+        if operation.end is not None and operation.end <= end:
+            prefix.append(operation)
+        else:
+            prefix.append(operation._replace(end=None, result=None))
+    return prefix
 
 
-def _smallest(
-    operations: list[Operation],
+def _shrink_history(
+    history: list[Operation],
     specification: SequentialSpecification,
-    fails: Callable[[Sequence[Operation]], bool],
+    fails: _FailureTest,
     deadline: float,
 ) -> list[Operation]:
-    """Remove operations from a history as long as it remains not linearizable.
+    """Remove operations from a failing history, as long as it still fails.
 
-    Leaving out is allowed for reads, and for all that is about one thing: if there were an order
-    with them, there would be one without.
+    Only two kinds of removal are sound: of all operations on one value, and of reads. If there were
+    a valid order with those operations, there would also be one without them.
     """
-    operations = list(relevant_operations(operations, specification))
-    things = values_of_operations(operations, specification)
+    operations = list(relevant_operations(history, specification))
+    values = values_of_operations(operations, specification)
 
-    def about(some: list[Hashable]) -> list[Operation]:
-        kept = set(some)
-        return [one for one in operations if things[one.start] in kept]
+    def operations_on(chosen_values: list[Hashable]) -> list[Operation]:
+        chosen = set(chosen_values)
+        return [operation for operation in operations if values[operation.start] in chosen]
 
-    if things:
-        values = list(dict.fromkeys(things.values()))
-        operations = about(_reduced(values, lambda some: fails(about(some)), deadline))
-    reads = [one for one in operations if one.name in specification.reads]
-    others = [one for one in operations if one.name not in specification.reads]
-    reads = _reduced(reads, lambda some: fails(others + some), deadline)
-    return sorted(others + reads, key=lambda one: one.start)
+    if values:
+        distinct = list(dict.fromkeys(values.values()))
+        needed = _minimize(distinct, lambda subset: fails(operations_on(subset)), deadline)
+        operations = operations_on(needed)
+    reads = [operation for operation in operations if operation.name in specification.reads]
+    updates = [operation for operation in operations if operation.name not in specification.reads]
+    reads = _minimize(reads, lambda subset: fails(updates + subset), deadline)
+    return sorted(updates + reads, key=lambda operation: operation.start)
 
 
-def _reduced(parts: list[Any], fails: Callable[[list[Any]], bool], deadline: float) -> list[Any]:
-    """Return a part of the operations that still fails, found by removing ever smaller groups."""
-    size = max(1, len(parts) // 2)
+def _minimize(
+    items: list[_Item], fails: Callable[[list[_Item]], bool], deadline: float
+) -> list[_Item]:
+    """Return a sublist of `items` that still fails, by trying to remove ever smaller chunks."""
+    chunk_size = max(1, len(items) // 2)
     while True:
-        place = 0
-        while place < len(parts) and time.monotonic() < deadline:
-            rest = parts[:place] + parts[place + size :]
-            if fails(rest):
-                parts = rest
+        start = 0
+        while start < len(items) and time.monotonic() < deadline:
+            candidate = items[:start] + items[start + chunk_size :]
+            if fails(candidate):
+                items = candidate
             else:
-                place += size
-        if size == 1:
-            return parts
-        size = (size + 1) // 2
+                start += chunk_size
+        if chunk_size == 1:
+            return items
+        chunk_size = (chunk_size + 1) // 2

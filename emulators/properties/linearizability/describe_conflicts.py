@@ -1,23 +1,24 @@
-"""Words for operations that fit no order: one sentence, and a timeline for the terminal."""
+"""Explains why some operations have no valid order, in one sentence and a timeline."""
 
 from __future__ import annotations
 
 import textwrap
 from collections import defaultdict
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 
 from emulators.kernel.time_units import ROUND, seconds
 from emulators.operations import Invocation
-from emulators.properties.linearizability.history import Operation, value_key
+from emulators.properties.linearizability.history import Operation, initial_write, value_key
 from emulators.properties.linearizability.search import is_read_write_register
 from emulators.properties.linearizability.sequential_objects import (
     Register,
     SequentialSpecification,
 )
 
-_MOST_SHOWN = 30
-"""Operations in the timeline of a conflict."""
-_WIDTH = 3
+_MAX_SHOWN = 30
+"""The number of operations in the timeline of a conflict."""
+_COLUMN_WIDTH = 3
+"""The characters between two successive invocations or responses in a timeline."""
 
 
 def explain(
@@ -33,95 +34,156 @@ def explain(
     would explain the conflict if it had taken effect.
     """
     specification = specification or Register()
-    shown = sorted(conflict, key=lambda operation: operation.end or 0)[-_MOST_SHOWN:]
-    last, is_whole = shown[-1], len(shown) == len(conflict)
-    operations = f"{'these ' * is_whole}{len(conflict):,} operations"
-    why = f"no order of {operations} agrees with their times and results"
-    if len(conflict) == 1:
-        why = f"nothing that came before explains the response that device {last.client} receives"
-    misfit = f"{last} of client {last.client} does not fit"
-    is_read = last.name == "read" and is_read_write_register(conflict, specification)
-    plainly = _wrong_read(last, conflict, specification.initial) if is_read else ""
+    shown = sorted(conflict, key=lambda operation: operation.end or 0)[-_MAX_SHOWN:]
+    last = shown[-1]
+
+    specific_reason = ""
     if refused is not None:
-        call = Invocation(refused.name, refused.argument, refused.key)
-        plainly = f"{last} of device {last.client} shows the effect of {call}, "
-        plainly += f"which was refused for device {refused.client}"
+        specific_reason = _describe_refused_effect(last, refused)
         shown.append(refused._replace(result="refused"))
-    sentence, misfit = (plainly, f"{misfit}: {why}") if plainly else (why, misfit)
-    misfit += "" if is_whole else f"; the last {_MOST_SHOWN} operations"
-    picture = _timeline(shown, in_rounds)
-    return f"{sentence}\n  {misfit}\n{textwrap.indent(picture, '    ')}"
+    elif last.name == "read" and is_read_write_register(conflict, specification):
+        specific_reason = _describe_wrong_read(last, conflict, specification.initial)
+    general_reason = _describe_conflict(last, len(conflict))
+
+    headline = specific_reason or general_reason
+    caption = f"{last} of client {last.client} does not fit"
+    if specific_reason:
+        caption += f": {general_reason}"
+    if len(conflict) > _MAX_SHOWN:
+        caption += f"; the last {_MAX_SHOWN} operations"
+    timeline = textwrap.indent(_draw_timeline(shown, in_rounds), "    ")
+    return f"{headline}\n  {caption}\n{timeline}"
 
 
-def _wrong_read(read: Operation, conflict: Sequence[Operation], initial: Hashable) -> str:
-    """Return what is wrong with a read of a register, or nothing if no simple reason is certain.
+def _describe_conflict(last: Operation, count: int) -> str:
+    """Give the reason that fits any conflict of `count` operations, of which `last` ends last."""
+    if count == 1:
+        return f"nothing that came before explains the response that device {last.client} receives"
+    operations = f"{count:,} operations"
+    if count <= _MAX_SHOWN:
+        operations = f"these {operations}"
+    return f"no order of {operations} agrees with their times and results"
 
-    Of two values that are written once, one is newer if an operation with the other has ended
-    before an operation with it begins.
+
+def _describe_refused_effect(witness: Operation, refused: Operation) -> str:
+    """Say that the result of `witness` shows the effect of an operation that was refused."""
+    call = Invocation(refused.name, refused.argument, refused.key)
+    return (
+        f"{witness} of device {witness.client} shows the effect of {call}, "
+        f"which was refused for device {refused.client}"
+    )
+
+
+def _describe_wrong_read(read: Operation, conflict: Sequence[Operation], initial: Hashable) -> str:
+    """Say that a read of a register returns an unwritten or a stale value.
+
+    Return an empty string if neither is certain.
     """
-    about: defaultdict[Hashable, list[Operation]] = defaultdict(list)
-    for operation in [Operation(-1, "write", initial, None, -2, -1), *conflict]:
+    operations_by_value = _group_by_value([initial_write(initial), *conflict])
+    same_value = operations_by_value.pop(value_key(read.result))
+    text = f"device {read.client} reads {read.result}"
+    if read.key is not None:
+        text += f" for {read.key}"
+    write_count = _count_writes(same_value)
+    if write_count == 0:
+        return f"{text}, which was never written"
+    if write_count > 1:
+        return ""
+    newer = _find_newer_operation(read, same_value, operations_by_value.values())
+    if newer is None:
+        return ""
+    who = "it" if newer.client == read.client else f"device {newer.client}"
+    if newer.name == "write":
+        return f"{text} after {who} wrote the newer {newer.argument}"
+    return f"{text} after {who} read the newer {newer.result}"
+
+
+def _group_by_value(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:
+    """Group the writes and the completed reads of a register by the value written or read."""
+    groups: defaultdict[Hashable, list[Operation]] = defaultdict(list)
+    for operation in operations:
         if operation.name == "write":
-            about[value_key(operation.argument)].append(operation)
+            groups[value_key(operation.argument)].append(operation)
         elif operation.end is not None:
-            about[value_key(operation.result)].append(operation)
-    old = about.pop(value_key(read.result))
-    reads = f"device {read.client} reads {read.result}"
-    reads += "" if read.key is None else f" for {read.key}"
-    if _writes(old) != 1:
-        return "" if _writes(old) else f"{reads}, which was never written"
-    since = min(operation.end for operation in old if operation.end is not None)
-    for new in about.values():
-        if _writes(new) == 1 and any(operation.start > since for operation in new):
-            for before in new:
-                if before.end is not None and before.end < read.start:
-                    who = "it" if before.client == read.client else f"device {before.client}"
-                    if before.name == "write":
-                        return f"{reads} after {who} wrote the newer {before.argument}"
-                    return f"{reads} after {who} read the newer {before.result}"
-    return ""
+            groups[value_key(operation.result)].append(operation)
+    return groups
 
 
-def _writes(operations: Sequence[Operation]) -> int:
+def _find_newer_operation(
+    read: Operation, same_value: list[Operation], other_values: Iterable[list[Operation]]
+) -> Operation | None:
+    """Return an operation on a newer value that ended before `read` began, which makes it stale.
+
+    `same_value` has the operations on the value that was read, and `other_values` has a list for
+    each other value. Of two values that are each written once, the second is newer if an operation
+    on the first has ended before an operation on the second begins.
+    """
+    first_end = min(operation.end for operation in same_value if operation.end is not None)
+    for group in other_values:
+        if _count_writes(group) == 1 and any(operation.start > first_end for operation in group):
+            for operation in group:
+                if operation.end is not None and operation.end < read.start:
+                    return operation
+    return None
+
+
+def _count_writes(operations: Sequence[Operation]) -> int:
     return sum(operation.name == "write" for operation in operations)
 
 
-def _timeline(operations: Sequence[Operation], in_rounds: bool) -> str:
-    """Return a picture, as lines of text, that shows when operations begin and end.
+def _draw_timeline(operations: Sequence[Operation], in_rounds: bool) -> str:
+    """Return a text diagram with one row for each operation, and a bar for its duration.
 
-    Distances mean nothing.
+    The bars show only the order of invocations and responses. Their lengths mean nothing.
     """
-    places = sorted(
-        {place for operation in operations for place in (operation.start, operation.end) if place}
-    )
-    columns = {place: _WIDTH * number for number, place in enumerate(places)}
-    width = _WIDTH * len(places)
-    rows = [
-        (
-            f"client {operation.client}",
-            str(operation),
-            _bar(operation, columns, width),
-            _times(operation, in_rounds),
-        )
-        for operation in sorted(operations, key=lambda operation: operation.start)
-    ]
-    widths = [max((len(row[part]) for row in rows), default=0) for part in range(3)]
-    return "\n".join(
-        "  ".join([*(text.ljust(wide) for text, wide in zip(row, widths, strict=False)), row[3]])
-        for row in rows
-    )
+    positions = {
+        position
+        for operation in operations
+        for position in (operation.start, operation.end)
+        if position
+    }
+    columns = {position: _COLUMN_WIDTH * rank for rank, position in enumerate(sorted(positions))}
+
+    by_start = sorted(operations, key=lambda operation: operation.start)
+    clients = _pad([f"client {operation.client}" for operation in by_start])
+    calls = _pad([str(operation) for operation in by_start])
+    bars = _pad([_draw_bar(operation, columns) for operation in by_start])
+    times = [_format_times(operation, in_rounds) for operation in by_start]
+    return "\n".join("  ".join(row) for row in zip(clients, calls, bars, times, strict=True))
 
 
-def _bar(operation: Operation, columns: dict[int, int], width: int) -> str:
-    first = columns[operation.start]
+def _pad(cells: list[str]) -> list[str]:
+    """Pad the cells of a table column with spaces to the same width."""
+    width = max(map(len, cells), default=0)
+    return [cell.ljust(width) for cell in cells]
+
+
+def _draw_bar(operation: Operation, columns: dict[int, int]) -> str:
+    """Return ``|---|`` for an operation, or an arrow to the right edge if it is pending.
+
+    `columns` maps the position of each invocation and response to its column in the timeline.
+    """
+    left = columns[operation.start]
     if operation.end is None:
-        return " " * first + "|" + "-" * (width - first - 1) + ">"
-    return " " * first + "|" + "-" * (columns[operation.end] - first - 1) + "|"
+        right = _COLUMN_WIDTH * len(columns)
+        tip = ">"
+    else:
+        right = columns[operation.end]
+        tip = "|"
+    return " " * left + "|" + "-" * (right - left - 1) + tip
 
 
-def _times(operation: Operation, in_rounds: bool) -> str:
-    began, ended = (
-        "?" if time is None else f"{time / ROUND:.1f}" if in_rounds else f"{seconds(time):.2f} s"
-        for time in (operation.invoked, operation.returned)
-    )
-    return f"{'rounds ' * in_rounds}{began} to {ended}"
+def _format_times(operation: Operation, in_rounds: bool) -> str:
+    """Return when an operation began and ended: ``rounds 1.0 to 3.0`` or ``0.10 s to ?``."""
+    began = _format_time(operation.invoked, in_rounds)
+    ended = _format_time(operation.returned, in_rounds)
+    return f"rounds {began} to {ended}" if in_rounds else f"{began} to {ended}"
+
+
+def _format_time(ticks: int | None, in_rounds: bool) -> str:
+    """Format a time in rounds or in seconds, or as ``?`` if there is none."""
+    if ticks is None:
+        return "?"
+    if in_rounds:
+        return f"{ticks / ROUND:.1f}"
+    return f"{seconds(ticks):.2f} s"

@@ -1,4 +1,7 @@
-"""The history of a run: the operations of its clients."""
+"""The history of a run: the operations of its clients, with their results and their order.
+
+Arguments, results and keys are stored in a hashable form, because the search keeps states in sets.
+"""
 
 from __future__ import annotations
 
@@ -36,13 +39,24 @@ class Operation(NamedTuple):
     """The time of the response in ticks, for reports."""
 
     def __str__(self) -> str:
-        asked = [str(part) for part in (self.name, self.key, self.argument) if part is not None]
-        told = "" if self.result is None and self.argument is not None else f" -> {self.result}"
-        return " ".join(asked) + (" -> ?" if self.end is None else told)
+        """Return a text such as ``write 5``, ``read -> 5``, or ``read -> ?`` if it is pending."""
+        call = " ".join(
+            str(part) for part in (self.name, self.key, self.argument) if part is not None
+        )
+        if self.end is None:
+            return f"{call} -> ?"
+        if self.result is None and self.argument is not None:
+            return call
+        return f"{call} -> {self.result}"
+
+
+def initial_write(value: Hashable) -> Operation:
+    """Return an imaginary write of a register's initial value, which precedes every operation."""
+    return Operation(client=-1, name="write", argument=value, result=None, start=-2, end=-1)
 
 
 def value_key(value: Any) -> Hashable:
-    """Return a value in a tuple, so that None is different from no value."""
+    """Return a hashable key for a value. It is a tuple, so that None differs from "no value"."""
     return (to_hashable(value),)
 
 
@@ -52,9 +66,9 @@ class History(Observer):
     """
 
     def __init__(self) -> None:
-        self._operations: dict[int, Operation] = {}
-        self._open: dict[int, int] = {}
-        self._places = 0
+        self._operations: dict[int, Operation] = {}  # by `start`
+        self._pending_starts: dict[int, int] = {}  # by client
+        self._last_position = 0
         self.refused: tuple[Operation, ...] = ()
         """The operations that were refused. They had no effect, so they are not among the
         `operations`.
@@ -66,15 +80,16 @@ class History(Observer):
     @property
     def steps(self) -> int:
         """The number of invocations and responses so far."""
-        return self._places
+        return self._last_position
 
     def copy(self) -> History:
         """Return an independent history with the same past."""
-        made = History()
-        made._operations = self._operations.copy()
-        made._open = self._open.copy()
-        made._places, made.refused = self._places, self.refused
-        return made
+        copied = History()
+        copied._operations = self._operations.copy()
+        copied._pending_starts = self._pending_starts.copy()
+        copied._last_position = self._last_position
+        copied.refused = self.refused
+        return copied
 
     @property
     def operations(self) -> list[Operation]:
@@ -93,65 +108,81 @@ class History(Observer):
 
     def on_refuse(self, event: AnyEvent) -> None:
         """Note that a client's operation has had no effect."""
-        self.refuse(event[2], event[1])
+        _, time, client, _ = event
+        self.refuse(client, time)
 
     def invoke(
         self, client: int, name: str, argument: Any = None, key: Hashable = None, time: int = 0
     ) -> None:
         """Add an operation that starts now."""
-        start = self._place()
-        self._open[client] = start
-        argument, key = to_hashable(argument), to_hashable(key)
-        self._operations[start] = Operation(client, name, argument, None, start, None, key, time)
+        start = self._next_position()
+        self._pending_starts[client] = start
+        self._operations[start] = Operation(
+            client,
+            name,
+            to_hashable(argument),
+            result=None,
+            start=start,
+            end=None,
+            key=to_hashable(key),
+            invoked=time,
+        )
 
     def respond(self, client: int, result: Any = None, time: int = 0) -> Operation | None:
         """Complete a client's pending operation with a result. Return the operation, or None if
         there is none.
         """
-        start = self._open.pop(client, None)
+        start = self._pending_starts.pop(client, None)
         if start is None:
             return None
-        self._operations[start] = answered = self._operations[start]._replace(
-            result=to_hashable(result), end=self._place(), returned=time
+        answered = self._operations[start]._replace(
+            result=to_hashable(result), end=self._next_position(), returned=time
         )
+        self._operations[start] = answered
         return answered
 
     def refuse(self, client: int, time: int = 0) -> Operation | None:
         """End a client's pending operation without any effect. Return the operation, or None if
         there is none.
         """
-        start = self._open.pop(client, None)
+        start = self._pending_starts.pop(client, None)
         if start is None:
             return None
-        refused = self._operations.pop(start)._replace(end=self._place(), returned=time)
+        refused = self._operations.pop(start)._replace(end=self._next_position(), returned=time)
         self.refused += (refused,)
         return refused
 
-    def _place(self) -> int:
-        self._places += 1
-        return self._places
+    def _next_position(self) -> int:
+        """Allocate the position of a new invocation or response. Positions start at 1."""
+        self._last_position += 1
+        return self._last_position
 
 
 class HashableWrapper:
-    """Wrapper that makes a value without a hash, such as a dictionary, comparable in a set."""
+    """Makes an unhashable value, such as a dictionary, usable in sets and as a key."""
 
     __slots__ = ("_text", "_value")
 
     def __init__(self, value: Any) -> None:
         self._text = repr(value)
         try:
-            self._value = copy.deepcopy(value)  # its owner may change it
+            self._value = copy.deepcopy(value)  # The program may change the original later.
         except Exception:
             self._value = value
 
+    def copy_value(self) -> Any:
+        """Return a copy of the wrapped value, which the caller may change."""
+        return copy.deepcopy(self._value)
+
     def __eq__(self, other: object) -> bool:
-        theirs = other._value if isinstance(other, HashableWrapper) else other
+        other_value = other._value if isinstance(other, HashableWrapper) else other
         try:
-            return bool(self._value == theirs)
-        except Exception:  # arrays, for instance, compare each of their items
-            return self._text == repr(theirs)
+            return bool(self._value == other_value)
+        except Exception:  # Arrays, for example, compare item by item and have no truth value.
+            return self._text == repr(other_value)
 
     def __hash__(self) -> int:
+        """Hash the keys of a dictionary or a set. Other values can be told apart only by `==`."""
         return hash(frozenset(self._value)) if isinstance(self._value, (dict, set)) else 0
 
     def __repr__(self) -> str:
@@ -159,7 +190,7 @@ class HashableWrapper:
 
 
 def to_hashable(value: Any) -> Any:
-    """Return a hashable form of a value: lists as tuples, others in `HashableWrapper`."""
+    """Make a value hashable: a list becomes a tuple, and other unhashable values are wrapped."""
     if isinstance(value, list):
         return tuple(map(to_hashable, value))
     try:

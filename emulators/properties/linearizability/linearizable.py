@@ -1,7 +1,8 @@
-"""Linearizability: whether a history has an order, the smallest conflict if not, and the property.
+"""The property `Linearizable`, which records the history of a run and checks it.
 
-Operations on different keys are searched apart, a little of each in turn: a history is linearizable
-if it is so key by key (Herlihy and Wing 1990).
+While the history is short, it is checked after every response, so that a violation is reported when
+it happens. Most responses simply extend the order that is already known, and need no search. A long
+history is checked only once, at the end of the run.
 """
 
 from __future__ import annotations
@@ -40,21 +41,21 @@ if TYPE_CHECKING:
 
 __all__ = ["Linearizable", "Linearization", "explain", "linearize"]
 
-
-_MOST = 40
-"""Operations up to which every response is judged at once; longer histories at the end only."""
-_EARLY = 1.0
-"""Seconds that these judgements may take together: the device waits for them."""
-_MOST_GUILTY = 8
-"""Operations of a conflict whose events a violation has: those that have begun last."""
-_MOST_FOLLOWED = 3
-"""Those of them whose answers a report follows back: the last ones."""
-
+_MAX_EARLY_OPERATIONS = 40
+"""A history with more operations than this is checked only at the end of the run."""
+_MAX_EARLY_SECONDS = 1.0
+"""The total time for the checks during a run, each of which keeps a device waiting."""
+_MAX_SUSPECTS = 40
+"""How many refused operations are tried as the explanation of a conflict."""
+_MAX_REPORTED_OPERATIONS = 8
+"""A violation has the events of this many operations of a conflict: those that began last."""
+_MAX_TRACED_RESPONSES = 3
+"""A report traces this many of their responses back to the program: the last ones."""
 
 STALE_ANSWER_HINT = (
     "follow the messages to see which device answered the last operation, and what it did not know"
 )
-"""Advice that a subclass can take as its `hint`."""
+"""Advice that a subclass can use as its `hint`."""
 
 
 class Linearizable(Property):
@@ -89,7 +90,8 @@ class Linearizable(Property):
         "The clients' operations fit one sequential order, in which each takes effect between its "
         "call and its response."
     )
-    safety = prefix_closed = True
+    safety = True
+    prefix_closed = True
     hint = ""
     """The hint for every violation. Set it in a subclass that knows the program."""
     vacuous = ("_history", "no client invoked an operation")
@@ -99,124 +101,166 @@ class Linearizable(Property):
         self._specification = specification_of(specification)
         self._history = History()
         self._events: list[RawEvent] = []
-        """Invocations and responses, in the order of their places in the history."""
-        self._early = _EARLY
-        self._ends: dict[Hashable, tuple[Any, frozenset[int]]] = {}
-        """By key: the state after a valid order, and the starts of its pending operations."""
+        """The invocations and responses. The one at position p of the history has index p - 1."""
+        self._early_seconds_left = _MAX_EARLY_SECONDS
+        self._known_orders: dict[Hashable, tuple[Any, frozenset[int]]] = {}
+        """For each key, a summary of a valid order: the state after it, and the `start` of each
+        pending operation that it uses.
+        """
 
     def attach_to(self, run: Simulation) -> Property | PropertyGuard:
-        """Return what is to be told of a run: a guard, if the specification may make mistakes."""
+        """Return the observer for a run. A user-defined specification needs a guard."""
         if type(self._specification) in SPECIFICATIONS.values():
             return super().attach_to(run)
         return PropertyGuard(self, raises=True).attach_to(run)
 
     def on_invoke(self, event: AnyEvent) -> None:
-        """Note that a client begins an operation."""
+        """Record that a client begins an operation."""
         self._history.on_invoke(event)
         self._events.append(event)
 
     def on_respond(self, event: AnyEvent) -> None:
-        """Note the result of an operation, and check the history if it is short."""
-        answered = self._history.respond(event[2], event[3], event[1])
-        if answered:
+        """Record the result of an operation, and check the history if it is short."""
+        _, ticks, client, result = event
+        answered = self._history.respond(client, result, ticks)
+        if answered is not None:
             self._events.append(event)
-            self._judge_early(lambda: self._fits_last(answered))
+            self._check_early(lambda: self._extend_known_order(answered))
 
     def on_refuse(self, event: AnyEvent) -> None:
-        """Take an operation out of the history, and check that no answer so far has needed it."""
-        if refused := self._history.refuse(event[2], event[1]):
+        """Remove an operation from the history, and check that no response has depended on it."""
+        _, ticks, client, _ = event
+        refused = self._history.refuse(client, ticks)
+        if refused is not None:
             self._events.append(event)
-            _, pending = self._ends.get(refused.key, (None, frozenset()))
-            self._judge_early(lambda: refused.start not in pending)
+            _, used_pending = self._known_orders.get(refused.key, (None, frozenset()))
+            self._check_early(lambda: refused.start not in used_pending)
 
-    def _judge_early(self, still_fits: Callable[[], bool]) -> None:
-        """Check a short history, unless the order that is known `still_fits`."""
-        if len(self._history) > _MOST:
-            self._early = 0  # refusals may make it shorter again
-        if self._early > 0 and not self.violation:
-            began = time.monotonic()
-            try:
-                if not still_fits():
-                    self._keep_ends(self._judge(self._early))
-            except CannotTell:
-                self._early = 0  # in the end there is more time, or it is said there
-            self._early -= time.monotonic() - began
+    def _check_early(self, is_known_order_valid: Callable[[], bool]) -> None:
+        """Check the history during the run, as long as it is short and there is time left.
 
-    def _fits_last(self, answered: Operation) -> bool:
-        """Append an operation to the order that is known, if its result allows that: most do."""
-        state, pending = self._ends.get(answered.key, (self._specification.initial, frozenset()))
-        if answered.start in pending:
-            return False
+        The search is skipped if `is_known_order_valid()` returns True.
+        """
+        if len(self._history) > _MAX_EARLY_OPERATIONS:
+            self._early_seconds_left = 0  # Stop for good, even if refusals shorten the history.
+        if self._early_seconds_left <= 0 or self.violation:
+            return
+        start = time.monotonic()
+        try:
+            if not is_known_order_valid():
+                self._remember_orders(self._check_history(self._early_seconds_left))
+        except CannotTell:
+            self._early_seconds_left = 0  # `end` tries again with more time, and reports failure.
+        self._early_seconds_left -= time.monotonic() - start
+
+    def _extend_known_order(self, answered: Operation) -> bool:
+        """Append an operation to the known order of its key, and return whether its result fits.
+
+        After False, the known order is invalid, and the caller has to search for a new one.
+        """
+        empty_order: tuple[Any, frozenset[int]] = (self._specification.initial, frozenset())
+        state, used_pending = self._known_orders.get(answered.key, empty_order)
+        if answered.start in used_pending:
+            return False  # It is in the order already, where its result was not checked.
         state, result = self._specification.apply(state, answered.name, answered.argument)
-        self._ends[answered.key] = state, pending
+        self._known_orders[answered.key] = (state, used_pending)
         return bool(result == answered.result)
 
-    def _keep_ends(self, verdict: Linearization) -> None:
-        for key, order in verdict.orders.items():
+    def _remember_orders(self, linearization: Linearization) -> None:
+        """Store the final state and the pending operations of each order that a search found."""
+        for key, order in linearization.orders.items():
             state = self._specification.initial
             for operation in order:
                 state, _ = self._specification.apply(state, operation.name, operation.argument)
-            pending = (operation.start for operation in order if operation.end is None)
-            self._ends[key] = state, frozenset(pending)
+            pending = frozenset(operation.start for operation in order if operation.end is None)
+            self._known_orders[key] = (state, pending)
 
     def end(self, run: RunView) -> None:
-        """Check the whole history of operations."""
-        if self.violation is None and (len(self._history) > _MOST or self._early <= 0):
-            self._judge(SEARCH_TIMEOUT)
+        """Check the whole history, unless the checks during the run have covered it."""
+        if self.violation is not None:
+            return
+        if len(self._history) > _MAX_EARLY_OPERATIONS or self._early_seconds_left <= 0:
+            self._check_history(SEARCH_TIMEOUT)
 
-    def _judge(self, patience: float) -> Linearization:
-        verdict = linearize(self._history.operations, self._specification, patience)
-        if not verdict.linearizable:
-            self._report(verdict.conflict)
-        return verdict
+    def _check_history(self, timeout: float) -> Linearization:
+        """Search for a valid order, or else report a violation. Raises `CannotTell`."""
+        linearization = linearize(self._history.operations, self._specification, timeout)
+        if not linearization.linearizable:
+            self._report_conflict(linearization.conflict)
+        return linearization
 
-    def _report(self, conflict: Sequence[Operation]) -> None:
-        """Report a conflict with the events of its operations; the last one fits no order."""
-        guilty = [*conflict[-_MOST_GUILTY:], max(conflict, key=lambda found: found.end or 0)]
-        places = sorted({place for found in guilty for place in (found.start, found.end) if place})
-        answers = sorted({found.end for found in guilty if found.end}, reverse=True)
-        refused = self._refused_behind(conflict)
-        notes = dict.fromkeys(places, "") | {places[-1]: "fits no order"}
+    def _report_conflict(self, conflict: Sequence[Operation]) -> None:
+        """Report a violation, with the invocations and responses of a conflict as its evidence."""
+        last_to_return = max(conflict, key=lambda operation: operation.end or 0)
+        reported = [*conflict[-_MAX_REPORTED_OPERATIONS:], last_to_return]
+        starts = {operation.start for operation in reported}
+        ends = {operation.end for operation in reported if operation.end is not None}
+        notes = dict.fromkeys(starts | ends, "")  # by position in the history
+        notes[max(notes)] = "fits no order"
+        responses = sorted(ends, reverse=True)
+
+        refused = self._find_refused_cause(conflict)
         if refused is not None and refused.end is not None:
-            notes |= {refused.start: "", refused.end: "must have no effect"}
-            answers.append(refused.end)
+            notes[refused.start] = ""
+            notes[refused.end] = "must have no effect"
+            responses.append(refused.end)
+
+        positions = sorted(notes)
+        events = [self._event_at(position) for position in positions]
+        traced = [self._event_at(position) for position in responses[:_MAX_TRACED_RESPONSES]]
         self.violated(
-            explain(conflict, self._specification, self._round > 0, refused),
-            *(self._events[place - 1] for place in sorted(notes)),
+            explain(conflict, self._specification, in_rounds=self._round > 0, refused=refused),
+            *events,
             hint=self.hint,
-            notes=[notes[place] for place in sorted(notes)],
-            about=[subjects.event(self._events[place - 1]) for place in answers[:_MOST_FOLLOWED]],
+            notes=[notes[position] for position in positions],
+            about=[subjects.event(event) for event in traced],
         )
 
-    def _refused_behind(self, conflict: Sequence[Operation]) -> Operation | None:
-        """Return a refused operation that would explain a conflict, had it taken effect."""
-        key, end = conflict[0].key, max(operation.end or 0 for operation in conflict)
-        suspects = [call for call in self._history.refused if call.key == key and call.start < end]
-        history = history_until((call for call in self._history.operations if call.key == key), end)
-        for refused in suspects[::-1][:_MOST]:
-            pending = refused._replace(end=None, returned=None)
-            operations = sorted([*history, pending], key=lambda operation: operation.start)
+    def _event_at(self, position: int) -> RawEvent:
+        """Return the invocation or response at a position of the history, which counts from 1."""
+        return self._events[position - 1]
+
+    def _find_refused_cause(self, conflict: Sequence[Operation]) -> Operation | None:
+        """Return a refused operation that would resolve a conflict if it had taken effect."""
+        key = conflict[0].key
+        end = max(operation.end or 0 for operation in conflict)
+        on_key = [operation for operation in self._history.operations if operation.key == key]
+        history = history_until(on_key, end)
+        suspects = [
+            refused
+            for refused in self._history.refused
+            if refused.key == key and refused.start < end
+        ]
+        suspects.reverse()  # The most recent refusals are tried first.
+        for suspect in suspects[:_MAX_SUSPECTS]:
+            as_pending = suspect._replace(end=None, returned=None)
+            operations = sorted([*history, as_pending], key=lambda operation: operation.start)
             if make_search(operations, self._specification).advance(STEPS_PER_TURN):
-                return refused
+                return suspect
         return None
 
     def not_judged(self) -> str:
-        """Return that nothing was answered that could contradict anything, where that is so."""
-        answered = self._answered()
-        if not answered:
-            reason = "" if self._history.refused else super().not_judged()
-            return reason or "no operation was answered"
-        is_unread = type(self._specification) is Register and "read" not in answered
-        return "no read was answered" if is_unread else ""
+        """Return why no response could have violated linearizability, or else an empty string."""
+        answered_names = self._answered_names()
+        if not answered_names:
+            if self._history.refused:  # The history may be empty, but operations were invoked.
+                return "no operation was answered"
+            return super().not_judged() or "no operation was answered"
+        if type(self._specification) is Register and "read" not in answered_names:
+            return "no read was answered"
+        return ""
 
     def looked_at(self) -> str:
-        """Return how many operations were answered."""
-        refused = len(self._history.refused)
-        answered = f"{len(self._answered()):,} of {len(self._history) + refused:,} operations"
-        return f"{answered} answered" + f", {refused:,} refused" * bool(refused)
+        """Say how many operations were answered, and how many were refused."""
+        refused_count = len(self._history.refused)
+        total = len(self._history) + refused_count
+        text = f"{len(self._answered_names()):,} of {total:,} operations answered"
+        if refused_count:
+            text += f", {refused_count:,} refused"
+        return text
 
-    def _answered(self) -> list[str]:
-        """Return the names of the operations that were answered."""
+    def _answered_names(self) -> list[str]:
+        """Return the name of each operation that has received a response."""
         operations = self._history.operations
         return [operation.name for operation in operations if operation.end is not None]
 
@@ -228,5 +272,6 @@ class Linearizable(Property):
         return copied
 
     def state(self) -> Hashable:
-        """Return the operations in their order, without times, to compare states."""
-        return tuple(one._replace(invoked=0, returned=None) for one in self._history.operations)
+        """Return the history without its times, so that a search can compare states."""
+        operations = self._history.operations
+        return tuple(operation._replace(invoked=0, returned=None) for operation in operations)

@@ -1,13 +1,14 @@
-"""Search for a linearization: an order of operations that fits their times and a specification.
+"""Searches for a linearization: an order of operations that fits their times and a specification.
 
-The search of Wing and Gong (1993): take an operation that no other one precedes, see whether its
-result fits, go on with the rest, else take it back. Lowe (2017) remembers pairs of what was taken
-and the state, so that no situation is searched twice. A register whose values are written once
-needs no search (Gibbons and Korach 1997).
+The general search is that of Wing and Gong (1993). It takes an operation that no other one
+precedes, checks whether its result fits, continues with the rest, and backtracks if that fails.
+Following Lowe (2017), it remembers each configuration, which is the set of operations taken so far
+and the state of the object, so that none is searched twice. A register in which each value is
+written only once needs no search at all (Gibbons and Korach 1997).
 
-An operation that was never answered may have taken effect at any time after its invocation, or not
-at all. The fewer of them a situation uses, the more is possible in it, so a situation that uses
-more of them than another one that is otherwise the same is not searched.
+A pending operation may have taken effect at any time after its invocation, or not at all. The fewer
+of them a configuration has used, the more options remain. So a configuration is skipped if an
+earlier one was the same except that it used only a subset of its pending operations.
 """
 
 from __future__ import annotations
@@ -17,9 +18,10 @@ from bisect import bisect
 from collections import Counter
 from collections.abc import Hashable, Iterable, Sequence
 from itertools import pairwise
+from operator import attrgetter, itemgetter
 from typing import Any, NamedTuple
 
-from emulators.properties.linearizability.history import Operation, value_key
+from emulators.properties.linearizability.history import Operation, initial_write, value_key
 from emulators.properties.linearizability.sequential_objects import (
     Register,
     SequentialSpecification,
@@ -28,117 +30,170 @@ from emulators.properties.linearizability.sequential_objects import (
 
 def make_search(
     operations: Sequence[Operation], specification: SequentialSpecification
-) -> _Search | _Clusters:
-    """Choose the algorithm that looks for a linearization: a fast one if writes are unique."""
+) -> _BacktrackingSearch | _RegisterCheck:
+    """Return the fastest algorithm that can decide whether the operations are linearizable."""
     if is_read_write_register(operations, specification):
-        writes = [one for one in operations if one.name == "write"]
-        since = {value_key(one.argument): one.start for one in reversed(writes)}
-        since[value_key(specification.initial)] = -1
-        is_once = len(since) == len(writes) + 1
-        if is_once or any(
-            one.end is not None and since.get(value_key(one.result), one.end) >= one.end
-            for one in operations
-            if one.name == "read"
-        ):  # of a value that nobody has written
-            return _Clusters(operations, specification.initial)
-    return _Search(operations, specification)
+        initial = specification.initial
+        if _is_decidable_without_search(operations, initial):
+            return _RegisterCheck(operations, initial)
+    return _BacktrackingSearch(operations, specification)
 
 
 def is_read_write_register(
     operations: Iterable[Operation], specification: SequentialSpecification
 ) -> bool:
-    """Return whether operations only read and write a register."""
-    names = {one.name for one in operations}
+    """Return whether the object is a register, and the operations only read and write it."""
+    names = {operation.name for operation in operations}
     return type(specification) is Register and names <= {"read", "write"}
 
 
-# -- a register whose values are written once
+# -- a register in which each value is written only once
 
 
-class _Clusters:
-    """Fast search for histories of a register in which every value is written only once.
+def _is_decidable_without_search(operations: Sequence[Operation], initial: Hashable) -> bool:
+    """Return whether `_RegisterCheck` gives the right answer for this history of a register.
 
-    Where a response of a cluster comes before an invocation of it, the register has the value from
-    the first response to the last invocation, and no other then. Else all operations of the
-    cluster have a moment in common, and one outside those of the others is enough.
+    It does if no value is written twice. It also does if a read returns a value that nobody has
+    started to write, because then there is certainly no valid order.
+    """
+    writes = [operation for operation in operations if operation.name == "write"]
+    first_write_starts = {value_key(write.argument): write.start for write in reversed(writes)}
+    first_write_starts[value_key(initial)] = -1
+    if len(first_write_starts) == len(writes) + 1:
+        return True
+    for operation in operations:
+        if operation.name == "read" and operation.end is not None:
+            written_at = first_write_starts.get(value_key(operation.result))
+            if written_at is None or written_at >= operation.end:
+                return True
+    return False
+
+
+class _Cluster(NamedTuple):
+    """A write, followed by the reads that return its value."""
+
+    first_end: int
+    """The position of the earliest response."""
+    last_start: int
+    """The position of the latest invocation."""
+    operations: list[Operation]
+
+
+class _RegisterCheck:
+    """Decides without a search whether a register with unique writes is linearizable.
+
+    In a valid order, each write is followed directly by the reads of its value. Such a cluster is
+    of one of two kinds:
+
+    - If one of its responses precedes one of its invocations, the register must hold the value for
+      the whole *span* from the first response to the last invocation. Spans must not overlap.
+    - Otherwise all its operations overlap. They can all take effect at any one of their common
+      instants, as long as that is outside every span.
     """
 
     def __init__(self, operations: Sequence[Operation], initial: Hashable) -> None:
-        clusters = {value_key(initial): [Operation(-1, "write", initial, None, -2, -1)]}
-        for one in operations:
-            if one.name == "write":
-                clusters[value_key(one.argument)] = [one]
-        self._fits = True
-        for one in sorted(operations, key=lambda one: one.start):
-            if one.name == "read" and one.end is not None:
-                cluster = clusters.get(value_key(one.result))
-                if cluster is None or one.end < cluster[0].start:
-                    self._fits = False
-                    return
-                cluster.append(one)
-        self._places: list[tuple[float, list[Operation]]] = []
-        self._place(
-            (min(_end(one) for one in cluster), max(one.start for one in cluster), cluster)
-            for cluster in clusters.values()
-            if len(cluster) > 1 or cluster[0].end is not None
-        )
+        self._schedule: list[tuple[float, list[Operation]]] = []
+        """The operations of each cluster, with the instant at which the cluster begins."""
+        clusters = _find_clusters(operations, initial)
+        self._is_linearizable = clusters is not None and self._schedule_clusters(clusters)
 
-    def _place(self, clusters: Iterable[tuple[float, int, list[Operation]]]) -> None:
-        short = []
-        spans: list[tuple[float, int]] = []
-        for first_end, last_start, cluster in sorted(clusters, key=lambda one: one[:2]):
-            if first_end > last_start:
-                short.append((first_end, last_start, cluster))
+    def _schedule_clusters(self, clusters: list[_Cluster]) -> bool:
+        """Choose an instant for each cluster, and return whether that was possible for all.
+
+        Positions are whole numbers, so the fractions place a cluster between two events. Within one
+        such gap, an instantaneous cluster comes before the start of a span.
+        """
+        instantaneous = []
+        spans: list[tuple[int, int]] = []
+        previous_span_end = -math.inf
+        for cluster in sorted(clusters, key=attrgetter("first_end", "last_start")):
+            if cluster.first_end > cluster.last_start:
+                instantaneous.append(cluster)
                 continue
-            self._fits &= not spans or spans[-1][1] < first_end
-            spans.append((first_end, last_start))
-            self._places.append((first_end - 0.25, cluster))
-        for first_end, last_start, cluster in short:
-            before = bisect(spans, (last_start, 0)) - 1
-            place = max(last_start, spans[before][1]) if before >= 0 else last_start
-            self._fits &= place < first_end
-            self._places.append((place + 0.5, cluster))
+            if previous_span_end >= cluster.first_end:
+                return False
+            previous_span_end = cluster.last_start
+            spans.append((cluster.first_end, cluster.last_start))
+            self._schedule.append((cluster.first_end - 0.25, cluster.operations))
+        for cluster in instantaneous:
+            earliest = cluster.last_start
+            spans_begun = bisect(spans, (cluster.last_start, 0))
+            if spans_begun > 0:
+                _, span_end = spans[spans_begun - 1]
+                earliest = max(earliest, span_end)
+            if earliest >= cluster.first_end:
+                return False
+            self._schedule.append((earliest + 0.5, cluster.operations))
+        return True
 
     def advance(self, steps: int) -> bool:
-        """Return whether the operations have a valid order."""
-        return self._fits
+        """Return whether there is a valid order. That is known already, so `steps` is unused."""
+        return self._is_linearizable
 
     def order(self) -> tuple[Operation, ...]:
-        """Return the operations in a valid order."""
-        placed = sorted(self._places, key=lambda one: one[0])
-        return tuple(one for _, cluster in placed for one in cluster if one.start >= 0)
+        """Return the operations in a valid order, given that there is one."""
+        order: list[Operation] = []
+        for _, operations in sorted(self._schedule, key=itemgetter(0)):
+            order.extend(operations)
+        # Only the imaginary write of the initial value has a negative position.
+        return tuple(operation for operation in order if operation.start >= 0)
 
 
-def _end(operation: Operation) -> float:
-    return math.inf if operation.end is None else operation.end
+def _find_clusters(operations: Sequence[Operation], initial: Hashable) -> list[_Cluster] | None:
+    """Group each write with the completed reads of its value.
+
+    Return None if a read has no write that starts before the read ends.
+    """
+    groups = {value_key(initial): [initial_write(initial)]}
+    for operation in operations:
+        if operation.name == "write":
+            groups[value_key(operation.argument)] = [operation]
+    for operation in sorted(operations, key=attrgetter("start")):
+        if operation.name == "read" and operation.end is not None:
+            group = groups.get(value_key(operation.result))
+            if group is None or operation.end < group[0].start:
+                return None
+            group.append(operation)
+    clusters = []
+    for group in groups.values():
+        ends = [operation.end for operation in group if operation.end is not None]
+        if ends:  # Otherwise it is a pending write that nobody has read, which can be left out.
+            last_start = max(operation.start for operation in group)
+            clusters.append(_Cluster(min(ends), last_start, group))
+    return clusters
 
 
-# -- the search
+# -- the general search
 
 
 class _Choice(NamedTuple):
-    """An operation that can be the next in the order, and the state of the object after it."""
+    """An operation that can come next in the order."""
 
     number: int
     state: Any
+    """The state of the object after the operation."""
 
 
 class _Step(NamedTuple):
-    """One operation placed in the order, with the alternatives and the state before it."""
+    """An operation that has been placed in the order, with what is needed to backtrack."""
 
     number: int
-    others: list[_Choice]
+    alternatives: list[_Choice]
+    """The choices that have not been tried in its place."""
     state: Any
+    """The state of the object before the operation."""
 
 
-class _Search:
-    """Depth-first search for a valid order of all operations on one key.
+class _BacktrackingSearch:
+    """A depth-first search for a valid order of the operations on one key.
 
-    Invocations and responses are a doubly linked list in the order of time, without those of the
-    operations taken so far: an operation can be next if its invocation comes before the first
-    response in the list. Nodes are numbered: 0 is the head, operation i has the invocation 2i + 1
-    and, unless it is pending, the response 2i + 2. Operations are numbered in the order of their
-    responses, pending ones last.
+    Operations are numbered in the order of their responses, with the pending ones last. So the
+    operation `number` is completed if ``number < self._completed_count``.
+
+    The invocations and responses of the operations that have not been taken form a doubly linked
+    list in the order of time. An operation can come next if its invocation precedes the first
+    response in that list. Node 0 is the head. Operation i has the invocation node 2i + 1 and,
+    unless it is pending, the response node 2i + 2.
     """
 
     def __init__(
@@ -146,196 +201,255 @@ class _Search:
     ) -> None:
         self._specification = specification
         self._operations = sorted(
-            relevant_operations(operations, specification),
-            key=lambda one: (one.end is None, one.start if one.end is None else one.end),
+            relevant_operations(operations, specification), key=_completed_first
         )
-        self._completed = sum(one.end is not None for one in self._operations)
-        self._previous_equal_operations = _previous_equal_operations(self._operations)
-        self._link()
+        self._completed_count = sum(operation.end is not None for operation in self._operations)
+        self._earlier_twins = _find_earlier_twins(self._operations)
+        self._build_linked_list()
         self._steps: list[_Step] = []
-        self._taken = 0  # the completed operations taken, a bit each
-        self._used = 0  # the pending ones
-        self._seen: dict[Hashable, list[int]] = {}
-        self._unread: Counter[Any] = Counter()  # reads of each value that are not taken
-        self._unwritten: Counter[Any] = Counter()
+        # The operations in `_steps`, as bit sets of their numbers.
+        self._taken_completed = 0
+        self._taken_pending = 0
+        self._visited: dict[Hashable, list[int]] = {}
+        """For each configuration, the sets of pending operations with which it was reached."""
+        # For a register only: how many reads and writes of each value have not been taken.
+        self._reads_left: Counter[Any] = Counter()
+        self._writes_left: Counter[Any] = Counter()
         if is_read_write_register(self._operations, specification):
             for number in range(len(self._operations)):
-                self._count(number, 1)
-        self._left = self._completed
+                self._adjust_counts(number, 1)
+        # The point from which `advance` continues.
+        self._remaining = self._completed_count
         self._state: Any = specification.initial
-        self._possible = self._choices(self._state)
+        self._choices = self._find_choices(self._state)
 
-    def _link(self) -> None:
-        count = 2 * len(self._operations) + 1
-        places = []
-        for number, one in enumerate(self._operations):
-            places.append((one.start, 2 * number + 1))
-            if one.end is not None:
-                places.append((one.end, 2 * number + 2))
-        nodes = [0, *(node for _, node in sorted(places)), 0]
-        self._next, self._before = [0] * count, [0] * count
-        for left, right in pairwise(nodes):
-            self._next[left], self._before[right] = right, left
+    def _build_linked_list(self) -> None:
+        """Link the nodes of all invocations and responses into a ring, in the order of time."""
+        positioned_nodes = []
+        for number, operation in enumerate(self._operations):
+            positioned_nodes.append((operation.start, 2 * number + 1))
+            if operation.end is not None:
+                positioned_nodes.append((operation.end, 2 * number + 2))
+        nodes = [node for _, node in sorted(positioned_nodes)]
+        node_count = 2 * len(self._operations) + 1
+        self._next = [0] * node_count
+        self._previous = [0] * node_count
+        for left, right in pairwise([0, *nodes, 0]):  # Node 0 is the head.
+            self._next[left] = right
+            self._previous[right] = left
 
     def order(self) -> tuple[Operation, ...]:
         """Return the operations in the order that was found."""
         return tuple(self._operations[step.number] for step in self._steps)
 
     def advance(self, steps: int) -> bool | None:
-        """Continue the search; return whether there is an order, or None if that is not known
-        yet.
+        """Continue the search for at most `steps` steps.
+
+        Return whether there is a valid order, or None if that is not known yet.
         """
-        left, state, choices = self._left, self._state, self._possible
+        remaining = self._remaining  # Only completed operations have to be placed.
+        state = self._state
+        choices = self._choices
         for _ in range(steps):
-            if not left:
+            if remaining == 0:
                 return True
             if choices:
-                number, after = choices.pop()
-                if self._is_new(number, after):
+                number, next_state = choices.pop()
+                if self._visit(number, next_state):
                     self._steps.append(_Step(number, choices, state))
                     self._take(number)
-                    left -= number < self._completed
-                    state, choices = after, self._choices(after)
+                    if number < self._completed_count:
+                        remaining -= 1
+                    state = next_state
+                    choices = self._find_choices(state)
             elif self._steps:
                 number, choices, state = self._steps.pop()
                 self._put_back(number)
-                left += number < self._completed
+                if number < self._completed_count:
+                    remaining += 1
             else:
                 return False
-        self._left, self._state, self._possible = left, state, choices
+        self._remaining = remaining
+        self._state = state
+        self._choices = choices
         return None
 
-    def _choices(self, state: Any) -> list[_Choice]:
-        """Return the operations that can be next, because their results fit; the best is the last.
-
-        A read that fits is taken at once, as nothing is possible without it only.
-        """
+    def _find_choices(self, state: Any) -> list[_Choice]:
+        """Return the operations that can come next in `state`, with the most promising one last."""
         completed: list[int] = []
         pending: list[int] = []
         node = self._next[0]
-        while node % 2:
-            (completed if node // 2 < self._completed else pending).append(node // 2)
+        while node % 2 == 1:  # Odd nodes are invocations, so this stops at the first response.
+            number = node // 2
+            if number < self._completed_count:
+                completed.append(number)
+            else:
+                pending.append(number)
             node = self._next[node]
-        completed.sort(reverse=True)
-        answered = [choice for number in completed if (choice := self._answered(number, state))]
-        for choice in answered:
+
+        completed.sort(reverse=True)  # The earliest response is the most promising.
+        completed_choices = [
+            choice for number in completed if (choice := self._try_completed(number, state))
+        ]
+        for choice in completed_choices:
             if self._operations[choice.number].name in self._specification.reads:
-                return [choice]
-        if self._unread and self._unread[state] and not self._unwritten[state]:
-            return []  # a value that is to be read again would be gone for ever
-        found = [choice for number in pending if (choice := self._unanswered(number, state))]
-        return found + answered
+                return [choice]  # A read changes nothing, so taking it now rules out no order.
+        if self._reads_left and self._reads_left[state] and not self._writes_left[state]:
+            return []  # Any write would destroy a value that still has to be read.
+        pending_choices = [
+            choice for number in pending if (choice := self._try_pending(number, state))
+        ]
+        return pending_choices + completed_choices
 
-    def _answered(self, number: int, state: Any) -> _Choice | None:
-        one = self._operations[number]
-        after, result = self._specification.apply(state, one.name, one.argument)
-        return _Choice(number, after) if result == one.result else None
+    def _try_completed(self, number: int, state: Any) -> _Choice | None:
+        """Return a completed operation as a choice, if it gives its recorded result in `state`."""
+        operation = self._operations[number]
+        next_state, result = self._specification.apply(state, operation.name, operation.argument)
+        return _Choice(number, next_state) if result == operation.result else None
 
-    def _unanswered(self, number: int, state: Any) -> _Choice | None:
-        """Return an operation without a response as a choice, unless another one is equivalent.
-
-        After a pending operation that makes no difference to it, it could have come at once; of
-        two that ask the same, the one that was invoked first goes first.
-        """
-        twin = self._previous_equal_operations.get(number)
-        if twin is not None and not self._used >> twin & 1:
+    def _try_pending(self, number: int, state: Any) -> _Choice | None:
+        """Return a pending operation as a choice, or None if taking it now would be redundant."""
+        # Of two identical pending operations, the one that was invoked first is taken first.
+        twin = self._earlier_twins.get(number)
+        if twin is not None and not self._taken_pending & (1 << twin):
             return None
-        one = self._operations[number]
-        after, _ = self._specification.apply(state, one.name, one.argument)
-        last = self._steps[-1] if self._steps else None
-        if last and last.number >= self._completed:
-            at_once, _ = self._specification.apply(last.state, one.name, one.argument)
-            if at_once == after:
+        operation = self._operations[number]
+        apply = self._specification.apply
+        next_state, _ = apply(state, operation.name, operation.argument)
+        # If the previous step was pending and makes no difference, this one could have replaced it.
+        if self._steps and self._steps[-1].number >= self._completed_count:
+            state_without_it, _ = apply(self._steps[-1].state, operation.name, operation.argument)
+            if state_without_it == next_state:
                 return None
-        return None if after == state else _Choice(number, after)
+        if next_state == state:
+            return None
+        return _Choice(number, next_state)
 
-    def _is_new(self, number: int, state: Any) -> bool:
-        """Return whether the search has not been in this situation before, and remember it."""
-        bit = 1 << number
-        taken, used = self._taken, self._used
-        if number < self._completed:
-            taken |= bit
+    def _visit(self, number: int, state: Any) -> bool:
+        """Record the configuration that results from taking an operation and reaching `state`.
+
+        Return False if it need not be searched, because it was reached before with the same pending
+        operations or a subset of them.
+        """
+        completed = self._taken_completed
+        pending = self._taken_pending
+        if number < self._completed_count:
+            completed |= 1 << number
         else:
-            used |= bit
-        first = (~taken & (taken + 1)).bit_length() - 1  # the first that was not taken
-        seen = self._seen.setdefault((first, taken >> first, state), [])
-        if any(fewer & used == fewer for fewer in seen):
+            pending |= 1 << number
+        # The lowest bits are usually all set. Storing just their count keeps the keys small.
+        lowest_clear_bit = ~completed & (completed + 1)
+        prefix_length = lowest_clear_bit.bit_length() - 1
+        key = (prefix_length, completed >> prefix_length, state)
+        earlier_visits = self._visited.setdefault(key, [])
+        if any(earlier & pending == earlier for earlier in earlier_visits):
             return False
-        seen.append(used)
+        earlier_visits.append(pending)
         return True
 
-    def _count(self, number: int, change: int) -> None:
-        one = self._operations[number]
-        if one.name == "read":
-            self._unread[one.result] += change
+    def _adjust_counts(self, number: int, change: int) -> None:
+        """Add `change` to the count of remaining reads or writes of an operation's value."""
+        operation = self._operations[number]
+        if operation.name == "read":
+            self._reads_left[operation.result] += change
         else:
-            self._unwritten[one.argument] += change
+            self._writes_left[operation.argument] += change
 
     def _take(self, number: int) -> None:
-        if self._unread:
-            self._count(number, -1)
-        if number < self._completed:
-            self._taken |= 1 << number
-            self._unlink(2 * number + 1)
+        """Mark an operation as placed, and unlink its invocation node and its response node."""
+        if self._reads_left:  # The counts are kept only for a register that is read.
+            self._adjust_counts(number, -1)
+        self._unlink(2 * number + 1)
+        if number < self._completed_count:
+            self._taken_completed |= 1 << number
             self._unlink(2 * number + 2)
         else:
-            self._used |= 1 << number
-            self._unlink(2 * number + 1)
+            self._taken_pending |= 1 << number
 
     def _put_back(self, number: int) -> None:
-        if self._unread:
-            self._count(number, 1)
-        if number < self._completed:
-            self._taken ^= 1 << number
+        """Undo `_take`. The response node and the invocation node are relinked in reverse order."""
+        if self._reads_left:  # The counts are kept only for a register that is read.
+            self._adjust_counts(number, 1)
+        if number < self._completed_count:
+            self._taken_completed ^= 1 << number
             self._relink(2 * number + 2)
         else:
-            self._used ^= 1 << number
+            self._taken_pending ^= 1 << number
         self._relink(2 * number + 1)
 
     def _unlink(self, node: int) -> None:
-        before, after = self._before[node], self._next[node]
-        self._next[before], self._before[after] = after, before
+        """Remove a node from the list. It keeps its own links, so that `_relink` can restore it."""
+        previous = self._previous[node]
+        following = self._next[node]
+        self._next[previous] = following
+        self._previous[following] = previous
 
     def _relink(self, node: int) -> None:
-        self._next[self._before[node]] = self._before[self._next[node]] = node
+        """Put the most recently unlinked node back between its former neighbors."""
+        self._next[self._previous[node]] = node
+        self._previous[self._next[node]] = node
+
+
+def _completed_first(operation: Operation) -> tuple[bool, int]:
+    """Return a sort key: completed operations by response, then pending ones by invocation."""
+    if operation.end is None:
+        return True, operation.start
+    return False, operation.end
 
 
 def relevant_operations(
     operations: Sequence[Operation], specification: SequentialSpecification
 ) -> Iterable[Operation]:
-    """Remove pending operations that cannot change the answer, such as reads."""
-    things = values_of_operations(operations, specification)
-    observed = {things[one.start] for one in operations if one.end is not None and things}
-    for one in operations:
-        unread = bool(things) and things[one.start] not in observed
-        if one.end is not None or not (one.name in specification.reads or unread):
-            yield one
+    """Yield the operations, without the pending ones that cannot affect linearizability.
+
+    These are pending reads, and pending operations on a value that no completed operation has.
+    """
+    values = values_of_operations(operations, specification)
+    observed_values = set()
+    if values:
+        observed_values = {
+            values[operation.start] for operation in operations if operation.end is not None
+        }
+    for operation in operations:
+        if operation.end is None:
+            if operation.name in specification.reads:
+                continue
+            if values and values[operation.start] not in observed_values:
+                continue
+        yield operation
 
 
 def values_of_operations(
     operations: Sequence[Operation], specification: SequentialSpecification
 ) -> dict[int, Hashable]:
-    """Return for each operation the value that it writes or reads, if it has one."""
-    things: dict[int, Hashable] = {}
-    for one in operations:
-        if one.end is None and one.name in specification.reads:
-            things[one.start] = one.start  # nobody knows what it would have read
+    """Map the `start` of each operation to the value that it writes, reads or removes.
+
+    The result is empty unless the specification can name that value for every operation.
+    """
+    values: dict[int, Hashable] = {}
+    for operation in operations:
+        if operation.end is None and operation.name in specification.reads:
+            # Nobody knows what it would have read, so its position serves as a unique value.
+            values[operation.start] = operation.start
             continue
-        thing = specification.about(one)
-        if thing is None:
+        value = specification.about(operation)
+        if value is None:
             return {}
-        things[one.start] = thing
-    return things
+        values[operation.start] = value
+    return values
 
 
-def _previous_equal_operations(operations: Sequence[Operation]) -> dict[int, int]:
-    """Return for each pending operation the previous one with the same argument."""
-    last: dict[str, int] = {}
+def _find_earlier_twins(operations: Sequence[Operation]) -> dict[int, int]:
+    """Map each pending operation to the previous pending one with the same name and argument.
+
+    Operations are identified by their index in `operations`.
+    """
+    latest_by_call: dict[str, int] = {}
     twins = {}
-    for number, one in enumerate(operations):
-        if one.end is None:
-            asked = repr((one.name, one.argument))
-            if asked in last:
-                twins[number] = last[asked]
-            last[asked] = number
+    for number, operation in enumerate(operations):
+        if operation.end is None:
+            call = repr((operation.name, operation.argument))
+            if call in latest_by_call:
+                twins[number] = latest_by_call[call]
+            latest_by_call[call] = number
     return twins

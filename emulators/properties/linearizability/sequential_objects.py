@@ -1,13 +1,12 @@
-"""Sequential specifications of replicated objects, such as a register or a queue, for
-linearizability.
+"""Sequential specifications of replicated objects, such as a register or a queue.
 
-A specification says in one method what linearizability (Herlihy and Wing 1990) compares a history
-with. Its objects have no state of their own: a state goes in and a state comes out.
+Linearizability (Herlihy and Wing 1990) compares a history with such a specification. A
+specification has no state of its own: `apply` takes a state and returns the next one, so a search
+can backtrack without undoing anything.
 """
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Hashable
 from typing import Any
 
@@ -48,7 +47,7 @@ class SequentialSpecification:
 
 
 class Register(SequentialSpecification):
-    """Register: ``write`` a value, ``read`` it, or ``cas``: compare and set."""
+    """A register with ``write``, ``read``, and ``cas`` (compare and set) with `(old, new)`."""
 
     reads = frozenset({"read"})
 
@@ -56,7 +55,7 @@ class Register(SequentialSpecification):
         self.initial = initial
 
     def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
-        """Return state and result after reading, writing, or comparing and setting."""
+        """Return the next state and the result of ``read``, ``write`` or ``cas``."""
         if name == "read":
             return state, state
         if name == "write":
@@ -64,165 +63,186 @@ class Register(SequentialSpecification):
         if name == "cas":
             old, new = argument
             return (new, True) if state == old else (state, False)
-        raise _unknown(self, name)
+        raise _unknown_operation_error(self, name)
 
     def about(self, operation: Operation) -> Hashable | None:
-        """Return the value that is written or read."""
+        """Return the value that is written or read, or None for ``cas``."""
         if operation.name == "write":
             return value_key(operation.argument)
-        return value_key(operation.result) if operation.name == "read" else None
+        if operation.name == "read":
+            return value_key(operation.result)
+        return None
 
 
 class Store(SequentialSpecification):
-    """Text in a key-value store: ``put`` one, ``get`` it, or ``append`` -> the new text."""
+    """A string in a key-value store, with ``put``, ``get``, and ``append``, which returns it."""
 
     initial = ""
     reads = frozenset({"get"})
 
     def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
-        """Return state and result after ``put``, ``get`` or ``append``."""
+        """Return the next state and the result of ``put``, ``get`` or ``append``."""
         if name == "get":
             return state, state
         if name == "put":
             return argument, None
         if name == "append":
-            return (f"{state}{argument}",) * 2
-        raise _unknown(self, name)
+            extended = f"{state}{argument}"
+            return extended, extended
+        raise _unknown_operation_error(self, name)
 
 
 class Counter(SequentialSpecification):
-    """Counter: ``add`` a number, ``get`` the sum, or ``next``: get it, then add 1."""
+    """A counter with ``add``, ``get``, and ``next``, which returns the value and then adds 1."""
 
     initial = 0
     reads = frozenset({"get"})
 
     def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
-        """Return state and result after ``add``, ``get`` or ``next``."""
+        """Return the next state and the result of ``add``, ``get`` or ``next``."""
         if name == "get":
             return state, state
         if name == "add":
             return state + argument, None
         if name == "next":
             return state + 1, state
-        raise _unknown(self, name)
+        raise _unknown_operation_error(self, name)
 
 
 class Queue(SequentialSpecification):
-    """First in, first out: ``enqueue`` an argument, ``dequeue`` -> the first, None where empty."""
+    """A FIFO queue with ``enqueue``, and ``dequeue``, which returns None if it is empty."""
 
     initial = ()
 
     def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
-        """Return state and result after adding an item at the end, or removing the first."""
+        """Return the next state and the result of ``enqueue`` or ``dequeue``."""
         if name == "enqueue":
             return (*state, argument), None
         if name == "dequeue":
             return (state[1:], state[0]) if state else (state, None)
-        raise _unknown(self, name)
+        raise _unknown_operation_error(self, name)
 
     def about(self, operation: Operation) -> Hashable | None:
         """Return the item that is added or removed."""
-        return _item(operation, "enqueue")
+        return _item_key(operation, add_name="enqueue")
 
 
 class Stack(SequentialSpecification):
-    """Last in, first out: ``push`` an argument, ``pop`` -> the last, None where empty."""
+    """A stack with ``push``, and ``pop``, which returns None if it is empty."""
 
     initial = ()
 
     def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
-        """Return state and result after adding or removing the top item."""
+        """Return the next state and the result of ``push`` or ``pop``."""
         if name == "push":
             return (*state, argument), None
         if name == "pop":
             return (state[:-1], state[-1]) if state else (state, None)
-        raise _unknown(self, name)
+        raise _unknown_operation_error(self, name)
 
     def about(self, operation: Operation) -> Hashable | None:
         """Return the item that is added or removed."""
-        return _item(operation, "push")
+        return _item_key(operation, add_name="push")
 
 
 class Lock(SequentialSpecification):
-    """Lock that one client holds: ``acquire`` returns whether it was free, ``release`` frees it."""
+    """A lock with ``acquire`` and ``release``. The state is the name of its holder, or None."""
 
     def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
-        """Return state and result after ``acquire`` or ``release``."""
+        """Return the next state, and whether the client `argument` could acquire or release it."""
         if name == "acquire":
             return (argument, True) if state is None else (state, False)
         if name == "release":
             return (None, True) if state == argument else (state, False)
-        raise _unknown(self, name)
+        raise _unknown_operation_error(self, name)
 
 
 SPECIFICATIONS: dict[str, type[SequentialSpecification]] = {
-    kind.__name__.lower(): kind for kind in (Register, Store, Counter, Queue, Stack, Lock)
+    cls.__name__.lower(): cls for cls in (Register, Store, Counter, Queue, Stack, Lock)
 }
 """The specifications that have a name, as in ``--check linearizable=queue``."""
 SpecificationLike = str | SequentialSpecification | type[SequentialSpecification]
 
 
 def is_specification(value: object) -> bool:
-    """Return whether a value is a specification, or a class of them."""
-    return issubclass(value if isinstance(value, type) else type(value), SequentialSpecification)
+    """Return whether a value is an instance or a subclass of `SequentialSpecification`."""
+    cls = value if isinstance(value, type) else type(value)
+    return issubclass(cls, SequentialSpecification)
 
 
 def specification_of(given: SpecificationLike) -> SequentialSpecification:
-    """Return the specification for a name, a class or an object. Raises `PropertyMistake`."""
-    if isinstance(given, str):
-        if given not in SPECIFICATIONS:
+    """Return the specification for a built-in name, a class or an instance.
+
+    A user-defined specification is wrapped, so that its mistakes raise `PropertyMistake`.
+    """
+    specification = given
+    if isinstance(specification, str):
+        if specification not in SPECIFICATIONS:
             raise ValueError(f"no specification {given!r}; choose from {', '.join(SPECIFICATIONS)}")
-        given = SPECIFICATIONS[given]
-    if isinstance(given, type):
-        with errors_as_mistakes(given.__init__, given):
-            given = given()
-    return given if is_framework_class(type(given)) else _Checked(given)
+        specification = SPECIFICATIONS[specification]
+    if isinstance(specification, type):
+        with errors_as_mistakes(specification.__init__, specification):
+            specification = specification()
+    if is_framework_class(type(specification)):
+        return specification
+    return _CheckedSpecification(specification)
 
 
-class _Checked(SequentialSpecification):
-    """A specification from outside the framework, whose mistakes are told with their lines."""
+class _CheckedSpecification(SequentialSpecification):
+    """Wraps a user-defined specification, and reports its mistakes with their file and line."""
 
-    def __init__(self, own: SequentialSpecification) -> None:
-        self._own = own
-        if type(own).apply is SequentialSpecification.apply:
-            raise self._mistake("it needs a method apply(self, state, name, argument)")
-        self.initial, self.reads = self._state(own.initial), frozenset(own.reads)
+    def __init__(self, wrapped: SequentialSpecification) -> None:
+        self._wrapped = wrapped
+        if type(wrapped).apply is SequentialSpecification.apply:
+            raise self._make_mistake("it needs a method apply(self, state, name, argument)")
+        self.initial = self._require_hashable(wrapped.initial)
+        self.reads = frozenset(wrapped.reads)
 
-    def _mistake(self, problem: str) -> Exception:
-        return mistake_at_definition(problem, self._own.apply, type(self._own))
+    def _make_mistake(self, problem: str) -> Exception:
+        """Return a `PropertyMistake` that points to the user's `apply`, or else to the class."""
+        return mistake_at_definition(problem, self._wrapped.apply, type(self._wrapped))
 
-    def _state(self, state: object) -> Hashable:
+    def _require_hashable(self, state: object) -> Hashable:
+        """Return a state unchanged, or raise `PropertyMistake` if it is not hashable."""
         try:
             hash(state)
         except TypeError as error:
             problem = f"a state must be a tuple, a frozenset or another hashable value ({error})"
-            raise self._mistake(problem) from None
+            raise self._make_mistake(problem) from None
         return state
 
     def apply(self, state: Any, name: str, argument: Any) -> tuple[Any, Any]:
-        """Return the next state and the result, in the form in which a history has results."""
-        argument = (
-            copy.deepcopy(argument._value) if isinstance(argument, HashableWrapper) else argument
-        )
-        with errors_as_mistakes(self._own.apply, type(self._own)):
-            answer: object = self._own.apply(state, name, argument)
+        """Call the user's `apply` and validate its answer.
+
+        The result is made hashable, so that it can be compared with the results in a history.
+        """
+        if isinstance(argument, HashableWrapper):
+            argument = argument.copy_value()
+        with errors_as_mistakes(self._wrapped.apply, type(self._wrapped)):
+            answer: object = self._wrapped.apply(state, name, argument)
         if not isinstance(answer, tuple) or len(answer) != 2:
-            raise self._mistake(f"apply returns {answer!r:.40} for {name!r}, not (state, result)")
-        if name in self.reads and answer[0] != state:
-            raise self._mistake(f"{name!r} is listed in its reads, but changes the state")
-        return self._state(answer[0]), to_hashable(answer[1])
+            problem = f"apply returns {answer!r:.40} for {name!r}, not (state, result)"
+            raise self._make_mistake(problem)
+        next_state, result = answer
+        if name in self.reads and next_state != state:
+            raise self._make_mistake(f"{name!r} is listed in its reads, but changes the state")
+        return self._require_hashable(next_state), to_hashable(result)
 
     def about(self, operation: Operation) -> Hashable | None:
         """Return the value that an operation writes, reads or removes, or None."""
-        if type(self._own).about.__module__ == __name__:  # a subclass may have other rules
+        # An `about` that is inherited from a built-in class may be wrong for the subclass's rules.
+        if type(self._wrapped).about.__module__ == __name__:
             return None
-        with errors_as_mistakes(self._own.about, type(self._own)):
-            return self._own.about(operation)
+        with errors_as_mistakes(self._wrapped.about, type(self._wrapped)):
+            return self._wrapped.about(operation)
 
 
-def _item(operation: Operation, adds: str) -> Hashable | None:
-    """Return the item that an operation adds or removes, or None if that is not known."""
-    if operation.name == adds:
+def _item_key(operation: Operation, add_name: str) -> Hashable | None:
+    """Return a key for the item that an operation adds to a collection or removes from it.
+
+    `add_name` is the name of the adding operation. A pending removal has no known item: None.
+    """
+    if operation.name == add_name:
         return value_key(operation.argument)
     return None if operation.end is None else value_key(operation.result)
 
@@ -231,7 +251,7 @@ class UnknownOperation(CannotTell, ValueError):
     """Raised for an operation that a specification does not have."""
 
 
-def _unknown(specification: SequentialSpecification, name: str) -> UnknownOperation:
+def _unknown_operation_error(specification: SequentialSpecification, name: str) -> UnknownOperation:
     return UnknownOperation(
         f"a {type(specification).__name__} has no operation {name!r}",
         f"say what the object is: --check linearizable={'|'.join(SPECIFICATIONS)}|FILE.py:NAME",

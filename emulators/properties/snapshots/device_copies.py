@@ -1,4 +1,4 @@
-"""The devices as a property sees them: copies, which are made when it asks for them."""
+"""The devices as a property sees them: copies, each of which is made when it is first requested."""
 
 from __future__ import annotations
 
@@ -15,9 +15,11 @@ if TYPE_CHECKING:
 
 
 class DeviceCopies(Mapping[int, Any]):
-    """Copies of the devices for one call of a property, by their indices.
+    """Copies of the devices by index, valid for one call of a property.
 
-    `indices` returns those that have not crashed, and `snapshot` one of them as it is now.
+    - `indices` returns the indices of the devices that have not crashed.
+    - `snapshot` returns the current snapshot of one of them.
+    - `translate`, if given, replaces the classes in each copy.
     """
 
     def __init__(
@@ -26,16 +28,21 @@ class DeviceCopies(Mapping[int, Any]):
         snapshot: Callable[[int], ValueSnapshot | PlainSnapshot],
         translate: ClassTranslator | None = None,
     ) -> None:
-        self._indices, self._snapshot, self._translate = indices, snapshot, translate
+        self._indices = indices
+        self._snapshot = snapshot
+        self._translate = translate
         self.copies: dict[int, Any] = {}
-        self._summary: tuple[int, object, Any] | None = None
+        """The copies so far. None marks a device that is known to exist, but not yet copied."""
+        self._last_summary: tuple[int, object, Any] | None = None
+        """The index, the function and the result of the last call of `summary`."""
 
     @property
     def was_used(self) -> bool:
-        """Whether it holds anything of the devices, and so is of no use at a later moment."""
-        return bool(self.copies or self._summary)
+        """Whether it has cached anything about the devices, and so cannot serve a later call."""
+        return bool(self.copies or self._last_summary)
 
     def __iter__(self) -> Iterator[int]:
+        # Listing the indices in `copies` spares `__getitem__` from asking for them again.
         self.copies = {index: self.copies.get(index) for index in sorted(self._indices())}
         return iter(self.copies)
 
@@ -47,43 +54,55 @@ class DeviceCopies(Mapping[int, Any]):
         if copied is None:
             if index not in self.copies and index not in self._indices():
                 raise KeyError(f"device {index!r} has crashed, or does not exist")
-            copied = self.copies[index] = self._snapshot(index).copy(self._translate)
+            copied = self._snapshot(index).copy(self._translate)
+            self.copies[index] = copied
         return copied
 
     def summary(self, index: int, function: Callable[[Any], Any]) -> Any:
-        """Return what a function makes of a device. A snapshot keeps the last such result."""
-        if (last := self._summary) and last[0] == index and last[1] is function:
-            return last[2]
+        """Return the result of `function` for a copy of a device.
+
+        The snapshot caches the last result, so it is reused until the device changes.
+        """
+        if self._last_summary is not None:
+            last_index, last_function, result = self._last_summary
+            if last_index == index and last_function is function:
+                return result
         if index not in self._indices():
             raise KeyError(f"device {index!r} has crashed, or does not exist")
         snapshot = self._snapshot(index)
-        if snapshot.summary is None or snapshot.summary[0] is not function:
-            snapshot.summary = function, function(snapshot.copy(self._translate))
-        self._summary = index, *snapshot.summary
-        return snapshot.summary[1]
+        cached_function, result = snapshot.summary or (None, None)
+        if cached_function is not function:
+            result = function(snapshot.copy(self._translate))
+            snapshot.summary = (function, result)
+        self._last_summary = (index, function, result)
+        return result
 
 
 def visible_devices() -> Mapping[int, Any]:
-    """Return the devices for the property that is at work."""
-    devices: Mapping[int, Any] = thread_state.active[2]
+    """Return the devices that the property which is currently running may see."""
+    devices: Mapping[int, Any]
+    _, _, devices = thread_state.active
     return devices
 
 
 def make_class_translator(modules: Iterable[ModuleType]) -> ClassTranslator:
-    """Return a translation of classes into those with the same names in some modules.
+    """Return a function that maps classes and enum members to their namesakes in `modules`.
 
-    In the replay of real processes each device has loaded the files for itself.
+    When a run of real processes is replayed, each device has loaded the files for itself, so its
+    classes are not the ones that the property knows.
     """
-    by_name = {module.__name__: module for module in modules}
+    modules_by_name = {module.__name__: module for module in modules}
 
-    def translate(thing: Any) -> Any:
-        if isinstance(thing, Enum):
-            return translate(type(thing))(thing.value)
-        if not isinstance(thing, type):
-            return thing
-        found: Any = by_name.get(thing.__module__)
-        for name in thing.__qualname__.split("."):
-            found = getattr(found, name, None)
-        return found if isinstance(found, type) else thing
+    def translate(value: Any) -> Any:
+        """Return the namesake of a class or an enum member, or else the value itself."""
+        if isinstance(value, Enum):
+            enum_class = translate(type(value))
+            return enum_class(value.value)
+        if not isinstance(value, type):
+            return value
+        namesake: Any = modules_by_name.get(value.__module__)
+        for name in value.__qualname__.split("."):
+            namesake = getattr(namesake, name, None)
+        return namesake if isinstance(namesake, type) else value
 
     return translate

@@ -1,8 +1,16 @@
-"""Quick snapshots of devices that hold plain data only: trees of collections and simple objects.
+"""Fast snapshots of devices that hold only plain data: trees of collections and simple objects.
 
-A device is looked at before each of its events, and has seldom changed. So each attribute is kept
-with shallow copies of the collections in it, and one comparison tells that all are as they were.
-Any other device gets a `ValueSnapshot`, which takes many times as long.
+A device is inspected before each of its events, and has seldom changed. So a snapshot keeps every
+collection in the device together with a shallow copy of it, and a single comparison of the two
+lists shows that nothing has changed. Any other device gets a `ValueSnapshot`, which is many times
+slower. This whole module is a hot path.
+
+A snapshot stores each value as a *recipe*, from which it builds new copies. A recipe is either
+
+- a list ``[function, argument]``, and ``function(argument)`` builds the copy, or
+- an immutable value, which all copies share. Such a value is never a list.
+
+Equal values have equal recipes, so the recipes also serve to compare snapshots.
 """
 
 from __future__ import annotations
@@ -27,216 +35,306 @@ from emulators.properties.snapshots.value_snapshot import (
     snapshot_of,
 )
 
-_DEEPEST = 20
-_MOST_FAILURES = 12
-"""Looks after which a device is not expected to be plain again, as when its outbox is empty."""
-_ABSENT = repeat(UNKNOWN)
-_TABLES = (defaultdict, Counter)
+_MAX_DEPTH = 20
+_MAX_FAILURES = 12
+"""After this many failures in a row, a class is no longer tried. A device may become plain again
+before that, for example when its outbox is empty."""
+_MISSING = repeat(UNKNOWN)
+"""An endless supply of defaults for `dict.get`, which stand for missing attributes."""
+_DEVICE_SLOTS = frozenset({"_medium", "_finished", "_id", "_number_of_devices"})
+_set_attribute = object.__setattr__  # It bypasses a `__setattr__` in the student's class.
 
 
 class _NotPlain(Exception):
-    """Raised for a value that is no tree of plain data."""
+    """Raised for a value that is not a tree of plain data."""
 
 
-# In a recipe, a list is a function and its argument, which make a part; all else is shared.
+def _build_list(recipes: Iterable[Any]) -> list[Any]:
+    """Build a list from the recipes of its items."""
+    # Hot path: a recipe that is a list is `[function, argument]`, and any other is the value.
+    return [recipe[0](recipe[1]) if type(recipe) is list else recipe for recipe in recipes]
 
 
-def _items(parts: Iterable[Any]) -> list[Any]:
-    return [part[0](part[1]) if type(part) is list else part for part in parts]
+def _build_dict(recipes: dict[Any, Any]) -> dict[Any, Any]:
+    """Build a dictionary from its keys and the recipes of its values."""
+    # Hot path: a recipe that is a list is `[function, argument]`, and any other is the value.
+    return {
+        key: recipe[0](recipe[1]) if type(recipe) is list else recipe
+        for key, recipe in recipes.items()
+    }
 
 
-def _table(parts: dict[Any, Any]) -> dict[Any, Any]:
-    return {key: part[0](part[1]) if type(part) is list else part for key, part in parts.items()}
+def _build_from_template(parts: tuple[Any, list[Any]]) -> Any:
+    """Build a deque or a subclass of `dict` from an empty one and the recipe of its contents."""
+    template, (build_contents, argument) = parts
+    collection = template.copy()
+    if isinstance(collection, dict):
+        dict.update(collection, build_contents(argument))  # `Counter.update` would add them up.
+    else:
+        collection.extend(build_contents(argument))
+    return collection
 
 
-def _filled(parts: tuple[Any, list[Any]]) -> Any:
-    made = parts[0].copy()
-    (dict.update if isinstance(made, dict) else deque.extend)(made, parts[1][0](parts[1][1]))
-    return made
+def _build_tuple(parts: tuple[Any, Any]) -> Any:
+    """Build a tuple or a named tuple from its class and the recipes of its items."""
+    cls, recipes = parts
+    return tuple.__new__(cls, _build_list(recipes))
 
 
-def _tuple(parts: tuple[Any, Any]) -> Any:
-    return tuple.__new__(parts[0], _items(parts[1]))
+def _build_object(parts: tuple[Any, list[Any]]) -> Any:
+    """Build an object from its class and the recipe of its `__dict__`, without calling its code."""
+    cls, (build_attributes, argument) = parts
+    instance = object.__new__(cls)
+    instance.__dict__.update(build_attributes(argument))
+    return instance
 
 
-def _object(parts: tuple[Any, list[Any]]) -> Any:
-    made = object.__new__(parts[0])
-    made.__dict__.update(parts[1][0](parts[1][1]))
-    return made
+class _AttributeSnapshot:
+    """The snapshot of one attribute that may be mutable. Raises `_NotPlain` if it is not plain.
 
+    - `value` is the attribute's live value.
+    - `recipe` builds copies of the value as it was.
+    - `originals` are the live collections within the value, and `copies` are their shallow copies.
+      The value is unchanged as long as the two lists are equal.
 
-class _Attribute:
-    """The value of an attribute that can change within, and the `recipe` for a copy of it."""
+    `previous` is the earlier snapshot of the same attribute, if there is one.
+    """
 
     __slots__ = ("copies", "originals", "recipe", "value")
 
-    def __init__(self, value: Any, before: _Attribute | None) -> None:
+    def __init__(self, value: Any, previous: _AttributeSnapshot | None) -> None:
         self.value = value
         self.originals: list[Any] = []
         self.copies: list[Any] = []
-        is_longer = before is not None and before.is_beginning_of(value)
-        self.recipe = [list.copy, self._keep(value)] if is_longer else self._part(value, set(), 0)
+        self.recipe: Any
+        if previous is not None and previous.is_extended_by(value):
+            self.recipe = [list.copy, self._track(value)]
+        else:
+            self.recipe = self._make_recipe(value, set(), 0)
 
-    def is_beginning_of(self, value: Any) -> bool:
-        """Return whether it is a list of what cannot change, and a value has more of that."""
+    def is_extended_by(self, value: Any) -> bool:
+        """Return whether this was a list of immutable items, and `value` only appends more of them.
+
+        This shortcut keeps a growing log from being examined in depth again after each entry. A
+        list that has only lost items at its end qualifies too.
+        """
         if type(value) is not list or type(self.recipe) is not list:
             return False
-        function, items = self.recipe
-        is_same = function is list.copy and all(map(is_, items, value))
-        return is_same and all(map(is_deeply_immutable, value[len(items) :]))
+        function, old_items = self.recipe
+        if function is not list.copy or not all(map(is_, old_items, value)):
+            return False
+        return all(map(is_deeply_immutable, value[len(old_items) :]))
 
-    def _keep(self, collection: Any) -> Any:
+    def _track(self, collection: Any) -> Any:
+        """Watch a live collection for changes, and return the shallow copy to compare it with."""
+        copied = collection.copy()
         self.originals.append(collection)
-        self.copies.append(copied := collection.copy())
+        self.copies.append(copied)
         return copied
 
-    def _part(self, value: Any, seen: set[int], depth: int) -> Any:
-        kind: Any = type(value)
-        if kind in IMMUTABLE_TYPES or isinstance(value, Enum) or is_deeply_immutable(value):
+    def _make_recipe(self, value: Any, seen: set[int], depth: int) -> Any:
+        """Return the recipe for a value, and track the collections in it. Raises `_NotPlain`.
+
+        `seen` has the ids of the mutable objects so far. One that occurs twice is not plain,
+        because its copies would no longer be the same object.
+        """
+        cls: Any = type(value)
+        if cls in IMMUTABLE_TYPES or isinstance(value, Enum) or is_deeply_immutable(value):
             return value
-        if id(value) in seen or depth > _DEEPEST:
+        if id(value) in seen or depth > _MAX_DEPTH:
             raise _NotPlain
         seen.add(id(value))
-        if kind is list or kind is set or kind is deque:
-            copied = self._keep(value)
+        if cls is list or cls is set or cls is deque:
+            copied = self._track(value)
+            # The test of the types alone is faster, and is usually enough.
             if all_immutable(map(type, value)) or all(map(is_deeply_immutable, value)):
-                return [kind.copy, copied]
-            if kind is set:
+                return [cls.copy, copied]
+            if cls is set:
                 raise _NotPlain
-            items = [_items, [self._part(item, seen, depth + 1) for item in value]]
-            return items if kind is list else [_filled, (deque(maxlen=value.maxlen), items)]
-        if kind is dict:
-            return self._of_table(value, seen, depth)
-        if kind in _TABLES and isinstance(getattr(value, "default_factory", int), type):
-            (empty := value.copy()).clear()
-            return [_filled, (empty, self._of_table(value, seen, depth))]
-        if isinstance(value, tuple) and not kind.__dictoffset__:
-            return [_tuple, (kind, [self._part(item, seen, depth + 1) for item in value])]
-        return self._of_object(value, seen, depth)
+            recipe = [_build_list, [self._make_recipe(item, seen, depth + 1) for item in value]]
+            if cls is list:
+                return recipe
+            return [_build_from_template, (deque(maxlen=value.maxlen), recipe)]
+        if cls is dict:
+            return self._make_dict_recipe(value, seen, depth)
+        # Copies share the default factory, so it must be a class: a closure could reach the device.
+        if cls is Counter or (cls is defaultdict and isinstance(value.default_factory, type)):
+            template = value.copy()
+            template.clear()
+            return [_build_from_template, (template, self._make_dict_recipe(value, seen, depth))]
+        if isinstance(value, tuple) and not cls.__dictoffset__:  # a tuple without a `__dict__`
+            recipes = [self._make_recipe(item, seen, depth + 1) for item in value]
+            return [_build_tuple, (cls, recipes)]
+        return self._make_object_recipe(value, seen, depth)
 
-    def _of_object(self, value: Any, seen: set[int], depth: int) -> list[Any]:
-        kind: Any = type(value)
-        if kind is Timer:  # a copy only says whether it runs
-            return [_object, (kind, [dict, {"is_running": self._keep(vars(value))["is_running"]}])]
-        is_simple = pure_python_slots(kind) == () and kind.__dictoffset__ and not callable(value)
-        if not is_simple or is_framework_class(kind) or kind.__module__ == "logging":
+    def _make_object_recipe(self, value: Any, seen: set[int], depth: int) -> list[Any]:
+        """Return the recipe for an object with all its state in `__dict__`. Raises `_NotPlain`."""
+        cls: Any = type(value)
+        if cls is Timer:  # A copy of a timer only says whether it is running.
+            attributes = self._track(vars(value))
+            return [_build_object, (cls, [dict, {"is_running": attributes["is_running"]}])]
+        has_only_dict = pure_python_slots(cls) == () and cls.__dictoffset__ != 0
+        if not has_only_dict or callable(value):
             raise _NotPlain
-        return [_object, (kind, self._of_table(vars(value), seen, depth))]
+        if is_framework_class(cls) or cls.__module__ == "logging":
+            raise _NotPlain
+        return [_build_object, (cls, self._make_dict_recipe(vars(value), seen, depth))]
 
-    def _of_table(self, table: dict[Any, Any], seen: set[int], depth: int) -> list[Any]:
-        copied = self._keep(table)
+    def _make_dict_recipe(self, table: dict[Any, Any], seen: set[int], depth: int) -> list[Any]:
+        """Return the recipe for a dictionary. Raises `_NotPlain` unless its keys are immutable."""
+        copied = self._track(table)
+        # Each test of the types alone is faster than the deep test, and is usually enough.
         if not all_immutable(map(type, table)) and not all(map(is_deeply_immutable, table)):
             raise _NotPlain
-        if all_immutable(map(type, table.values())) or all(
-            map(is_deeply_immutable, table.values())
-        ):
+        values = table.values()
+        if all_immutable(map(type, values)) or all(map(is_deeply_immutable, values)):
             return [dict, copied]
-        return [_table, {key: self._part(item, seen, depth + 1) for key, item in table.items()}]
+        recipes = {key: self._make_recipe(item, seen, depth + 1) for key, item in table.items()}
+        return [_build_dict, recipes]
 
 
 class PlainSnapshot:
-    """A device as it was at one moment; snapshots of equal devices have the same `key`.
+    """A device as it was at one time. Snapshots of equal devices have equal `key` attributes.
 
-    With `names` it has only these attributes.
+    `before` is the previous snapshot of the same device, whose unchanged parts are reused. If
+    `names` is not empty, the snapshot has only those attributes. Raises `_NotPlain`.
     """
 
     __slots__ = (
-        *("_copies", "_device", "_originals", "_values"),
-        *("attributes", "key", "medium", "names", "summary"),
+        "_copies",
+        "_finished",
+        "_originals",
+        "_values",
+        "attributes",
+        "device",
+        "key",
+        "medium",
+        "names",
+        "summary",
     )
 
     def __init__(
         self, device: Any, before: PlainSnapshot | None, names: tuple[str, ...] = ()
     ) -> None:
-        self._device, self.names, own = device, names, vars(device)
+        self.device = device
+        self.names = names
+        variables = vars(device)
         self.medium: Medium = before.medium if before else copy_medium(device._medium)
-        self.attributes: dict[str, _Attribute] = {}
-        earlier = before.attributes if before else {}
-        self._values = [*map(own.get, names, _ABSENT)] if names else own.copy()
-        recipes = {name: own[name] for name in names if name in own} if names else own.copy()
-        originals, copies = [], []
+        self.summary: tuple[object, Any] | None = None
+        """The last function and result of `DeviceCopies.summary`."""
+        self._finished = device._finished
+        self._values: list[Any] | dict[str, Any]
+        if names:
+            self._values = list(map(variables.get, names, _MISSING))
+            recipes = {name: variables[name] for name in names if name in variables}
+        else:
+            self._values = variables.copy()
+            recipes = variables.copy()
+
+        # An immutable value is its own recipe. Every other value is replaced with its recipe.
+        self.attributes: dict[str, _AttributeSnapshot] = {}
+        previous_attributes = before.attributes if before else {}
+        originals = []
+        copies = []
         for name, value in recipes.items():
             if type(value) not in IMMUTABLE_TYPES:
-                known = earlier.get(name)
-                if not known or known.value is not value or known.originals != known.copies:
-                    known = _Attribute(value, known)
-                self.attributes[name] = known
-                recipes[name] = known.recipe
-                originals += known.originals
-                copies += known.copies
-        self._originals, self._copies = originals, copies
-        self.summary: tuple[object, Any] | None = None
-        self.key = recipes, device._finished, device._id, device._number_of_devices
+                attribute = previous_attributes.get(name)
+                if (
+                    attribute is None
+                    or attribute.value is not value
+                    or attribute.originals != attribute.copies
+                ):
+                    attribute = _AttributeSnapshot(value, attribute)
+                self.attributes[name] = attribute
+                recipes[name] = attribute.recipe
+                originals += attribute.originals
+                copies += attribute.copies
+        self._originals = originals
+        self._copies = copies
+        self.key = (recipes, device._finished, device._id, device._number_of_devices)
 
     def is_up_to_date(self, device: Any) -> bool:
-        """Return whether it is of a device, which is still as it was."""
-        if device is not self._device or device._finished is not self.key[1]:
+        """Return whether this is a snapshot of `device`, and the device has not changed since."""
+        if device is not self.device or device._finished is not self._finished:
             return False
-        own, names = device.__dict__, self.names
+        variables = device.__dict__
+        names = self.names
         try:
-            values = [*map(own.get, names, _ABSENT)] if names else own
+            values = list(map(variables.get, names, _MISSING)) if names else variables
             return values == self._values and self._originals == self._copies
-        except Exception:  # the `__eq__` of a student's class
+        except Exception:  # The `__eq__` of a student's class may raise anything.
             return False
 
     def copy(self, translate: ClassTranslator | None = None) -> Any:
-        """Return a new copy of the device."""
+        """Return a new copy of the device as it was. `translate` replaces the classes in it."""
         recipes, finished, index, number_of_devices = self.key
-        made, own = object.__new__(type(self._device)), recipes.copy()
+        variables = recipes.copy()
         for name in self.attributes:
-            if type(recipe := own[name]) is list:
-                own[name] = recipe[0](recipe[1])
-        _set(made, "__dict__", own)
-        _set(made, "_medium", self.medium)
-        _set(made, "_finished", finished)
-        _set(made, "_id", index)
-        _set(made, "_number_of_devices", number_of_devices)
-        return made if translate is None else ValueSnapshot(made).copy(translate)
-
-
-_set = object.__setattr__
-_SLOTS = ("_medium", "_finished", "_id", "_number_of_devices")
+            recipe = variables[name]
+            if type(recipe) is list:
+                build, argument = recipe
+                variables[name] = build(argument)
+        device = object.__new__(type(self.device))
+        _set_attribute(device, "__dict__", variables)
+        _set_attribute(device, "_medium", self.medium)
+        _set_attribute(device, "_finished", finished)
+        _set_attribute(device, "_id", index)
+        _set_attribute(device, "_number_of_devices", number_of_devices)
+        if translate is None:
+            return device
+        return ValueSnapshot(device).copy(translate)
 
 
 class SnapshotCache:
-    """Takes the snapshots of one run, for all its properties. With `names` they need only those
-    attributes, so that it does not matter how often the others change, or what they hold.
+    """Takes the device snapshots of one run for all its properties, and reuses unchanged ones.
+
+    If `names` is not empty, the properties need only those attributes. It then does not matter how
+    often the other attributes change, or what they hold.
     """
 
     def __init__(self, names: tuple[str, ...] = ()) -> None:
         self.names = names
-        self._last: dict[int, tuple[object, PlainSnapshot]] = {}
+        self._latest: dict[int, PlainSnapshot] = {}
         self._failures: dict[type, int] = defaultdict(int)
-        """By class: how often its devices have not been plain, since one last was."""
+        """For each class, how many attempts in a row have found a device that was not plain."""
 
     def snapshot(self, index: int, device: Any) -> ValueSnapshot | PlainSnapshot:
-        """Return a device as it is now. Raises `CannotTell` where that is not possible."""
-        kind: Any = type(device)
-        if self._failures[kind] < _MOST_FAILURES:
-            known, last = self._last.get(index) or (None, None)
-            if last is not None and last.is_up_to_date(device):
-                return last
+        """Return a current snapshot of a device, a plain one if possible. Raises `CannotTell`."""
+        cls = type(device)
+        if self._failures[cls] < _MAX_FAILURES:
+            latest = self._latest.get(index)
+            if latest is not None and latest.is_up_to_date(device):
+                return latest
             try:
-                if last is None or known is not device:
-                    last = self._first(device)
+                if latest is None or latest.device is not device:  # A restart makes a new device.
+                    latest = self._take_first_snapshot(device)
                 else:
-                    last = PlainSnapshot(device, last, last.names)
-                self._last[index], self._failures[kind] = (device, last), 0
-                return last
-            except Exception:  # it is not plain, or the `__eq__` of a student's class fails
-                self._failures[kind] += 1
+                    latest = PlainSnapshot(device, latest, latest.names)
+            except Exception:  # It is not plain, or the `__eq__` of a student's class has failed.
+                self._failures[cls] += 1
+            else:
+                self._latest[index] = latest
+                self._failures[cls] = 0
+                return latest
         return snapshot_of(device)
 
-    def _first(self, device: Any) -> PlainSnapshot:
-        kind: Any = type(device)
-        if {*(pure_python_slots(kind) or ())} != {*_SLOTS}:
+    def _take_first_snapshot(self, device: Any) -> PlainSnapshot:
+        """Check that a device's class allows a plain snapshot, and take one. Raises `_NotPlain`."""
+        cls: Any = type(device)
+        slots = pure_python_slots(cls)
+        if slots is None or set(slots) != _DEVICE_SLOTS:  # A copy would lack the additional state.
             raise _NotPlain
-        return PlainSnapshot(device, None, self.names if _are_stored(kind, self.names) else ())
+        names = self.names if _are_stored_attributes(cls, self.names) else ()
+        return PlainSnapshot(device, None, names)
 
 
 @lru_cache(maxsize=16)
-def _are_stored(kind: type, names: tuple[str, ...]) -> bool:
-    """Return whether no code of a class computes one of some attributes, perhaps from others."""
-    if any(vars(base).keys() & {"__getattr__", "__getattribute__"} for base in kind.__mro__[:-1]):
-        return False
-    return not any(hasattr(type(class_attribute(kind, name)), "__get__") for name in names)
+def _are_stored_attributes(cls: type, names: tuple[str, ...]) -> bool:
+    """Return whether a class simply stores these attributes, rather than computing any of them.
+
+    A computed attribute may depend on any other, so a snapshot could then leave none out.
+    """
+    for base in cls.__mro__[:-1]:  # all but `object`
+        if "__getattr__" in vars(base) or "__getattribute__" in vars(base):
+            return False
+    return not any(hasattr(type(class_attribute(cls, name)), "__get__") for name in names)

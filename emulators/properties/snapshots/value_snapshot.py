@@ -1,7 +1,10 @@
-"""Snapshot of a value, such as a device: it can be compared, and copies can be made of it.
+"""Snapshots of arbitrary values, such as devices, which can be compared and copied.
 
-A copy has no way back into the run. Its medium only knows the indices of the devices, and what
-belongs to the scheduler or hides its state, such as a lock or a generator, is `Unseen`.
+A snapshot is a pickle that never leaves the process. Classes, functions and similar objects are not
+pickled but shared: the pickle has only their positions in a list.
+
+A copy offers no way back into the run. Its medium knows only the shape of the network. Anything
+that belongs to the scheduler or hides its state, such as a lock or a generator, becomes `Unseen`.
 """
 
 from __future__ import annotations
@@ -26,41 +29,53 @@ from emulators.inspection.attributes import (
 )
 
 ClassTranslator = Callable[[Any], Any]
-"""Returns what stands in a copy for a class, a function or a member of an enumeration."""
-_ENGINE = tuple(
-    f"emulators.{part}." for part in ("kernel", "simulation", "stand_ins", "processes", "explore")
+"""Maps a class, a function or an enum member to the one that a copy should use instead."""
+_ENGINE_PACKAGES = tuple(
+    f"emulators.{name}." for name in ("kernel", "simulation", "stand_ins", "processes", "explore")
 )
+"""A copy must not contain objects from these packages, because they could affect the run."""
+_MEDIUM_SHORTCUTS = frozenset({"send", "receive", "wait_for_next_round"})
+"""Instance attributes of a medium that lead straight into the run, and so are never copied."""
+_MEDIUM_ATTRIBUTES = frozenset({"_id", "_emulator", "_in_seconds", "_clock", "_roles"})
+"""The other attributes of an ordinary medium."""
+_PICKLE_PROTOCOL = 4
+_new_object = object.__new__
 
 
 class ValueSnapshot:
-    """A value as it was at one moment; snapshots of equal values have the same `key`.
+    """A value as it was at one time. Snapshots of equal values have equal `key` attributes.
 
-    A function with a closure could reach the original, so copies have it only `with_closures`.
+    A function with a closure could reach the original, so copies keep it only `with_closures`.
     """
 
-    __slots__ = ("_shared", "key", "summary")
+    __slots__ = ("_pickled", "_shared", "key", "summary")
 
     def __init__(self, value: object, with_closures: bool = False) -> None:
         file = io.BytesIO()
-        writer = _Writer(file, with_closures)
-        writer.dump(value)
-        self._shared = writer.shared
+        pickler = _SnapshotPickler(file, with_closures)
+        pickler.dump(value)
+        self._pickled = file.getvalue()
+        self._shared = pickler.shared
+        self.key = (self._pickled, *map(_identity_key, pickler.shared))
         self.summary: tuple[object, Any] | None = None
-        self.key = (file.getvalue(), *map(_identity, writer.shared))
+        """The last function and result of `DeviceCopies.summary`."""
 
     def is_up_to_date(self, value: object) -> bool:
-        """Return False: only a new snapshot tells whether the value is still as it was."""
+        """Return False, because only a new snapshot can show whether the value has changed."""
         return False
 
     def copy(self, translate: ClassTranslator | None = None) -> Any:
-        """Return a new copy of the value."""
-        reader = _Reader(io.BytesIO(self.key[0]))  # type: ignore[arg-type]
-        reader.shared = self._shared if translate is None else [*map(translate, self._shared)]
-        return reader.load()
+        """Return a new copy of the value as it was. `translate` replaces the classes in it."""
+        unpickler = _SnapshotUnpickler(io.BytesIO(self._pickled))
+        unpickler.shared = self._shared if translate is None else list(map(translate, self._shared))
+        return unpickler.load()
 
 
 def snapshot_of(device: object, what: str = "a device") -> ValueSnapshot:
-    """Return a snapshot of a device. Raises `CannotTell` where that is not possible."""
+    """Return a snapshot of a device or any other value.
+
+    Raises `CannotTell` if that is not possible. `what` names the value in the error message.
+    """
     try:
         return ValueSnapshot(device)
     except Exception as error:
@@ -69,16 +84,19 @@ def snapshot_of(device: object, what: str = "a device") -> ValueSnapshot:
 
 
 def copy_medium(medium: Any) -> Any:
-    """Return a copy of a medium, as a snapshot would make it; without one, if that is enough."""
-    own = {name: value for name, value in vars(medium).items() if name not in _DIRECT}
-    if not own.keys() <= _OF_MEDIUM:
+    """Return a copy of a medium that cannot affect the run.
+
+    An ordinary medium is copied directly, which is faster. One with additional attributes needs a
+    snapshot.
+    """
+    attributes = {
+        name: value for name, value in vars(medium).items() if name not in _MEDIUM_SHORTCUTS
+    }
+    if not _MEDIUM_ATTRIBUTES.issuperset(attributes):
         return snapshot_of(medium).copy()
-    made = object.__new__(type(medium))
-    vars(made).update(own, _emulator=_Onlooker(medium._emulator))
-    return made
-
-
-_OF_MEDIUM = frozenset({"_id", "_emulator", "_in_seconds", "_clock", "_roles"})
+    copied = object.__new__(type(medium))
+    vars(copied).update(attributes, _emulator=_ReadOnlyEmulator(medium._emulator))
+    return copied
 
 
 def copy_event_subject(subject: Any, translate: ClassTranslator | None = None) -> Any:
@@ -89,34 +107,38 @@ def copy_event_subject(subject: Any, translate: ClassTranslator | None = None) -
 
 
 class Unseen:
-    """Stands in a copy for something that cannot be copied; to use it is an error."""
+    """The placeholder in a copy for something that cannot be copied. Using it is an error.
+
+    `what` names the original, such as ``closure``.
+    """
 
     def __init__(self, what: str) -> None:
         self._what = what
 
     def __getattr__(self, name: str) -> Unseen:
-        if name.startswith("__") or name == "_what":
+        """Return the placeholder itself, so that a method call fails with the clear message."""
+        if name.startswith("__") or name == "_what":  # `pickle` and `copy` probe for these.
             raise AttributeError(name)
         return self
 
     def __repr__(self) -> str:
         return f"<{self._what}>"
 
-    def __call__(self, *arguments: object, **named: object) -> NoReturn:
-        """Raise the error."""
+    def __call__(self, *arguments: object, **keywords: object) -> NoReturn:
+        """Raise an error which explains that the original could not be copied."""
         raise StudentError(f"a property sees copies, and a {self._what} cannot be copied")
 
     __bool__ = __len__ = __iter__ = __next__ = __getitem__ = __call__
 
     def __enter__(self) -> None:
-        """Do nothing: nobody else uses a copy, so it needs no lock."""
+        """Allow ``with lock:`` as a no-op. Nobody else uses a copy, so it needs no lock."""
 
     def __exit__(self, *error: object) -> None:
-        """Do nothing."""
+        """Do nothing, because `__enter__` has acquired nothing."""
 
 
-class _Onlooker:
-    """Emulator of a copied device: it knows the network, and lets nothing happen."""
+class _ReadOnlyEmulator:
+    """The emulator of a copied device. It answers questions about the network, and nothing else."""
 
     def __init__(self, emulator: EmulatorStub) -> None:
         self._emulator = emulator
@@ -131,101 +153,123 @@ class _Onlooker:
         return self._emulator.neighbors(index)
 
     def finds_work(self) -> bool:
-        """Return that a worker gets no new work."""
+        """Return False, because a copy of a worker never gets new work."""
         return False
 
     def __getattr__(self, name: str) -> NoReturn:
         raise StudentError("a property only looks at devices: it cannot use their medium")
 
 
-class _Shared(NamedTuple):
-    """Something that a copy shares with its original."""
-
-    thing: object
+_SHARED_TYPES = (type, Enum, ModuleType, _ReadOnlyEmulator)
+"""A copy shares the instances of these types with its original."""
 
 
-def _shared(number: int) -> NoReturn:
-    """Stand for a shared thing in the bytes of a snapshot; `_Reader` knows the thing."""
+class _AlwaysShared(NamedTuple):
+    """Marks an object that a copy must share with its original, even if it is a closure."""
+
+    target: object
+
+
+def _load_shared(position: int) -> NoReturn:
+    """Stand for a shared object in a pickle.
+
+    This is never called: `_SnapshotUnpickler` replaces it with a lookup in the shared objects.
+    """
     raise NotImplementedError
 
 
-def _identity(thing: Any) -> Hashable:
-    """Return what tells shared things apart; those that a function makes at each call are alike."""
-    if isinstance(thing, _Onlooker):
+def _identity_key(shared: Any) -> Hashable:
+    """Return a key for comparing the shared objects of two snapshots.
+
+    Objects that are created anew each time, such as local classes and functions, get equal keys.
+    """
+    if isinstance(shared, _ReadOnlyEmulator):
         return 0
-    if isinstance(thing, type) and "<locals>" in thing.__qualname__:
-        return thing.__qualname__
-    return id(thing.__code__ if isinstance(thing, FunctionType) else thing)
+    if isinstance(shared, type) and "<locals>" in shared.__qualname__:
+        return shared.__qualname__
+    if isinstance(shared, FunctionType):
+        return id(shared.__code__)
+    return id(shared)
 
 
 @lru_cache(maxsize=256)
 def pure_python_slots(kind: Any) -> tuple[str, ...] | None:
-    """Return the slots of a class that is all written in Python; None for any other."""
+    """Return the slot names of the class `kind`, or None unless it is written wholly in Python."""
     return tuple(slots_of(kind)) if is_written_in_python(kind) else None
 
 
-_BLANK = object.__new__
-
-
-class _Writer(pickle.Pickler):
-    """Writes a value; classes, functions and the like are not written but `shared`."""
+class _SnapshotPickler(pickle.Pickler):
+    """Pickles a value, but collects classes, functions and the like in `shared` instead."""
 
     def __init__(self, file: io.BytesIO, with_closures: bool) -> None:
-        super().__init__(file, 4)
+        super().__init__(file, _PICKLE_PROTOCOL)
         self.shared: list[object] = []
         self._with_closures = with_closures
 
-    def _share(self, thing: object) -> tuple[Any, ...]:
-        self.shared.append(thing)
-        return _shared, (len(self.shared) - 1,)
+    def _share(self, value: object) -> tuple[Any, ...]:
+        """Add a value to the shared objects, and return a reduce tuple that looks it up."""
+        self.shared.append(value)
+        return _load_shared, (len(self.shared) - 1,)
 
-    def reducer_override(self, value: Any) -> Any:
-        """Return how to make a value that is no number, text or plain collection."""
-        kind = type(value)
-        if value is _shared:
-            return NotImplemented
-        if kind is FunctionType:
-            is_safe = value.__closure__ is None or self._with_closures
-            return self._share(value) if is_safe else (Unseen, ("closure",))
-        if issubclass(kind, (type, Enum, ModuleType, _Onlooker)) or kind.__module__ == "logging":
+    def reducer_override(self, value: Any) -> Any:  # noqa: C901
+        """Return the reduce tuple for a value, which says how to rebuild it.
+
+        `pickle` calls this for everything but numbers, strings and the built-in collections.
+        """
+        cls = type(value)
+        if value is _load_shared:
+            return NotImplemented  # This is the only object that is pickled by name.
+        if cls is FunctionType:
+            if value.__closure__ is None or self._with_closures:
+                return self._share(value)
+            return Unseen, ("closure",)
+        if issubclass(cls, _SHARED_TYPES) or cls.__module__ == "logging":
             return self._share(value)
-        if kind is BuiltinFunctionType and isinstance(value.__self__, (type, ModuleType)):
-            is_lasting = value is _BLANK or isinstance(value.__self__, ModuleType)
-            return self._share(value) if is_lasting else value.__reduce__()
-        if kind is _Shared:
-            return self._share(value.thing)
-        if kind is MethodType:
-            if type(value.__self__).__module__.startswith(_ENGINE):
+        if cls is BuiltinFunctionType and isinstance(value.__self__, (type, ModuleType)):
+            if value is _new_object or isinstance(value.__self__, ModuleType):
+                return self._share(value)
+            # A class method in C is a new object at each access, so its id is of no use as a key.
+            return value.__reduce__()
+        if cls is _AlwaysShared:
+            return self._share(value.target)
+        if cls is MethodType:
+            if type(value.__self__).__module__.startswith(_ENGINE_PACKAGES):
                 return Unseen, (f"method {value.__name__} of the run",)
-            return MethodType, (_Shared(value.__func__), value.__self__)
-        if issubclass(kind, EmulatorStub):
-            return self._share(_Onlooker(value))
-        if kind.__module__.startswith(_ENGINE):
-            return Unseen, (kind.__name__,)
-        return self._of_object(value)
+            return MethodType, (_AlwaysShared(value.__func__), value.__self__)
+        if issubclass(cls, EmulatorStub):
+            return self._share(_ReadOnlyEmulator(value))
+        if cls.__module__.startswith(_ENGINE_PACKAGES):
+            return Unseen, (cls.__name__,)
+        return self._reduce_object(value)
 
-    def _of_object(self, value: Any) -> Any:
-        kind = type(value)
-        if pure_python_slots(kind) is None:  # type: ignore[arg-type]
+    def _reduce_object(self, value: Any) -> Any:
+        """Return the reduce tuple for an ordinary object.
+
+        An object of a pure Python class is rebuilt from its attributes, without running its code.
+        Any other object has to support pickling, or else it becomes `Unseen`.
+        """
+        cls: Any = type(value)
+        if pure_python_slots(cls) is None:
             try:
-                made = value.__reduce_ex__(4)
+                reduced = value.__reduce_ex__(_PICKLE_PROTOCOL)
             except Exception:
-                return Unseen, (kind.__name__,)
-            return self._share(value) if isinstance(made, str) else made
+                return Unseen, (cls.__name__,)
+            # A string is the name of a global object, such as a singleton.
+            return self._share(value) if isinstance(reduced, str) else reduced
         attributes = attributes_of(value)
-        if "_emulator" in attributes:  # a medium, whose methods lead straight to the run
-            attributes = {name: found for name, found in attributes.items() if name not in _DIRECT}
-        return _BLANK, (kind,), attributes, None, None, set_attributes
+        if "_emulator" in attributes:  # It is a medium.
+            attributes = {
+                name: item for name, item in attributes.items() if name not in _MEDIUM_SHORTCUTS
+            }
+        # The constructor and its arguments, the state, no list or dict items, and the state setter.
+        return _new_object, (cls,), attributes, None, None, set_attributes
 
 
-_DIRECT = frozenset({"send", "receive", "wait_for_next_round"})
-
-
-class _Reader(pickle.Unpickler):
-    """Reads what a `_Writer` of this process has written."""
+class _SnapshotUnpickler(pickle.Unpickler):
+    """Reads a pickle that a `_SnapshotPickler` of this process has written."""
 
     shared: list[object]
 
     def find_class(self, module: str, name: str) -> Any:
-        """Return the function that looks up shared things: nothing else is written by name."""
+        """Return the replacement for `_load_shared`, which is the only name in the pickle."""
         return self.shared.__getitem__
