@@ -423,6 +423,7 @@ FORMER = {
     "runs.run_in_steps": "runs.stepping.run_in_steps",
     "runs.shared_memory.provided": "runs.shared_memory.template_sharing",
     "runs.stepper": "runs.stepping.stepper",
+    "runs.stepping.value_text": "runs.value_text",
     "runs.unasked": "runs.default_checks",
     "runs.unpromised": "runs.untolerated_faults",
     "simulation.adversary": "simulation.faults.adversary",
@@ -635,12 +636,13 @@ MOVED = {
     "properties.property": "properties.method_calls inspection.tolerant_readers base.cannot_tell "
     "properties.mistakes compat.envelope_readers",
     "properties.run_watcher": "events.model",
+    "properties.textbook.consensus": "properties.textbook.paxos",
     "properties.violation": "base.cannot_tell",
     "runs.config": "runs.validation runs.program runs.run_network runs.schedule runs.run",
     "runs.program": "runs.validation runs.load_errors",
     "runs.run": "runs.prepared_run runs.recording_reader runs.stepping.run_in_steps",
-    "runs.stepping.stepper": "runs.stepping.action_syntax runs.stepping.value_text "
-    "stand_ins.output_capture",
+    "runs.stepping.condition_expressions": "runs.stepping.condition_values",
+    "runs.stepping.stepper": "runs.stepping.action_syntax runs.value_text stand_ins.output_capture",
     "scenarios.attack": "scenarios.actions",
     "scenarios.byzantine": "scenarios.byzantine_table",
     "scenarios.network": "scenarios.network_options",
@@ -1981,8 +1983,10 @@ RENAMED = {
     "runs.stepping.condition_expressions": {
         "Evaluation.work": "count_step",
         "Expression": "ConditionExpression",
-        "HIDDEN": "FORBIDDEN_ATTRIBUTES",
         "Part": "Evaluator",
+    },
+    "runs.stepping.condition_values": {
+        "HIDDEN": "FORBIDDEN_ATTRIBUTES",
         "attribute": "read_attribute",
         "collection": "require_collection",
         "comparable": "make_comparable",
@@ -1992,10 +1996,6 @@ RENAMED = {
         "Maker": "SteppingEmulatorFactory",
         "Stepper.copy": "new_emulator",
         "Stepper.travel": "go_to_branch",
-    },
-    "runs.stepping.value_text": {
-        "attributes": "format_attributes",
-        "fields": "device_fields",
     },
     "runs.stuck_code": {
         "ENDLESS": "ENDLESS_LOOP_HINT",
@@ -2016,6 +2016,10 @@ RENAMED = {
     "runs.validation": {
         "check": "validate_config",
         "check_options": "validate_options",
+    },
+    "runs.value_text": {
+        "attributes": "format_attributes",
+        "fields": "device_fields",
     },
     "runs.verdict": {
         "Verdict": "RunVerdict",

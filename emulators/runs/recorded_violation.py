@@ -20,7 +20,7 @@ from emulators.events.model import CALL, MESSAGE_KINDS, RawEvent
 from emulators.properties.property import Property
 from emulators.properties.subjects import SUBJECT_KINDS, Subject
 from emulators.properties.violation import Violation
-from emulators.runs.stepping.value_text import format_value
+from emulators.runs.value_text import format_value
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView

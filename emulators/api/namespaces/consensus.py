@@ -10,10 +10,9 @@ if TYPE_CHECKING:
         ByzantineIntegrity,
         Consensus,
         Decision,
-        OneChosen,
-        OwnNumbers,
         Validity,
     )
+    from emulators.properties.textbook.paxos import OneChosen, OwnNumbers
 else:
     __getattr__, __dir__ = lazy_exports()
 

@@ -31,12 +31,8 @@ from emulators.properties.property import Property
 from emulators.properties.read_tracking import subjects_read_by
 from emulators.properties.snapshots.device_copies import DeviceCopies
 from emulators.properties.violation import Violation
-from emulators.runs.stepping.condition_expressions import (
-    MISSING,
-    ConditionExpression,
-    Evaluation,
-    read_attribute,
-)
+from emulators.runs.stepping.condition_expressions import ConditionExpression, Evaluation
+from emulators.runs.stepping.condition_values import MISSING, read_attribute
 
 DevicesByIndex = Mapping[int, Device]
 Predicate = Callable[[list[Any]], Any]

@@ -14,7 +14,8 @@ from emulators.events.model import Event
 from emulators.inspection.attributes import variables_of
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
-from emulators.runs.stepping.condition_expressions import MISSING, ConditionExpression, Evaluation
+from emulators.runs.stepping.condition_expressions import ConditionExpression, Evaluation
+from emulators.runs.stepping.condition_values import MISSING
 
 if TYPE_CHECKING:
     from emulators.simulation.stepping_emulator import SteppingEmulator

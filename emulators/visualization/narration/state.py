@@ -31,7 +31,7 @@ from emulators.Device import Device
 from emulators.inspection.attributes import ENGINE_AUTHOR, LIBRARY_AUTHOR, author_of
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
-from emulators.runs.stepping.value_text import format_value
+from emulators.runs.value_text import format_value
 from emulators.visualization.description import StateLine
 
 VALUE, LIST, TUPLE, SET, DICT = "value", "list", "tuple", "set", "dict"

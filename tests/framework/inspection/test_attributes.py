@@ -29,8 +29,8 @@ from emulators.processes.codec import ClassRegistry, Codec, NotSerializable
 from emulators.properties.property import frozen
 from emulators.properties.snapshots.plain_snapshot import SnapshotCache
 from emulators.properties.snapshots.value_snapshot import ValueSnapshot
-from emulators.runs.stepping.condition_expressions import read_attribute
-from emulators.runs.stepping.value_text import device_fields, format_value
+from emulators.runs.stepping.condition_values import read_attribute
+from emulators.runs.value_text import device_fields, format_value
 from emulators.scenarios.message_parts import iter_message_parts, replace_part
 from lectures.lecture10_blockchain.forgers import altered
 from tests.framework.inspection import awkward_values as awkward

@@ -20,7 +20,7 @@ from emulators.runs.run import (
     prepared,
     save_recording,
 )
-from emulators.runs.stepping.value_text import format_value
+from emulators.runs.value_text import format_value
 from tests.framework.making import Note
 from tests.framework.walking import accounts, picture, stepper
 from tests.running import SOLUTIONS
