@@ -21,9 +21,11 @@ from emulators.stand_ins.patch_imported_files import ActiveRun, GlobalsPatch, St
 
 
 class DeviceCode:
-    """The student's code in a run: `kind`, which makes devices, and the classes of those.
+    """The student's code in a run: the factory `kind`, and the classes of the devices it creates.
 
-    It runs `within` a context. With `in_steps` that is entered often, and is therefore kept.
+    While that code runs, its files see the stand-ins for `time`, `random` and similar modules.
+    `within()` returns a further context manager to run it in. A run `in_steps` enters the context
+    for every step, so there it is created only once.
     """
 
     def __init__(
@@ -32,7 +34,7 @@ class DeviceCode:
         within: Callable[[], AbstractContextManager[None]],
         in_steps: bool,
     ) -> None:
-        self._sources: list[Any] = [kind]
+        self._definitions: list[Any] = [kind]  # the files of these get the stand-ins
         self._within = within
         self._in_steps = in_steps
         self._stand_ins = StandInResolver()
@@ -41,42 +43,51 @@ class DeviceCode:
 
     def add_classes_of(self, devices: list[Device]) -> None:
         """Let the files that define these devices use the stand-ins, too."""
-        self._sources += _classes(devices)
-        self._active_run = None
+        self._definitions += _distinct_classes(devices)
+        self._active_run = None  # the cached context does not know those files
 
     def run_context(self, emulator: EmulatorStub, scheduler: Scheduler) -> ActiveRun:
         """Return the context manager in which the code can run."""
         if self._active_run is None or not self._in_steps:
-            names = GlobalsPatch(self._sources, self._stand_ins)
-            self._active_run = ActiveRun(emulator, scheduler, names, self._within())
+            patch = GlobalsPatch(self._definitions, self._stand_ins)
+            self._active_run = ActiveRun(emulator, scheduler, patch, self._within())
         return self._active_run
 
     def warnings(self, devices: list[Device], is_alone: bool) -> Iterator[Failure]:
-        """Return the warnings about the code of a run that is over; one device shares nothing."""
+        """Yield warnings about likely mistakes in the code, after the run.
+
+        `is_alone` says that the run has a single device, which cannot share variables with others.
+        """
         if not is_alone:
             yield from self._shared_variables.warnings()
-        kinds = _classes(devices)
-        yield from misspelt_methods(kinds)
-        yield from find_suspicious_lines(kinds, MessageStub)
+        classes = _distinct_classes(devices)
+        yield from misspelt_methods(classes)
+        yield from find_suspicious_lines(classes, MessageStub)
 
 
-def _classes(devices: list[Device]) -> list[type[Device]]:
-    return [*dict.fromkeys(map(type, devices))]
+def _distinct_classes(devices: list[Device]) -> list[type[Device]]:
+    """Return the classes of some devices, each once, in the order of their first use."""
+    return list(dict.fromkeys(type(device) for device in devices))
 
 
 @calls_program
 def print_device_result(device: Device, port: Port | None, findings: Diagnostics) -> None:
-    """Call `print_device_result` of a device, and report its error."""
+    """Call `print_result` of a device.
+
+    Report to `findings` if it fails, or if it returns its result instead of printing it.
+    """
     try:
-        returned: object = device.print_result()  # type: ignore[func-returns-value]
+        result: object = device.print_result()  # type: ignore[func-returns-value]
     except (Exception, Unresponsive, SystemExit) as error:
         if port is None or port.has_started:
             findings.report_error(port, error, "in print_result")
-        else:
+        else:  # not the student's mistake: `run` had no chance to compute a result
             print(f"Device {port.index}: no result, the run ended before it started")
-    else:
-        code = getattr(device.print_result, "__code__", None)
-        if returned is not None and code is not None and "print" not in code.co_names:
-            problem = "print_result returns its result, so nothing is shown"
-            hint = "print the result instead of returning it"
-            findings.warn(make_warning(problem, location_of_function(code), hint))
+        return
+
+    code = getattr(device.print_result, "__code__", None)
+    never_prints = code is not None and "print" not in code.co_names
+    if result is not None and never_prints:
+        problem = "print_result returns its result, so nothing is shown"
+        hint = "print the result instead of returning it"
+        findings.warn(make_warning(problem, location_of_function(code), hint))

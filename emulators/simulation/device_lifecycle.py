@@ -371,7 +371,7 @@ class DeviceLifecycle:
         self._simulation.timing.join_round(port)
 
     def _save_stable_attributes(self, port: Port) -> None:
-        """Copy the stable attributes of a device for its restart, and report those that resist."""
+        """Copy a device's stable attributes for its restart. Report any that cannot be copied."""
         saved_attributes = self._stable_storage[port.index] = {}
         for name in stable_attributes(port.device):
             try:
@@ -414,7 +414,7 @@ def _location_of_run(port: Port) -> SourceLocation | None:
 def stable_attributes(device: Any) -> list[str]:
     """Return the names of the attributes of a device that survive a crash.
 
-    They are those that its class lists in `stable`, and the record of its last request.
+    They are those that its class lists in `stable`, and the counter of its requests.
     """
     declared = getattr(type(device), "stable", ())
     if not isinstance(declared, (list, tuple)):  # the student may use the name for something else

@@ -133,7 +133,7 @@ class Diagnostics:
         details = []
         if raising_line is not None and raising_line != student_line:
             details = [f"in given code, at {raising_line}", f"    {raising_line.source}"]
-        # An error may name the method that it is about, in case it has no line.
+        # The error for a missing `run` names the method that was probably meant to be it.
         method = getattr(error, "method", None)
         when = where if where == IN_CONSTRUCTOR else f"{where} {self.describe_time()}".strip()
         return Failure(

@@ -1,27 +1,29 @@
-"""The mix of a run, as given clients use it: they name their usual choice, and a corner changes it.
+"""Lets the provided clients of a lecture follow the mix of a run, which is its set of corner cases.
 
-In a run without that corner, each function returns the usual choice and draws nothing.
+A client passes its usual choice to a function of this module, and a corner case may change it. In a
+run without that corner case, the function returns the usual choice and draws no random number.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any, TypeVar
+from typing import Any, TypeVar, cast
 
 from emulators.kernel.thread_state import thread_state
 from emulators.kernel.time_units import seconds, ticks
 from emulators.scenarios import corners
 
 _Value = TypeVar("_Value")
-_INSTANTS = ticks(0.5)
-"""Time between the instants at which all clients act, with equal times."""
+_EQUAL_TIMES_INTERVAL = ticks(0.5)
+"""With `equal_times`, all clients act at multiples of this many ticks."""
 
 
 def has(corner: str) -> bool:
     """Return whether the current run has the named corner case. You can also use the name of a
     corner case that you define.
     """
-    options = getattr(thread_state.active[1], "run_options", None)
+    _, emulator, _ = thread_state.active
+    options = getattr(emulator, "run_options", None)  # only a simulation has them
     return options is not None and corner in options.mix
 
 
@@ -40,12 +42,14 @@ def pause(usual: float) -> float:
     With `long_backlog`, most pauses are 0. With `equal_times`, each pause ends at a multiple of
     half a second.
     """
-    if has(corners.LONG_BACKLOG) and _happens(9):
+    if has(corners.LONG_BACKLOG) and _happens(times_in_ten=9):
         return 0.0
     if not has(corners.EQUAL_TIMES):
         return usual
-    now = thread_state.active[0].now
-    return seconds(ticks(usual) + -(now + ticks(usual)) % _INSTANTS)
+    scheduler, _, _ = thread_state.active
+    usual_end = scheduler.now + ticks(usual)
+    to_next_multiple = -usual_end % _EQUAL_TIMES_INTERVAL
+    return seconds(ticks(usual) + to_next_multiple)
 
 
 def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
@@ -55,18 +59,25 @@ def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
     By default, `equal` and `empty` are 1 and 0 for a number, and `"a"` and `""` for a string.
     """
     chosen: Any = usual
-    if has(corners.EMPTY_VALUES) and _happens(4):
+    if has(corners.EMPTY_VALUES) and _happens(times_in_ten=4):
         chosen = type(usual)() if empty is ... else empty
-    elif has(corners.EQUAL_VALUES) and _happens(7):
-        chosen = ("a" if isinstance(usual, str) else 1) if equal is ... else equal
-    result: _Value = chosen
-    return result
+    elif has(corners.EQUAL_VALUES) and _happens(times_in_ten=7):
+        default = "a" if isinstance(usual, str) else 1
+        chosen = default if equal is ... else equal
+    return cast(_Value, chosen)
 
 
 def node(usual: int, among: Sequence[int]) -> int:
     """Return the device to ask. With `one_node`, all clients ask the same device from `among`."""
-    return among[thread_state.active[1].seed % len(among)] if has(corners.ONE_NODE) else usual
+    if not has(corners.ONE_NODE):
+        return usual
+    _, emulator, _ = thread_state.active
+    seed: int = emulator.seed  # the same for all clients, unlike a random draw
+    return among[seed % len(among)]
 
 
-def _happens(of_ten: int) -> bool:
-    return bool(thread_state.active[0].choices.below(10) < of_ten)
+def _happens(times_in_ten: int) -> bool:
+    """Draw from the choices of the current run, and return True in so many cases out of ten."""
+    scheduler, _, _ = thread_state.active
+    drawn: int = scheduler.choices.below(10)
+    return drawn < times_in_ten

@@ -1,6 +1,7 @@
-"""What a simulation needs to show itself in a notebook; `emulators/__init__.py` provides it.
+"""The two functions with which a simulation shows itself in a notebook.
 
-Every start imports this module, so it imports nothing.
+They need `emulators.export`, which this package may not import, so `emulators/__init__.py` assigns
+them. Every start therefore imports this module, which is why it imports nothing itself.
 """
 
 TYPE_CHECKING = False
@@ -10,6 +11,6 @@ if TYPE_CHECKING:
     from emulators.EmulatorStub import EmulatorStub
 
 record: "Callable[[EmulatorStub], None]"
-"""Records the run of a simulation, which is about to begin."""
+"""Starts to record a simulation that is about to run."""
 html: "Callable[[EmulatorStub], str]"
-"""Returns the run of a simulation as HTML for a cell."""
+"""Returns the recorded run of a simulation as HTML for a notebook cell."""

@@ -1,4 +1,9 @@
-"""Observers of a run: tells them of each event, and drops one that fails."""
+"""`Observers`: passes each event of a run to its observers, and drops those that fail.
+
+An observer is any object with methods such as `on_send`, or with `on_event` for all kinds. These
+methods are its listeners. The framework's own observers get events as plain tuples, which are much
+cheaper. All others get named tuples, which are created once for each group of such listeners.
+"""
 
 from __future__ import annotations
 
@@ -21,76 +26,94 @@ from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.suite_time import calls_suite
 
 Listener = Callable[[RawEvent], Any]
-_HANDLERS = [(kind, sys.intern(f"on_{kind}")) for kind in (*EVENT_KINDS, CALL, INTERNAL_ERROR)]
+_METHOD_NAMES = {kind: sys.intern(f"on_{kind}") for kind in (*EVENT_KINDS, CALL, INTERNAL_ERROR)}
+"""The name of the listener for each kind of event."""
 
 
-class _Naming:
-    """Listener that names an event once, for some `listeners` that follow each other."""
+class _NamedEventGroup:
+    """Consecutive `listeners` that need named events. Its `dispatch` takes their place in a list.
 
-    __slots__ = ("_failed", "listeners")
+    `on_error` is called if one of them raises an exception.
+    """
 
-    def __init__(self, failed: Callable[[Listener, RawEvent, Exception], None]) -> None:
+    __slots__ = ("_on_error", "listeners")
+
+    def __init__(self, on_error: Callable[[Listener, RawEvent, Exception], None]) -> None:
         self.listeners: list[Listener] = []
-        self._failed = failed
+        self._on_error = on_error
 
     @calls_suite
     def dispatch(self, raw: RawEvent) -> None:
-        """Tell all of them."""
+        """Convert an event to a named tuple, and pass that to all listeners of the group."""
         event = as_event(raw)
         try:
-            for hear in self.listeners:
-                hear(event)
+            for listener in self.listeners:
+                listener(event)
         except Exception as error:
-            self._failed(hear, event, error)
+            self._on_error(listener, event, error)
 
 
-def _named_by(listener: Listener) -> list[Listener] | None:
-    """Return the listeners behind that of a `_Naming`; None for any other."""
+def _group_of(listener: Listener) -> _NamedEventGroup | None:
+    """Return the group whose `dispatch` method this listener is, or None for any other listener."""
     owner = getattr(listener, "__self__", None)
-    return owner.listeners if isinstance(owner, _Naming) else None
+    return owner if isinstance(owner, _NamedEventGroup) else None
+
+
+def _listeners_of(observer: object) -> list[tuple[str, Listener]]:
+    """Return the methods with which an observer listens, each after the kind of event it gets."""
+    listeners = []
+    on_event = getattr(observer, "on_event", None)
+    if on_event is not None:
+        listeners = [(kind, on_event) for kind in EVENT_KINDS]
+    for kind, name in _METHOD_NAMES.items():
+        method = getattr(observer, name, None)
+        if method is not None:
+            listeners.append((kind, method))
+    return listeners
 
 
 class Observers:
-    """The observers of a run, in the order in which they hear of an event.
+    """The observers of a run, in the order in which they are notified of an event.
 
-    `listeners` has their methods by kind of event; ports call those for messages themselves.
-    `on_observer_failure` gets the report of one that fails; `when` returns the time in words.
+    `when()` returns the current time as a phrase. The attributes are:
+
+    - `listeners`: the functions to call, by kind of event. Ports keep the lists for messages and
+      go through them directly, so a list must only be changed in place.
+    - `on_observer_failure`: called with the report when an observer raises an exception.
     """
 
     def __init__(self, scheduler: Scheduler, when: Callable[[], str]) -> None:
         self._scheduler = scheduler
-        self._when = when
+        self._describe_time = when
         self._observers: list[object] = []
-        self.listeners: Listeners = {kind: [] for kind in (*EVENT_KINDS, CALL, INTERNAL_ERROR)}
+        self.listeners: Listeners = {kind: [] for kind in _METHOD_NAMES}
         self.on_observer_failure: Callable[[Failure], None] = lambda failure: None
 
     def __iter__(self) -> Iterator[object]:
         return iter(self._observers)
 
     def add(self, observer: object) -> None:
-        """Add an observer, which hears of every event from now on.
+        """Add an observer, which is notified of every event from now on.
 
-        One of the framework gets plain tuples, unless it `wants_names`.
+        An observer of the framework gets plain tuples, unless it sets `wants_names`.
         """
         self._observers.append(observer)
-        is_raw = is_framework_class(type(observer)) and not getattr(observer, "wants_names", False)
-        of_all = getattr(observer, "on_event", None)
-        methods = [] if of_all is None else [(kind, of_all) for kind in EVENT_KINDS]
-        for kind, name in _HANDLERS:
-            if (method := getattr(observer, name, None)) is not None:
-                methods.append((kind, method))
-        for kind, method in methods:
-            (self.listeners[kind] if is_raw else self._last_named(kind)).append(method)
+        is_internal = is_framework_class(type(observer))
+        wants_names = not is_internal or getattr(observer, "wants_names", False)
+        for kind, listener in _listeners_of(observer):
+            if wants_names:
+                self._last_group(kind).listeners.append(listener)
+            else:
+                self.listeners[kind].append(listener)
 
-    def _last_named(self, kind: str) -> list[Listener]:
-        """Return the list of named listeners with which those of a kind end."""
+    def _last_group(self, kind: str) -> _NamedEventGroup:
+        """Return the group at the end of the listeners of a kind, and add one if there is none."""
         listeners = self.listeners[kind]
-        last = _named_by(listeners[-1]) if listeners else None
-        if last is None:
-            naming = _Naming(self.handle_listener_error)
-            listeners.append(naming.dispatch)
-            last = naming.listeners
-        return last
+        group = _group_of(listeners[-1]) if listeners else None
+        if group is None:
+            group = _NamedEventGroup(self.handle_listener_error)
+            listeners.append(group.dispatch)
+        return group
 
     def clear(self) -> None:
         """Remove all observers, so that their memory is freed at once."""
@@ -99,29 +122,43 @@ class Observers:
             listeners.clear()
 
     def emit(self, kind: str, device: int | None, subject: Any = None) -> None:
-        """Report an event that happens now to all observers."""
-        self._tell(self.listeners[kind], (kind, self._scheduler.now, device, subject))
+        """Notify all observers of an event that happens now."""
+        self._notify(self.listeners[kind], (kind, self._scheduler.now, device, subject))
 
-    def _tell(self, listeners: list[Listener], event: RawEvent) -> None:
+    def _notify(self, listeners: list[Listener], event: RawEvent) -> None:
+        """Pass an event to some listeners. If one fails, the error handler notifies the rest."""
         try:
-            for hear in listeners:
-                hear(event)
+            for listener in listeners:
+                listener(event)
         except Exception as error:
-            self.handle_listener_error(hear, event, error)
+            self.handle_listener_error(listener, event, error)
 
     def handle_listener_error(self, method: Listener, event: RawEvent, error: Exception) -> None:
-        """Report an exception of an observer, whose method is not called again. The run goes on,
-        and the remaining observers hear of the event.
+        """Report and remove a listener that has raised an exception, and notify those after it.
+
+        The run goes on. But if the device is to blame for the exception, it is raised again.
         """
-        failure = observer_failure(method, error, self._when())
+        failure = observer_failure(method, error, self._describe_time())
         if failure is None:
             raise error
-        listeners = next(some for some in self._lists(event[0]) if method in some)
-        remaining = listeners[listeners.index(method) + 1 :]
-        for others in [some for kind in self.listeners for some in self._lists(kind)]:
-            others[:] = [other for other in others if other != method]
+        kind, _, _, _ = event
+        siblings = next(listeners for listeners in self._lists_for(kind) if method in listeners)
+        remaining = siblings[siblings.index(method) + 1 :]
+        self._remove_listener(method)
         self.on_observer_failure(failure)
-        self._tell(remaining, event)
+        self._notify(remaining, event)
 
-    def _lists(self, kind: str) -> list[list[Listener]]:
-        return [self.listeners[kind], *filter(None, map(_named_by, self.listeners[kind]))]
+    def _remove_listener(self, method: Listener) -> None:
+        """Remove a listener for all kinds of events, since `on_event` is registered for each."""
+        for kind in self.listeners:
+            for listeners in self._lists_for(kind):
+                listeners[:] = [listener for listener in listeners if listener != method]
+
+    def _lists_for(self, kind: str) -> list[list[Listener]]:
+        """Return the main list of listeners for a kind of event, and those of its groups."""
+        lists = [self.listeners[kind]]
+        for listener in self.listeners[kind]:
+            group = _group_of(listener)
+            if group is not None:
+                lists.append(group.listeners)
+        return lists

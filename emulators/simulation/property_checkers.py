@@ -1,4 +1,7 @@
-"""The properties of a run, as the simulation knows them: they begin, observe, and judge once."""
+"""The properties of a run, as a simulation knows them: observers that also begin and end.
+
+The properties themselves are in `emulators.properties`, which lies above this package.
+"""
 
 from __future__ import annotations
 
@@ -9,23 +12,23 @@ from emulators.simulation.observers import Observers
 
 if TYPE_CHECKING:
 
-    class _Ended(Protocol):
+    class _FinishedRun(Protocol):
         """What `PropertyCheckers` needs of a run that is over."""
 
         @property
         def stopped_by(self) -> str: ...
 
 
-RunT = TypeVar("RunT", bound="_Ended", contravariant=True)  # noqa: PLC0105
-"""The class of run that a property or an adversary is written for."""
+RunT = TypeVar("RunT", bound="_FinishedRun", contravariant=True)  # noqa: PLC0105
+"""The class of run that a property is written for."""
 
-_UNJUDGED = ("interrupted", "departed", "fault")
-"""Ends of a run that say nothing about its program: Ctrl-C, a departure from its recording, a fault
-of ours."""
+_INCONCLUSIVE_STOPS = ("interrupted", "departed", "fault")
+"""Reasons to stop that say nothing about the program: Ctrl-C, a replay that departs from its
+recording, and a bug in the framework."""
 
 
 class PropertyChecker(Protocol[RunT]):
-    """Interface of a property: an observer that is also called at the start and end of a run."""
+    """The interface of a property: an observer that is also called before and after a run."""
 
     name: str
 
@@ -34,7 +37,7 @@ class PropertyChecker(Protocol[RunT]):
         """The first violation of the property, or None."""
 
     def attach_to(self, run: RunT) -> PropertyChecker[RunT]:
-        """Return what is to be told of a run in the place of this property."""
+        """Return the object that observes `run` on behalf of this property."""
 
     def begin(self, number_of_devices: int) -> None:
         """Prepare for a run with this number of devices."""
@@ -44,25 +47,35 @@ class PropertyChecker(Protocol[RunT]):
 
 
 def declared_faulty_devices(judges: Iterable[object]) -> set[int]:
-    """Return the devices that some properties take for `faulty` before their run begins."""
-    known = (getattr(getattr(judge, "checker", judge), "faulty", None) for judge in judges)
-    return {index for faulty in known if isinstance(faulty, set) for index in faulty}
+    """Return the devices that the properties in `judges` list as `faulty` before the run begins."""
+    indices: list[int] = []
+    for candidate in judges:
+        checker = getattr(candidate, "checker", candidate)  # a property may wrap another one
+        faulty = getattr(checker, "faulty", None)
+        if isinstance(faulty, set):
+            indices.extend(faulty)
+    return set(indices)
 
 
 class PropertyCheckers(Generic[RunT]):
-    """The properties of one run, which become its observers."""
+    """The properties of one run. It begins each of `judges`, and adds it to the `observers`."""
 
     def __init__(
         self, judges: Iterable[PropertyChecker[RunT]], observers: Observers, number_of_devices: int
     ) -> None:
-        self._waiting = list(judges)
-        for judge in self._waiting:
-            judge.begin(number_of_devices)
-            observers.add(judge)
+        self._pending = list(judges)
+        for checker in self._pending:
+            checker.begin(number_of_devices)
+            observers.add(checker)
 
     def end(self, run: RunT) -> None:
-        """Let all check, once, what can only be decided when the run is over."""
-        if run.stopped_by not in _UNJUDGED:
-            judges, self._waiting = self._waiting, []
-            for judge in judges:
-                judge.end(run)
+        """Let each property check what can only be decided when the run is over.
+
+        This happens at most once, and not for a run whose end says nothing about the program.
+        """
+        if run.stopped_by in _INCONCLUSIVE_STOPS:
+            return
+        checkers = self._pending
+        self._pending = []
+        for checker in checkers:
+            checker.end(run)

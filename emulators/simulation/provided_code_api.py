@@ -1,4 +1,4 @@
-"""What the given code of a lecture may ask of the run of a device, beside what its medium does."""
+"""What the provided code of a lecture may ask of a device's run, beyond what its medium offers."""
 
 from emulators.Device import Device
 from emulators.simulation.simulation import Simulation

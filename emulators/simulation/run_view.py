@@ -1,4 +1,4 @@
-"""View of a run: what a property or an adversary may read of a simulation."""
+"""`RunView`: the part of a simulation that a property or an adversary may read."""
 
 from __future__ import annotations
 

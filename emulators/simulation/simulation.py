@@ -230,7 +230,7 @@ class Simulation(EmulatorStub):
         """Create the parts that cause faults, but only those that this run needs."""
         self.fault_injector: FaultInjector | None = None
         self.attack_injector: AttackInjector | None = None
-        if network:  # a reliable network is false
+        if network:  # a `Network` without faults or topology counts as False
             self.fault_injector = FaultInjector(self, network, len(self._ids))
         if self._adversary is not None or attack is not None:
             self._create_attack_injector(attack)
@@ -663,7 +663,7 @@ class Simulation(EmulatorStub):
     def draw(self, count: int) -> int:
         """Return a random integer from 0 to `count` - 1."""
         self.check_thread()
-        self.scheduler.input_count += 1  # so the deadlock detector knows that it may act anew
+        self.scheduler.input_count += 1  # a device that draws may not be repeating itself
         return self.timing.draw(count)
 
     def finds_work(self) -> bool:

@@ -1,7 +1,9 @@
-"""Simulation in single steps, between which a person acts.
+"""`SteppingEmulator`: a simulation in single steps, between which the user can act.
 
-A person can pick the next message, cause every fault that a story can, and exchange the timing: a
-synchronous run goes on as an asynchronous one, and back.
+The user can pick the next message, cause every fault that a story can, and swap the timing model:
+a synchronous run goes on as an asynchronous one, and back. The emulator counts the steps and hands
+each action to a part: `MessagePicker` for picks, `Interventions` for faults, and `UserActions` for
+requests, timeouts and live runs.
 """
 
 from __future__ import annotations
@@ -9,17 +11,16 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 from functools import cached_property
-from heapq import heapify
 from math import inf
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
 from emulators.events.envelopes import Envelope
 from emulators.events.model import RawEvent
-from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND, ticks
+from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
+from emulators.simulation.message_picker import MessagePicker
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming
@@ -32,12 +33,10 @@ if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.simulation.live.live_run import LiveRun
     from emulators.simulation.live.user_actions import UserActions
 
-_MOST_HELD = 10_000
-_LONGEST_HELD = 20 * ROUND
-"""How often, and for how long, others are held back for a device that was sent a picked message."""
-_OF_PERSON = ("request", "timeout", "live", "end")
-_HARMLESS = ("pick", "delay", "swap", "cue", "request")
-"""After any other action, a program is not blamed for polling for ever."""
+_USER_ACTION_KINDS = ("request", "timeout", "live", "end")
+"""The actions that `UserActions` carries out."""
+_HARMLESS_ACTION_KINDS = ("pick", "delay", "swap", "cue", "request")
+"""After any other action, a program is not blamed for polling forever."""
 
 
 @dataclass(frozen=True)
@@ -55,10 +54,11 @@ class PendingMessage:
 
 
 class _SentMessages:
-    """Observer that keeps each message in its last form, so that a person can repeat it."""
+    """An observer that keeps every version of every message, so that the user can repeat one."""
 
     def __init__(self) -> None:
         self.events: list[RawEvent] = []
+        # The list's own method is the listener, which saves a Python call for each message.
         self.on_send = self.on_duplicate = self.on_corrupt = self.events.append
 
 
@@ -91,191 +91,37 @@ class SteppingEmulator(Simulation):
         steps: int | None = None,
         **options: Any,
     ) -> None:
-        self.most_steps = float("inf") if steps is None else steps
+        # This comes before `super().__init__`, in which a device's constructor may make steps.
+        self.most_steps = inf if steps is None else steps
         self.detects_deadlock = timing is None
         self.steps = 0
-        self.target: float = float("inf")
-        self.stop_condition: Callable[[], bool] | None = None
+        self.target: float = inf  # the step at which the scheduler is interrupted next
+        self.stop_condition: Callable[[], bool] | None = None  # checked after each step
         self.before_planned: Callable[[Action], object] = lambda action: None
-        self.ended = self.has_operations = False
-        self._picked_for: Port | None = None
-        self._held = 0
-        self._held_until = 0
+        self.ended = False
+        self.has_operations = False
         self._planned = sorted(actions, key=lambda action: action.step)
-        self._started = False
+        self._has_started = False
         self._user_actions: UserActions | None = None
-        self._open_operations: set[int] = set()
-        self._sent = _SentMessages()
-        options["observers"] = [*options.get("observers", ()), self._sent]
+        self._open_operations: set[int] = set()  # the devices that are in an operation
+        self._sent_messages = _SentMessages()
+        options["observers"] = [*options.get("observers", ()), self._sent_messages]
 
-        def at_first(run: Simulation) -> Timing:
-            self._events = EventTiming(run, latency) if timing is None else timing(run)
-            self._rounds = RoundTiming(run)
-            self._rounds.on_round_started = self._bring_picked_forward
-            return self._rounds if synchronous else self._events
+        def create_timings(run: Simulation) -> Timing:
+            """Create both timing models, so that they can be swapped, and return the first."""
+            self._event_timing = EventTiming(run, latency) if timing is None else timing(run)
+            self._round_timing = RoundTiming(run)
+            self._picker = MessagePicker(run, self._round_timing)
+            return self._round_timing if synchronous else self._event_timing
 
-        super().__init__(number_of_devices, kind, timing=at_first, **options)
+        super().__init__(number_of_devices, kind, timing=create_timings, **options)
 
     @property
     def synchronous(self) -> bool:
         """Whether the run is synchronous now."""
         return self.timing.in_rounds
 
-    @property
-    def _live_run(self) -> LiveRun | None:
-        return None if self._user_actions is None else self._user_actions.live_run
-
-    @property
-    def is_idle(self) -> bool:
-        """Whether the present step is one at which a live run has stopped for the person."""
-        return self._live_run is not None and self._live_run.last_idle_step == self.steps
-
-    @property
-    def is_waiting(self) -> bool:
-        """Whether nothing can happen in a live run until the person acts."""
-        return self._live_run is not None and self._live_run.is_waiting
-
-    @property
-    def awaits_effect(self) -> bool:
-        """Whether a request or a timeout of the person has yet to show."""
-        return self._user_actions is not None and self._user_actions.awaits_effect
-
-    def open_requests(self) -> list[tuple[int, str]]:
-        """Return each device that has not finished a person's request, with its words."""
-        return [] if self._user_actions is None else self._user_actions.clients.open_requests()
-
-    # -- going on
-
-    def count_step(self, receiver: Port | None) -> None:
-        """Count a step, and stop the run if this was the last step requested."""
-        if self.picked_serial and receiver is self._picked_for:
-            self._unpick(self.picked_serial)
-        self.steps += 1
-        if self.steps >= self.target or (self.stop_condition is not None and self.stop_condition()):
-            self.scheduler.interrupt()
-
-    def advance(self, target: float = float("inf"), *, once: bool = False) -> None:
-        """Run up to step `target`, or to the end.
-
-        A live run stops when it has to wait for the user. Without a target, it also stops when it
-        becomes idle. With `once`, only the planned actions that are due are carried out.
-        """
-        with self.active_run(), self.watchdog:
-            self.scheduler.attach_to_current_greenlet()
-            if not self._started:
-                self._start()
-            self._act_as_planned()
-            while self.steps < target and not (self.ended or once or self.is_waiting):
-                self.target = min(target, self._planned[0].step if self._planned else target)
-                self.scheduler.run()
-                broke = self.scheduler.interrupted
-                if not broke:
-                    self._finish()
-                self._act_as_planned()
-                has_goal = self.stop_condition is None and (target < inf or bool(self._planned))
-                if broke and self.steps < self.target and not (self.is_idle and has_goal):
-                    break
-
-    def _start(self) -> None:
-        if self._started:
-            return
-        self._started = True
-        if self.limits.time is not None:
-            self.scheduler.deadline = ticks(self.limits.time)
-        if self.diagnostics.has_failed:
-            self._finish()
-            return
-        self._begin()
-
-    def _bring_picked_forward(self) -> None:
-        if self._picked_for is not None:
-            self._bring_forward(self._picked_for)
-
-    def _finish(self) -> None:
-        """Mark the run as ended, and report a deadlock if devices still wait."""
-        if self.ended:
-            return
-        self.ended = True
-        hangs = self.detects_deadlock and self.deadlock_detector.is_stuck_at_limit()
-        has_run_dry = not self.scheduler.stop_reason and not self.diagnostics.has_failed
-        if (hangs or has_run_dry) and self.standing:
-            self.deadlock_detector.report()
-
-    def _run(self) -> None:
-        if self.most_steps == inf and self._planned:
-            self.advance(self._planned[-1].step)
-            if self.is_live and not self.ended:  # nobody is there to act
-                self.carry_out("end", 0)
-        self.advance(self.most_steps)
-
-    def close(self) -> None:
-        """End the run and all its threads."""
-        with self.active_run():
-            self.scheduler.attach_to_current_greenlet()
-            self._close()
-        self.watchdog.stop()
-
-    # -- what is in transit
-
-    def waiting(self) -> list[PendingMessage]:
-        """Return the messages in transit, in the same form as `Stepper.waiting`."""
-        now = self.scheduler.now
-        found = [
-            PendingMessage(Envelope(*envelope), self.synchronous or envelope[0] <= now)
-            for port in self.ports.values()
-            for envelope in port.inbox
-        ]
-        late = [envelope for port in self.ports.values() for envelope in port.arriving]
-        held = [] if self.fault_injector is None else self.fault_injector.held_messages()
-        found += [PendingMessage(Envelope(*envelope), False) for envelope in late]
-        found += [PendingMessage(Envelope(*envelope), False, True) for envelope in held]
-        return sorted(found, key=lambda one: (not one.ready, one.envelope.arrives, one.serial))
-
-    # -- what a person does
-
-    def act(self, kind: str, subject: int = 0, **details: Any) -> Action:
-        """Carry out an action, with the same arguments as `Stepper.act`. Raises `UsageError` if the
-        action is not possible.
-        """
-        from emulators.scenarios.actions import Action
-
-        action = Action.create(self.steps, kind, subject, **details)
-        if self.timing.is_scheduled and kind == "pick":
-            action = replace(action, kind="deliver")
-        with self.active_run():
-            self.scheduler.attach_to_current_greenlet()
-            self._start()
-            action = self.user_actions.complete_request(action) if kind == "request" else action
-            self._do(action)
-            self._events.handle_user_action(self.steps)
-        self.is_altered = True
-        return action
-
-    def carry_out(self, kind: str, subject: int) -> None:
-        """Carry out one of `ACTIONS` that a schedule has decided on."""
-        from emulators.scenarios.actions import Action
-
-        self._do(Action(self.steps, kind, subject), is_persons=False)
-
-    def _do(self, action: Action, is_persons: bool = True) -> None:
-        self.is_user_acting = is_persons
-        try:
-            if action.kind in ("pick", "deliver", "swap"):
-                getattr(self, f"_do_{action.kind}")(action.subject)
-            else:
-                doer = self.user_actions if action.kind in _OF_PERSON else self._interventions
-                getattr(doer, action.kind)(action)
-            if action.kind == "end":
-                self._interventions.lift_restrictions()
-        finally:
-            self.is_user_acting = False
-        if (live_run := self._live_run) is not None:
-            self.is_live = live_run.is_active
-            live_run.reset_idle_timer()
-        if action.kind in ("drop", "delay", "hold"):
-            self._unpick(action.subject)
-        if action.kind not in _HARMLESS:
-            self.detects_deadlock = False
+    # -- the parts that are created when they are first needed
 
     @property
     def user_actions(self) -> UserActions:
@@ -288,132 +134,214 @@ class SteppingEmulator(Simulation):
 
     @cached_property
     def _interventions(self) -> Interventions:
+        """The part that carries out the user's faults and cues."""
         from emulators.simulation.faults.interventions import Interventions
 
-        return Interventions(self, self._sent.events, self._reopen)
+        return Interventions(self, self._sent_messages.events, self._reopen)
+
+    # -- live runs
+
+    @property
+    def _live_run(self) -> LiveRun | None:
+        """The part that keeps the run open, or None if the run has never been live."""
+        return None if self._user_actions is None else self._user_actions.live_run
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the current step is one at which a live run has stopped for the user."""
+        return self._live_run is not None and self._live_run.last_idle_step == self.steps
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether nothing can happen in a live run until the user acts."""
+        return self._live_run is not None and self._live_run.is_waiting
+
+    @property
+    def awaits_effect(self) -> bool:
+        """Whether a request or a timeout of the user has yet to take effect."""
+        return self._user_actions is not None and self._user_actions.awaits_effect
+
+    def open_requests(self) -> list[tuple[int, str]]:
+        """Return the user's unfinished requests, each as its device and its description."""
+        return [] if self._user_actions is None else self._user_actions.clients.open_requests()
+
+    # -- running
+
+    def count_step(self, receiver: Port | None) -> None:
+        """Count a step, and interrupt the run at its `target` or its `stop_condition`.
+
+        `receiver` is the port of the device, if the step is the receipt of a message.
+        """
+        if self.picked_serial and receiver is self._picker.port:
+            self._picker.forget(self.picked_serial)
+        self.steps += 1
+        if self.steps >= self.target or (self.stop_condition is not None and self.stop_condition()):
+            self.scheduler.interrupt()
+
+    def advance(self, target: float = float("inf"), *, once: bool = False) -> None:
+        """Run up to step `target`, or to the end.
+
+        A live run stops when it has to wait for the user. Without a target, it also stops when it
+        becomes idle. With `once`, only the planned actions that are due are carried out.
+        """
+        with self.active_run(), self.watchdog:
+            self.scheduler.attach_to_current_greenlet()
+            self._ensure_started()
+            self._perform_due_actions()
+            if once:
+                return
+            while self.steps < target and not self.ended and not self.is_waiting:
+                # A planned action has to be carried out at its exact step, so stop there first.
+                self.target = min(target, self._planned[0].step) if self._planned else target
+                self.scheduler.run()
+                was_interrupted = self.scheduler.interrupted
+                if not was_interrupted:
+                    self._finish()
+                self._perform_due_actions()
+                stopped_early = was_interrupted and self.steps < self.target
+                if stopped_early and not self._skips_idle_step(target):
+                    break
+
+    def _skips_idle_step(self, target: float) -> bool:
+        """Return whether a live run that is idle goes on, toward `target` or a planned action."""
+        has_later_step = target < inf or bool(self._planned)
+        return self.is_idle and has_later_step and self.stop_condition is None
+
+    def _ensure_started(self) -> None:
+        """Start the run on the first call. If a constructor has failed, it ends at once."""
+        if self._has_started:
+            return
+        self._has_started = True
+        self._set_deadline()
+        if self.diagnostics.has_failed:
+            self._finish()
+        else:
+            self._begin()
+
+    def _finish(self) -> None:
+        """Mark the run as ended, and report a deadlock if devices still wait."""
+        if self.ended:
+            return
+        self.ended = True
+        is_stuck = self.detects_deadlock and self.deadlock_detector.is_stuck_at_limit()
+        ran_out_of_work = not self.scheduler.stop_reason and not self.diagnostics.has_failed
+        if (is_stuck or ran_out_of_work) and self.standing:
+            self.deadlock_detector.report()
 
     def _reopen(self) -> None:
+        """Let a run go on that had stopped only because all its devices had ended."""
         if self.scheduler.stop_reason == "ended":
-            self.scheduler.stop_reason, self.ended = "", False
+            self.scheduler.stop_reason = ""
+            self.ended = False
+
+    def _run(self) -> None:
+        """Advance to the end, or to the step limit, with the planned actions but without a user."""
+        if self.most_steps == inf and self._planned:
+            self.advance(self._planned[-1].step)
+            if self.is_live and not self.ended:  # it would wait for the user forever
+                self.carry_out("end", 0)
+        self.advance(self.most_steps)
+
+    def close(self) -> None:
+        """End the run and all its threads."""
+        with self.active_run():
+            self.scheduler.attach_to_current_greenlet()
+            self._close()
+        self.watchdog.stop()
+
+    def waiting(self) -> list[PendingMessage]:
+        """Return the messages in transit, in the same form as `Stepper.waiting`."""
+        pending = []
+        for port in self.ports.values():
+            for raw in port.inbox:
+                envelope = Envelope(*raw)
+                has_arrived = self.synchronous or envelope.arrives <= self.scheduler.now
+                pending.append(PendingMessage(envelope, ready=has_arrived))
+            pending += [PendingMessage(Envelope(*raw), ready=False) for raw in port.arriving]
+        for raw in self.transport.held_messages():
+            pending.append(PendingMessage(Envelope(*raw), ready=False, is_held=True))
+        pending.sort(
+            key=lambda message: (not message.ready, message.envelope.arrives, message.serial)
+        )
+        return pending
+
+    # -- actions
+
+    def act(self, kind: str, subject: int = 0, **details: Any) -> Action:
+        """Carry out an action, with the same arguments as `Stepper.act`. Raises `UsageError` if the
+        action is not possible.
+        """
+        from emulators.scenarios.actions import Action
+
+        action = Action.create(self.steps, kind, subject, **details)
+        if self.timing.is_scheduled and kind == "pick":
+            action = replace(action, kind="deliver")  # what a pick is called under a schedule
+        with self.active_run():
+            self.scheduler.attach_to_current_greenlet()
+            self._ensure_started()
+            if kind == "request":
+                action = self.user_actions.complete_request(action)
+            self._perform(action)
+            self._event_timing.handle_user_action(self.steps)
+        self.is_altered = True
+        return action
+
+    def carry_out(self, kind: str, subject: int) -> None:
+        """Carry out an action that the run itself has decided on, such as a fault of a schedule."""
+        from emulators.scenarios.actions import Action
+
+        self._perform(Action(self.steps, kind, subject), is_by_user=False)
 
     def forget_plans(self) -> None:
-        """Cancel the recorded actions that were still to come."""
+        """Cancel the planned actions that were still to come."""
         self._planned.clear()
 
-    def _act_as_planned(self) -> None:
+    def _perform_due_actions(self) -> None:
+        """Carry out the planned actions whose step has been reached."""
         while self._planned and self._planned[0].step <= self.steps:
             action = self._planned.pop(0)
             self.before_planned(action)
-            self._do(action)
-            self._events.handle_user_action(self.steps)
+            self._perform(action)
+            self._event_timing.handle_user_action(self.steps)
 
-    def _do_pick(self, serial: int) -> None:
-        """Choose the message that is received next."""
-        port, envelope = self._interventions.take_message(serial)
-        self.observers.emit("pick", envelope[3], envelope)
-        self.picked_serial, self._picked_for, self._held = serial, port, 0
-        self._held_until = self.scheduler.now + _LONGEST_HELD
-        if self.synchronous:
-            in_time = envelope[0] <= self.scheduler.now
-            (port.inbox if in_time else port.arriving).append(envelope)
-            if not in_time and port not in self._rounds.ports_with_mail:
-                self._rounds.ports_with_mail.append(port)
-        else:
-            port.inbox.insert(0, envelope)
-            self._put_first(port)
-            self._hurry(port)
-        self._bring_forward(port)
-        if self.timing.is_scheduled:  # only in recordings of earlier releases: the schedule goes on
-            self._unpick(serial)
+    def _perform(self, action: Action, is_by_user: bool = True) -> None:
+        """Carry out an action, and bring the state of the run in line with it."""
+        self.is_user_acting = is_by_user
+        try:
+            self._dispatch(action)
+        finally:
+            self.is_user_acting = False
 
-    def _do_deliver(self, serial: int) -> None:
-        """Choose the message that is received next, where a schedule decides."""
-        port, place, number = self.transport.locate_message(serial)
-        self.observers.emit("pick", port.index, place[number])
-        self.picked_serial, self._picked_for = serial, port
-        self._held_until = self.scheduler.now + _LONGEST_HELD
+        live_run = self._live_run
+        if live_run is not None:
+            self.is_live = live_run.is_active
+            live_run.reset_idle_timer()
+        if action.kind in ("drop", "delay", "hold"):
+            self._picker.forget(action.subject)  # that message can no longer be the next one
+        if action.kind not in _HARMLESS_ACTION_KINDS:
+            self.detects_deadlock = False
 
-    def preferred(self) -> Port | None:
-        """Return the port of the picked message, unless its device has not asked for long."""
-        if self.scheduler.now > self._held_until:
-            self._unpick(self.picked_serial)
-        return self._picked_for
+    def _dispatch(self, action: Action) -> None:
+        """Hand an action to the part that carries it out.
 
-    def _put_first(self, port: Port) -> None:
-        """Let the picked message be the one that has arrived before all others."""
-        port.inbox[:] = [
-            (-1, *one[1:]) if one[1] == self.picked_serial else one for one in port.inbox
-        ]
-        heapify(port.inbox)
-
-    def _hurry(self, port: Port) -> None:
-        """Wake a device at once if it only waits for time or for a message."""
-        timers = self.scheduler.timers
-        for entry in [entry for entry in timers if entry[2] is port.main_task]:
-            if port.main_task is not None and port.main_task.wait_reason == "":
-                timers.remove(entry)
-                self.scheduler.ready.append(port.main_task)
-        heapify(timers)
-        if port.waiters:
-            port.wake()
-
-    def _bring_forward(self, port: Port) -> None:
-        """Move a device to the front of the queue, so that it runs next."""
-        main = port.main_task
-        for queue in (self.scheduler.ready, self._rounds.waiting_tasks):
-            if main in queue:
-                queue.remove(main)  # type: ignore[arg-type]
-                queue.insert(0, main)  # type: ignore[arg-type]
-
-    def _comes_first(self, port: Port) -> bool:
-        """Whether another device is ready to receive the message that the user chose."""
-        chosen = self._picked_for
-        if chosen is None or chosen is port or chosen.ended:
-            return False
-        return self._has_picked(chosen) and any(
-            isinstance(item, Task) and item.owner is chosen for item in self.scheduler.ready
-        )
-
-    def _has_picked(self, port: Port) -> bool:
-        return any(envelope[1] == self.picked_serial for envelope in port.inbox)
-
-    def must_wait_for_pick(self, port: Port) -> bool:
-        """Whether this device has to wait until another one has received the chosen message.
-
-        A device that does not ask for its message for long does not stop the others for ever.
+        `UserActions` and `Interventions` have one method for each kind, which is named after it.
         """
-        if self.timing.is_scheduled:
-            return False
-        task = self.scheduler.current_task()
-        while task is not None and self.synchronous and self._comes_first(port):
-            self.scheduler.ready.append(task)
-            self.scheduler.suspend()
-        chosen = self._picked_for
-        if chosen is None or (chosen is port and self._has_picked(port)):
-            return False
-        self._held += 1
-        if chosen.ended or self._held > _MOST_HELD or self.scheduler.now > self._held_until:
-            self._unpick(self.picked_serial)
-            return False
-        return True
+        if action.kind == "pick":
+            port, envelope = self._interventions.take_message(action.subject)
+            self._picker.pick(port, envelope)
+        elif action.kind == "deliver":
+            self._picker.pick_under_schedule(action.subject)
+        elif action.kind == "swap":
+            self._swap_timing()
+        elif action.kind in _USER_ACTION_KINDS:
+            getattr(self.user_actions, action.kind)(action)
+        else:
+            getattr(self._interventions, action.kind)(action)
+        if action.kind == "end":
+            self._interventions.lift_restrictions()
 
-    def _unpick(self, serial: int) -> None:
-        if serial == self.picked_serial:
-            self.picked_serial, self._picked_for = 0, None
-
-    def stop_device(self, port: Port) -> None:
-        """Crash a device, and leave its messages in transit, as a schedule does."""
-        self.lifecycle.crash_and_continue(port)
-        self.detects_deadlock = False
-
-    def leave_round(self, port: Port) -> None:
-        """Remove a crashing device from the round, and forget a message chosen for it."""
-        if port is self._picked_for:
-            self._unpick(self.picked_serial)
-        super().leave_round(port)
-
-    def _do_swap(self, subject: int = 0) -> None:
-        """Exchange the timing: messages in transit, and devices that wait, go over into it."""
+    def _swap_timing(self) -> None:
+        """Hand the messages in transit and the waiting devices to the other timing model."""
         if self.timing.is_scheduled:
             raise UsageError("a run found by explore has no clock, and cannot switch to rounds")
         if self.timing.has_own_clocks:
@@ -421,64 +349,119 @@ class SteppingEmulator(Simulation):
                 "each device has its own clock in this run, so it cannot switch to rounds"
             )
         self.observers.emit("swap", None, "async" if self.synchronous else "sync")
-        before = self.timing
-        self.timing = self._events if self.synchronous else self._rounds
+        previous = self.timing
+        self.timing = self._event_timing if self.synchronous else self._round_timing
         self.connect_ports()
-        before.hand_over()
+        previous.hand_over()
         self.timing.take_over()
-        if self._picked_for is not None and not self.synchronous:
-            self._put_first(self._picked_for)
+        if not self.synchronous:
+            self._picker.put_first_in_inbox()
+
+    # -- what ports and timing models ask for
+
+    def preferred(self) -> Port | None:
+        """Return the destination of the picked message, unless the pick has timed out."""
+        return self._picker.preferred_port()
+
+    def must_wait_for_pick(self, port: Port) -> bool:
+        """Return whether a device has to wait until another one has the picked message."""
+        return self._picker.must_wait(port)
+
+    def stop_device(self, port: Port) -> None:
+        """Crash a device for a schedule. Its messages stay in transit."""
+        self.lifecycle.crash_and_continue(port)
+        self.detects_deadlock = False
+
+    def leave_round(self, port: Port) -> None:
+        """Remove a crashing device from the round, and forget a message that was picked for it."""
+        if port is self._picker.port:
+            self._picker.forget(self.picked_serial)
+        super().leave_round(port)
 
     # -- what devices ask for
 
     def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
-        """Wait until a message arrives; a picked one for another device comes first."""
+        """Wait until a message arrives, for at most `timeout` rounds or virtual seconds.
+
+        In steps, a wait of the timing model can end early without a message: because the device is
+        held back for a pick, or because the timing model was swapped. The device must not notice,
+        so the wait is repeated with the time that remains.
+        """
         if self.timing.is_scheduled:
             return super().await_message(index, timeout)
         port = self.ports[index]
-        left = None if timeout is None else self.timing.timeout_in_ticks(timeout)
+        remaining = None if timeout is None else self.timing.timeout_in_ticks(timeout)
         while True:
-            timing, began = self.timing, self.timing.timeout_clock() + port.ticks_ahead
-            message = self._await_once(port, left)
-            passed = timing.timeout_clock() + port.ticks_ahead - began
-            if message is not None or (left is not None and passed >= left):
+            timing = self.timing
+            started_at = timing.timeout_clock() + port.ticks_ahead
+            message = self._await_once(port, remaining)
+            elapsed = timing.timeout_clock() + port.ticks_ahead - started_at
+            if message is not None or (remaining is not None and elapsed >= remaining):
                 return message
-            if timing is self.timing:  # it was held back; or else the timing was exchanged
-                if left is not None and self._has_timed_out_early(port):
+            if timing is self.timing:  # there was no swap
+                if remaining is not None and self._has_timed_out_early(port):
                     return None
-                port.wait_for_next_round()
-            if left is not None:
-                left = max(0, left - (timing.timeout_clock() + port.ticks_ahead - began))
+                port.wait_for_next_round()  # it is held back, so let the others run
+            if remaining is not None:
+                elapsed = timing.timeout_clock() + port.ticks_ahead - started_at
+                remaining = max(0, remaining - elapsed)
 
     def _await_once(self, port: Port, duration: int | None) -> MessageStub | None:
-        port.timeout = (
-            None if duration is None else (self.scheduler.now + port.ticks_ahead, duration)
-        )
+        """Wait under the current timing model, for at most `duration` ticks."""
+        if duration is None:
+            port.timeout = None
+        else:
+            port.timeout = (self.scheduler.now + port.ticks_ahead, duration)
         try:
             return self.timing.await_message(port, duration)
         finally:
             port.timeout = None
 
+    def _has_timed_out_early(self, port: Port) -> bool:
+        """Return whether a wait ended before its time because the device's clock is fast.
+
+        That is the reason unless a message has arrived, which the device was kept from receiving.
+        Such a wait lasts until the next round in a synchronous run, and in recordings of the first
+        three releases.
+        """
+        if self.in_rounds or self.third_release:
+            return False
+        if not port.inbox:
+            return True
+        earliest = Envelope(*port.inbox[0])
+        return earliest.arrives > self.scheduler.now
+
     def now(self) -> float:
-        """Return the time of the running device, which an early timeout has put forward."""
-        owner = self.scheduler.current_owner() if self.in_rounds else None
-        return super().now() + (0 if owner is None else owner.ticks_ahead // ROUND)
+        """Return the round or the virtual time, as the running device sees it.
+
+        An early timeout can put a device some rounds ahead of the others.
+        """
+        port = self.scheduler.current_owner() if self.in_rounds else None
+        rounds_ahead: int = 0 if port is None else port.ticks_ahead // ROUND
+        return super().now() + rounds_ahead
 
     def note(self, index: int, kind: str, subject: Any) -> None:
-        """Record an event of a device. An operation is a step, unless a person has asked for it."""
-        is_requested = False
+        """Record an event of a device, and keep track of the operations that are open."""
+        if kind == "invoke":
+            self._note_invocation(index, subject)
+            return
         if kind in ("respond", "refuse"):
             self._open_operations.discard(index)
-        elif kind == "invoke":
-            if self._user_actions is not None:
-                is_requested = self._user_actions.clients.begins_operation(self.ports[index])
-            self._open_operations.add(index)
-            self.has_operations = True
-        super().note(index, kind, subject.within_step() if is_requested else subject)
-        if kind == "invoke" and self.operation_steps and not is_requested and subject.is_step:
-            self.count_step(None)
+        super().note(index, kind, subject)
 
-    def _has_timed_out_early(self, port: Port) -> bool:
-        """Return whether a wait has ended without a message, as a fast clock lets it."""
-        has_message = bool(port.inbox) and port.inbox[0][0] <= self.scheduler.now
-        return not (has_message or self.in_rounds or self.third_release)
+    def _note_invocation(self, index: int, invocation: Any) -> None:
+        """Record that a client begins an operation, and count that as a step if it is one.
+
+        An operation that the user has requested is not, because the request was the step.
+        """
+        is_requested = False
+        if self._user_actions is not None:
+            is_requested = self._user_actions.clients.begins_operation(self.ports[index])
+        self._open_operations.add(index)
+        self.has_operations = True
+        if is_requested:
+            super().note(index, "invoke", invocation.within_step())
+            return
+        super().note(index, "invoke", invocation)
+        if self.operation_steps and invocation.is_step:
+            self.count_step(None)

@@ -1,0 +1,165 @@
+"""`MessagePicker`: lets the user choose the message that is received next, in a run in steps.
+
+A device receives a message only when its own code asks for one, so a pick cannot simply be carried
+out. Instead, the message is put first, its device is moved to the front of the scheduler's queue,
+and all other devices find their inboxes empty until it has been received. If the device does not
+ask for a long time, the pick is given up, so that the others are not held back forever.
+"""
+
+from __future__ import annotations
+
+from heapq import heapify
+
+from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.kernel.scheduler import Task
+from emulators.kernel.time_units import ROUND
+from emulators.simulation.port import Port
+from emulators.simulation.simulation import Simulation
+from emulators.simulation.timing.round_timing import RoundTiming
+
+_MAX_HOLDS = 10_000
+"""How often devices are held back for one pick."""
+_MAX_HOLD_TIME = 20 * ROUND
+"""For how many ticks devices are held back for one pick."""
+_BEFORE_ALL_ARRIVALS = -1
+"""A time of arrival that puts a message first in an inbox."""
+
+
+class MessagePicker:
+    """Keeps the pick of the user until its message is received.
+
+    `port` is the destination of the picked message, or None. The message's serial number is stored
+    in `run.picked_serial`, where ports and timing models look for it on every receipt. `rounds` is
+    the run's synchronous timing model, whether or not it is the current one.
+    """
+
+    def __init__(self, run: Simulation, rounds: RoundTiming) -> None:
+        self._run = run
+        self._rounds = rounds
+        self._scheduler = run.scheduler
+        self.port: Port | None = None
+        self._holds = 0
+        self._deadline = 0
+        rounds.on_round_started = self._run_receiver_first
+
+    # -- making a pick
+
+    def pick(self, port: Port, envelope: RawEnvelope) -> None:
+        """Put a message that was taken out of the network back, as the next one to be received."""
+        run = self._run
+        serial = as_envelope(envelope).serial
+        run.observers.emit("pick", as_envelope(envelope).destination, envelope)
+        self._remember(serial, port)
+        self._holds = 0
+        if run.in_rounds:
+            self._put_back_in_rounds(port, envelope)
+        else:
+            port.inbox.insert(0, envelope)
+            self.put_first_in_inbox()
+            self._wake_early(port)
+        self._run_receiver_first()
+        if run.timing.is_scheduled:  # only in recordings of earlier releases: the schedule goes on
+            self.forget(serial)
+
+    def pick_under_schedule(self, serial: int) -> None:
+        """Pick a message but leave it where it is. The schedule steers toward `preferred_port`."""
+        port, queue, position = self._run.transport.locate_message(serial)
+        self._run.observers.emit("pick", port.index, queue[position])
+        self._remember(serial, port)
+
+    def _remember(self, serial: int, port: Port) -> None:
+        self._run.picked_serial = serial
+        self.port = port
+        self._deadline = self._scheduler.now + _MAX_HOLD_TIME
+
+    def forget(self, serial: int) -> None:
+        """Give up the pick, if it is the message with this serial number."""
+        if serial == self._run.picked_serial:
+            self._run.picked_serial = 0
+            self.port = None
+
+    def _put_back_in_rounds(self, port: Port, envelope: RawEnvelope) -> None:
+        """Return a message to its port. One that has not arrived has to wait for the next round."""
+        if as_envelope(envelope).arrives <= self._scheduler.now:
+            port.inbox.append(envelope)
+            return
+        port.arriving.append(envelope)
+        if port not in self._rounds.ports_with_mail:
+            self._rounds.ports_with_mail.append(port)
+
+    def put_first_in_inbox(self) -> None:
+        """In an asynchronous run, let the picked message, if any, arrive before all others."""
+        if self.port is None:
+            return
+        inbox = self.port.inbox
+        for position, envelope in enumerate(inbox):
+            if as_envelope(envelope).serial == self._run.picked_serial:
+                inbox[position] = (_BEFORE_ALL_ARRIVALS, *envelope[1:])  # all but `arrives` stays
+        heapify(inbox)
+
+    def _wake_early(self, port: Port) -> None:
+        """Wake a device at once if it only waits for time to pass, or for a message."""
+        scheduler = self._scheduler
+        task = port.main_task
+        if task is not None and not task.wait_reason:
+            for time, serial, item in list(scheduler.timers):
+                if item is task:
+                    scheduler.timers.remove((time, serial, item))
+                    scheduler.ready.append(task)
+            heapify(scheduler.timers)
+        port.wake()
+
+    def _run_receiver_first(self) -> None:
+        """Move the device of the picked message to the front of the queue in which it waits."""
+        if self.port is None or self.port.main_task is None:
+            return
+        task = self.port.main_task
+        for queue in (self._scheduler.ready, self._rounds.waiting_tasks):
+            if task in queue:
+                queue.remove(task)
+                queue.insert(0, task)
+
+    # -- holding the others back
+
+    def preferred_port(self) -> Port | None:
+        """Return the destination of the picked message, unless the pick has timed out."""
+        if self._scheduler.now > self._deadline:
+            self.forget(self._run.picked_serial)
+        return self.port
+
+    def must_wait(self, port: Port) -> bool:
+        """Return whether a device that asks for a message has to go without, because of the pick.
+
+        In a synchronous run, the device first yields to the receiver if that is ready to run.
+        """
+        run = self._run
+        scheduler = self._scheduler
+        if run.timing.is_scheduled:
+            return False
+        task = scheduler.current_task()
+        while task is not None and run.in_rounds and self._is_other_receiver_ready(port):
+            scheduler.ready.append(task)
+            scheduler.suspend()
+
+        receiver = self.port
+        if receiver is None or (receiver is port and self._has_picked_message(port)):
+            return False
+        self._holds += 1
+        if receiver.ended or self._holds > _MAX_HOLDS or scheduler.now > self._deadline:
+            self.forget(run.picked_serial)
+            return False
+        return True
+
+    def _is_other_receiver_ready(self, port: Port) -> bool:
+        """Return whether a device other than that of `port` could take the picked message now."""
+        receiver = self.port
+        if receiver is None or receiver is port or receiver.ended:
+            return False
+        if not self._has_picked_message(receiver):
+            return False
+        ready = self._scheduler.ready
+        return any(isinstance(item, Task) and item.owner is receiver for item in ready)
+
+    def _has_picked_message(self, port: Port) -> bool:
+        serial = self._run.picked_serial
+        return any(as_envelope(envelope).serial == serial for envelope in port.inbox)
