@@ -238,7 +238,7 @@ def _reported(made: RealRun) -> str:
 
 def _here(request: RunRequest, config: RunConfig) -> tuple[RunConfig, LocalDevice | None]:
     """Return the configuration, and the device that ``--hosts`` and ``--index`` name, or None."""
-    from emulators.processes.rendezvous import Hosts
+    from emulators.processes.hosts import Hosts
     from emulators.runs.run_in_processes import LocalDevice
 
     if request.hosts is None or request.index is None:

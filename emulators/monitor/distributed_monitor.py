@@ -17,7 +17,7 @@ from time import monotonic
 from types import TracebackType
 from typing import Generic, Protocol, TypeVar
 
-from emulators.monitor.lost_token_recovery import (
+from emulators.monitor.protocol_actions import (
     DoneAction,
     EnterAction,
     Note,

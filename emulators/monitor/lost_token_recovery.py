@@ -21,11 +21,11 @@ is newer than all that is known here.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from math import inf
 from typing import Protocol
 
+from emulators.monitor.membership import Membership
 from emulators.monitor.mutual_exclusion_messages import (
     MAX_FIELD_VALUE,
     ControlFrame,
@@ -35,6 +35,9 @@ from emulators.monitor.mutual_exclusion_messages import (
     TokenCopy,
     TokenState,
 )
+
+# The solution of lecture 14 imports Note, Send and Timing from this module.
+from emulators.monitor.protocol_actions import Note, ProtocolAction, Send, Timing  # noqa: F401
 
 _EPOCH = 20
 
@@ -301,235 +304,3 @@ class TokenRecovery:
         """Continue with the token of this process in a new epoch."""
         if self._protocol.holds and self.is_pending:
             self._begin_epoch(self._protocol.newest, now, is_new=False)
-
-
-@dataclass
-class PeerState:
-    """State of another process as this one knows it.
-
-    `deaf`: frames may not reach it yet.
-    """
-
-    not_subscribed: bool = False
-    last_heard: float | None = None
-    incarnation: int | None = None
-    is_dead: bool = False
-    has_left: bool = False
-
-    @property
-    def uses_this_library(self) -> bool:
-        """Whether the process uses this implementation, not another one."""
-        return self.incarnation is not None
-
-
-class Membership:
-    """Table of the other processes in the group: which are alive, silent or gone.
-
-    `detection` seconds without a sign make one silent. `presume` seconds make it gone; None never.
-    """
-
-    def __init__(
-        self, me: int, number: int, detection: float, presume: float | None, deaf: bool = False
-    ) -> None:
-        self._all = {index: PeerState(deaf) for index in range(number) if index != me}
-        self._detection = detection
-        self._presume = presume
-
-    def __getitem__(self, index: int) -> PeerState:
-        return self._all[index]
-
-    def __iter__(self) -> Iterator[int]:
-        return iter(self._all)
-
-    def mark_heard(self, index: int, now: float) -> None:
-        """Note that a frame of a process has arrived, so that it is alive."""
-        peer = self._all[index]
-        peer.last_heard, peer.is_dead = now, peer.has_left
-
-    def update_incarnation(self, index: int, incarnation: int) -> bool:
-        """Note that a process has started again; return whether its earlier life has ended."""
-        peer = self._all[index]
-        before, peer.incarnation = peer.incarnation, incarnation
-        if before is None or before == incarnation:
-            return False
-        peer.is_dead = peer.has_left = False
-        return True
-
-    def mark_left(self, index: int) -> None:
-        """Note that a process has left the group for ever."""
-        self._all[index].is_dead = self._all[index].has_left = True
-
-    def presume_silent_dead(self, now: float) -> list[int]:
-        """Return the processes that are taken for crashed after a long silence."""
-        found = []
-        for index, peer in self._all.items():
-            silence = 0.0 if peer.last_heard is None else now - peer.last_heard
-            if self._presume is not None and not peer.is_dead and silence > self._presume:
-                peer.is_dead = True
-                found.append(index)
-        return found
-
-    def all_answered(self) -> bool:
-        """Return whether all processes have answered and use this implementation."""
-        return all(peer.uses_this_library for peer in self._all.values())
-
-    def members(self) -> list[int]:
-        """Return the processes of this implementation that are not gone."""
-        return [
-            index
-            for index, peer in self._all.items()
-            if peer.uses_this_library and not peer.is_dead
-        ]
-
-    def alive(self, now: float) -> list[int]:
-        """Return the members that were heard lately."""
-        return [index for index in self.members() if self._audible(index, now)]
-
-    def silent_since(self, index: int | None) -> float:
-        """Return when one of ours was last heard; infinity for any other, and for this process."""
-        peer = None if index is None else self._all.get(index)
-        return (
-            inf
-            if peer is None or not peer.uses_this_library or peer.last_heard is None
-            else peer.last_heard
-        )
-
-    def _audible(self, index: int, now: float) -> bool:
-        heard = self._all[index].last_heard
-        return heard is not None and now - heard <= self._detection
-
-    def may_receive_token(self, index: int, now: float) -> bool:
-        """Return whether it is safe to send the token to a process."""
-        peer = self._all[index]
-        return not peer.is_dead and (
-            self._audible(index, now) if peer.uses_this_library else not peer.not_subscribed
-        )
-
-    def is_foreign(self, index: int) -> bool:
-        """Return whether a process of another implementation is connected."""
-        peer = self._all.get(index, PeerState())
-        return peer.last_heard is not None and not peer.uses_this_library and not peer.is_dead
-
-
-@dataclass
-class _Commit:
-    """A change of the shared state that waits for copies on other processes."""
-
-    ticket: Ticket
-    number: int
-    at: float
-
-
-class PendingCommits:
-    """Changes of one process, until a majority of the members has a copy."""
-
-    def __init__(self) -> None:
-        self._open: list[_Commit] = []
-        self._copies: dict[int, int] = {}  # member -> our entry in LN of its copy
-
-    def __bool__(self) -> bool:
-        return bool(self._open)
-
-    def add(self, ticket: Ticket, number: int, now: float) -> None:
-        """Add a change that waits for copies."""
-        self._open.append(_Commit(ticket, number, now))
-
-    def record_acknowledgement(self, index: int, number: int) -> None:
-        """Note that a process has a copy of all changes up to a number."""
-        self._copies[index] = max(number, self._copies.get(index, 0))
-
-    def forget(self, index: int) -> None:
-        """Forget the copies of a process that has ended."""
-        self._copies.pop(index, None)
-
-    def pop_replicated(self, members: Collection[int]) -> Iterator[Ticket]:
-        """Remove and return the changes of which a majority has a copy."""
-        while self._open:
-            number = self._open[0].number
-            copies = 1 + sum(self._copies.get(index, -1) >= number for index in members)
-            if copies * 2 <= len(members) + 1:
-                return
-            yield self._open.pop(0).ticket
-
-    def pop_lost(self, number: int) -> Iterator[Ticket]:
-        """Remove and return the changes that a newer token content does not include."""
-        for commit in [one for one in self._open if number < one.number]:
-            self._open.remove(commit)
-            yield commit.ticket
-
-    @property
-    def last_sent_time(self) -> float:
-        """Time at which a copy of the first change was last sent; infinity if there is none."""
-        return self._open[0].at if self._open else inf
-
-    def mark_resent(self, now: float) -> None:
-        """Note that copies of all changes are sent again."""
-        for commit in self._open:
-            commit.at = now
-
-
-@dataclass(eq=False)
-class Ticket:
-    """Request of a thread in this process for exclusive access.
-
-    `rejected_state` is the state with which its predicate was false, and `rejected_at` when that was.
-    """
-
-    rejected_state: bytes | None = None
-    rejected_at: float = 0.0
-    superseded: bool = field(default=False, repr=False)
-
-
-@dataclass(frozen=True)
-class Send:
-    """Action: publish a frame, to one process or to all."""
-
-    frame: bytes
-    to: int | None = None
-
-
-@dataclass(frozen=True)
-class EnterAction:
-    """Action: give a ticket exclusive access to the state."""
-
-    ticket: Ticket
-    state: bytes
-
-
-@dataclass(frozen=True)
-class DoneAction:
-    """Action: report that a change is safe on other processes, or `pop_lost`."""
-
-    ticket: Ticket
-    lost: bool = False
-
-
-@dataclass(frozen=True)
-class Note:
-    """Action: write a line to the log. `warning`: it should not have happened."""
-
-    text: str
-    warning: bool = False
-
-
-ProtocolAction = Send | EnterAction | DoneAction | Note
-
-
-@dataclass(frozen=True)
-class Timing:
-    """Timeouts of the protocol in seconds.
-
-    start       begin after this time though not everybody has answered
-    beat        between two signs of life
-    detection   a process is silent after so long without one, and a token lost
-    repeat      until a frame without an answer is sent again
-    patience    until a predicate is asked again though the state has not changed
-    presume     a process is gone after so long without a sign; None: only if that is certain
-    """
-
-    start: float = 5.0
-    heartbeat: float = 0.5
-    detection: float = 2.0
-    retransmit: float = 0.25
-    predicate_retry: float = 1.0
-    presume: float | None = None

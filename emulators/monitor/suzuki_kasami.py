@@ -20,18 +20,8 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any
 
-from emulators.monitor.lost_token_recovery import (
-    DoneAction,
-    EnterAction,
-    Membership,
-    Note,
-    PendingCommits,
-    ProtocolAction,
-    Send,
-    Ticket,
-    Timing,
-    TokenRecovery,
-)
+from emulators.monitor.lost_token_recovery import TokenRecovery
+from emulators.monitor.membership import Membership
 from emulators.monitor.mutual_exclusion_messages import (
     MAX_FIELD_VALUE,
     ControlFrame,
@@ -53,6 +43,16 @@ from emulators.monitor.mutual_exclusion_messages import (
     encode_control,
     encode_request,
     encode_token,
+)
+from emulators.monitor.pending_commits import PendingCommits
+from emulators.monitor.protocol_actions import (
+    DoneAction,
+    EnterAction,
+    Note,
+    ProtocolAction,
+    Send,
+    Ticket,
+    Timing,
 )
 
 

@@ -18,22 +18,13 @@ from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import seconds
-from emulators.processes.codec import (
-    Codec,
-    FrameTransport,
-    MalformedMessage,
-    MessageFrame,
-    NotSerializable,
-)
+from emulators.processes.codec import Codec, MalformedMessage, NotSerializable
 from emulators.processes.history import DeviceHistory
+from emulators.processes.process_timing import LOST_LATENCY, ProcessTiming
 from emulators.processes.real_time_scheduler import NEVER, RealTimeScheduler
 from emulators.processes.rendezvous import GreetingKind, Rendezvous
-from emulators.processes.separate_memory import (
-    LOST_LATENCY,
-    IsolatedDeviceFactory,
-    ProcessTiming,
-    derive_seed,
-)
+from emulators.processes.separate_memory import IsolatedDeviceFactory, derive_seed
+from emulators.processes.transport import FrameTransport, MessageFrame
 from emulators.scenarios.network import Network, only_clocks
 from emulators.simulation.device_lifecycle import stable_attributes, unstorable_attribute_error
 from emulators.simulation.port import Port

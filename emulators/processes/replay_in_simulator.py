@@ -16,9 +16,10 @@ from emulators.events.model import CALL, RawEvent
 from emulators.kernel.decisions import Decision, InterceptedDecisions, Seeded
 from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
 from emulators.MessageStub import MessageStub
+from emulators.processes.process_timing import LOST_LATENCY, ProcessTiming
 from emulators.processes.real_time_scheduler import NEVER
 from emulators.processes.real_timing import restore_stable_storage
-from emulators.processes.separate_memory import LOST_LATENCY, IsolatedDeviceFactory, ProcessTiming
+from emulators.processes.separate_memory import IsolatedDeviceFactory
 from emulators.scenarios.network import Network, only_clocks
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation

@@ -24,14 +24,10 @@ from emulators.events.log_files import make_log_line
 from emulators.events.model import RawEvent
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import seconds, ticks
-from emulators.processes import child_process as pipes
-from emulators.processes.child_process import (
-    ChildProcess,
-    ReportQueue,
-    launch_device_process,
-    make_socket_folder,
-)
+from emulators.processes import pipe_messages as pipes
+from emulators.processes.child_process import make_socket_folder
 from emulators.processes.separate_memory import derive_seed
+from emulators.processes.supervised_process import ChildProcess, ReportQueue, launch_device_process
 from emulators.scenarios.config_table import DeviceChoice, to_ticks
 from emulators.scenarios.network import Network
 

@@ -20,7 +20,7 @@ from typing import Any
 
 import msgspec
 
-from emulators.processes.codec import MAX_BUFFERED_BYTES, MAX_FRAME_BYTES, SEND_TIMEOUT
+from emulators.processes.transport import MAX_BUFFERED_BYTES, MAX_FRAME_BYTES, SEND_TIMEOUT
 
 _HEAD = 4
 _CHUNK = 1 << 16

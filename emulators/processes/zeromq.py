@@ -21,7 +21,7 @@ from zmq.utils import z85
 
 from emulators.base.errors import UsageError
 from emulators.bootstrap.file_locations import command
-from emulators.processes.codec import MAX_FRAME_BYTES, SEND_TIMEOUT
+from emulators.processes.transport import MAX_FRAME_BYTES, SEND_TIMEOUT
 
 _HEAD = 4
 _MOST_FRAMES = 100_000

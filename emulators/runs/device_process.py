@@ -29,18 +29,18 @@ from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import Limits
-from emulators.processes import child_process as pipes
+from emulators.processes import pipe_messages as pipes
 from emulators.processes.child_process import (
     die_with_parent,
     ignore_interrupts,
     take_standard_input,
     take_standard_output,
 )
-from emulators.processes.codec import FrameTransport
 from emulators.processes.history import DeviceHistory
 from emulators.processes.real_timing import ProcessSetup, RealTiming, first_message_number
 from emulators.processes.rendezvous import Rendezvous
 from emulators.processes.separate_memory import IsolatedDeviceFactory, LoadedExercise, draw_topology
+from emulators.processes.transport import FrameTransport
 from emulators.runs.config import RunConfig
 from emulators.runs.program import load
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT

@@ -39,7 +39,7 @@ def read_recording(path: Path, exercises: Path | None = None) -> Recorded:
     first. Raises `UsageError` for a damaged recording, with the line that is wrong or missing.
     """
     from emulators.events.recording_reader import Recorded
-    from emulators.processes.history import recover_journal
+    from emulators.processes.history_files import recover_journal
     from emulators.runs.release_rules import detect_release_rules
 
     if path.is_file():

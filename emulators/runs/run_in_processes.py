@@ -32,14 +32,10 @@ from emulators.events.text_output import supports_color
 from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
-from emulators.processes import child_process as pipes
-from emulators.processes.history import (
-    GlobalHistory,
-    HistoryJournal,
-    HistoryPart,
-    write_history_part,
-)
-from emulators.processes.rendezvous import Hosts
+from emulators.processes import pipe_messages as pipes
+from emulators.processes.history import GlobalHistory
+from emulators.processes.history_files import HistoryJournal, HistoryPart, write_history_part
+from emulators.processes.hosts import Hosts
 from emulators.processes.separate_memory import derive_seed
 from emulators.processes.supervisor import Supervisor, check_scenario_for_processes, plan_crashes
 from emulators.properties.guard import PropertyGuard

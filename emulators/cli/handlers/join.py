@@ -8,7 +8,8 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.cli.options.parser import confirm, simple_parser
 from emulators.events.recorder import write_recording
-from emulators.processes.history import CORRUPTION_ERRORS, GlobalHistory, join_history_parts
+from emulators.processes.history import GlobalHistory
+from emulators.processes.history_files import CORRUPTION_ERRORS, join_history_parts
 from emulators.runs.prepared_run import open_recording_for_writing
 
 

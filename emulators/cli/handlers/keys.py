@@ -9,7 +9,7 @@ from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
 from emulators.cli.options.parser import confirm, simple_parser
 from emulators.options.values import whole_number
-from emulators.processes.rendezvous import public_key_file, secret_key_file, write_keys
+from emulators.processes.hosts import public_key_file, secret_key_file, write_keys
 
 
 def main(arguments: list[str]) -> int:

@@ -6,7 +6,6 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
-from emulators.monitor.lost_token_recovery import DoneAction, EnterAction, Note, Send, Timing
 from emulators.monitor.mutual_exclusion_messages import (
     CopyAck,
     HeartbeatFrame,
@@ -15,6 +14,7 @@ from emulators.monitor.mutual_exclusion_messages import (
     decode_frame,
     encode_control,
 )
+from emulators.monitor.protocol_actions import DoneAction, EnterAction, Note, Send, Timing
 from emulators.monitor.suzuki_kasami import Protocol
 from tests.framework.monitor.wild import Network, World, packed
 

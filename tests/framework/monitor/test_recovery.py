@@ -4,13 +4,13 @@ import random
 
 import pytest
 
-from emulators.monitor.lost_token_recovery import Note, Timing
 from emulators.monitor.mutual_exclusion_messages import (
     GoodbyeFrame,
     HeartbeatFrame,
     TokenFrame,
     TokenState,
 )
+from emulators.monitor.protocol_actions import Note, Timing
 from emulators.monitor.suzuki_kasami import Protocol
 from tests.framework.monitor.wild import Network, World
 

@@ -11,7 +11,7 @@ import struct
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from emulators.monitor.lost_token_recovery import (
+from emulators.monitor.protocol_actions import (
     DoneAction,
     EnterAction,
     Note,

@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from emulators.processes import child_process, supervisor
+from emulators.processes import pipe_messages, supervised_process, supervisor
 from tests.framework.command_line import FAILURES, refusal, write_exercise
 from tests.framework.processes.real import TALKERS, real, started
 from tests.framework.simulation.test_student_failures import line_of
@@ -172,7 +172,7 @@ def test_an_order_to_a_process_that_has_just_died_does_not_end_the_run(monkeypat
     gone = supervisor.Supervisor._process_ended
 
     def too_late(self, child):
-        child.orders.write(child_process.Ping(0))
+        child.orders.write(pipe_messages.Ping(0))
         gone(self, child)
 
     monkeypatch.setattr(supervisor.Supervisor, "_process_ended", too_late)
@@ -198,10 +198,10 @@ def test_a_crash_that_keeps_no_storage_begins_from_nothing(tmp_path):
 def test_a_process_that_was_held_and_answers_everything_at_once_is_not_taken_for_stuck(
     seconds, stands
 ):
-    child = child_process.ChildProcess(0, 0, process=None, orders=None)
+    child = supervised_process.ChildProcess(0, 0, process=None, orders=None)
     for number in (1, 2):
         child.update(
-            child_process.Pong(number, {}, idle=True, status="", timestamp=number * seconds)
+            pipe_messages.Pong(number, {}, idle=True, status="", timestamp=number * seconds)
         )
     assert child.is_quiescent(2, 0.5) is stands
 

@@ -13,7 +13,8 @@ import pytest
 
 from emulators.events.recording import RecordingHeader
 from emulators.events.recording_reader import Recorded
-from emulators.processes.history import DeviceHistory, GlobalHistory, HistoryJournal, RecordKind
+from emulators.processes.history import DeviceHistory, GlobalHistory, RecordKind
+from emulators.processes.history_files import HistoryJournal
 from emulators.runs.run import open_recording, save_recording
 from tests.framework.command_line import FAILURES, ROOT, command, write_exercise
 from tests.framework.processes.real import TALKERS, real, started

@@ -18,7 +18,7 @@ pytestmark = [
 MAIN = """
 import sys
 from emulators.processes import child_process
-child_process.cores = lambda: 2
+child_process.available_cores = lambda: 2
 from emulators.cli import main
 sys.exit(main.main())
 """
