@@ -8,6 +8,14 @@ from exercises import exercise11 as template
 from tests.running import run
 
 
+@pytest.fixture(autouse=True)
+def empty_ring():
+    """Leave the template's variables as its file sets them; other tests import it, too."""
+    yield
+    template.all_nodes.clear()
+    template.all_routing_data.clear()
+
+
 def owner(ring, address):
     """The pair (index, chord id) that owns an address: no other is nearer, going upwards."""
     circle = 2**template.address_size

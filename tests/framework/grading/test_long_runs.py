@@ -1,6 +1,6 @@
 """A wrong solution costs little: runs that flood, never end or have failed are not done in full."""
 
-import sys
+from contextlib import nullcontext
 
 import pytest
 
@@ -149,7 +149,10 @@ def test_runs_that_end_by_themselves_are_never_cut_however_much_they_send(tmp_pa
 
 
 def test_a_state_that_grows_without_any_event_is_stopped(tmp_path, monkeypatch):
-    monkeypatch.setattr(resource_limits, "MAX_MEMORY_GROWTH", -sys.maxsize)
+    # A negative limit would be reached while the file is loaded, when there is no run to stop.
+    growth = nullcontext(lambda: 1)
+    monkeypatch.setattr("emulators.simulation.watchdog.track_memory_growth", lambda: growth)
+    monkeypatch.setattr(resource_limits, "MAX_MEMORY_GROWTH", 0)
     monkeypatch.setattr(resource_limits, "_LOOK", 1e9)
     asked = submitted(tmp_path, STAYS).runs(types=("async",), devices=(2,), seeds=1, max_time=1e9)
     assert "MB of memory" in failed(asked).happened
