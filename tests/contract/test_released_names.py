@@ -5,6 +5,7 @@ import inspect
 import json
 import lzma
 import textwrap
+from functools import cache
 from importlib import import_module
 from operator import attrgetter
 
@@ -73,12 +74,19 @@ def fields_of(owner):
     """Yield the attributes that a class and its bases declare, or assign to `self`."""
     for base in getattr(owner, "__mro__", ()):
         if base.__module__.startswith(("emulators", "lectures")):
-            [definition] = ast.parse(textwrap.dedent(inspect.getsource(base))).body
-            yield from (n.target.id for n in definition.body if isinstance(n, ast.AnnAssign))
-            for node in ast.walk(definition):
-                is_assigned = isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store)
-                if is_assigned and ast.unparse(node.value) == "self":
-                    yield node.attr
+            yield from fields_in_source(base)
+
+
+@cache
+def fields_in_source(cls):
+    """Return the attributes that the body of one class declares, or assigns to `self`."""
+    [definition] = ast.parse(textwrap.dedent(inspect.getsource(cls))).body
+    fields = {node.target.id for node in definition.body if isinstance(node, ast.AnnAssign)}
+    for node in ast.walk(definition):
+        is_assigned = isinstance(node, ast.Attribute) and isinstance(node.ctx, ast.Store)
+        if is_assigned and ast.unparse(node.value) == "self":
+            fields.add(node.attr)
+    return fields
 
 
 def assert_unchanged(names):

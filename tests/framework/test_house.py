@@ -16,7 +16,7 @@ from tests.untouched import changed
 from tests.windows_lacks import need_rust
 
 ROOT = Path(__file__).resolve().parents[2]
-MACHINE_PATH = re.compile(rb"(?<![\w.~-])/(?:work|root)/")
+MACHINE_PATH = re.compile(rb"/(?<![\w.~-]/)(?:work|root)/")  # quick to search: it begins with "/"
 tomllib = import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
 CONTRACTS = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["tool"]["importlinter"]
 LAYERS = [re.findall(r"\w+", layer) for layer in reversed(CONTRACTS["contracts"][0]["layers"])]
@@ -129,15 +129,18 @@ def test_the_engine_names_no_lecture():
     """Neither a number, nor a file, nor a class that a lecture declares stands in its code."""
     names = {name for lecture in BUILTIN_COURSE.values() for name in lecture.algorithms}
     names |= {*(lecture.file for lecture in BUILTIN_COURSE.values() if lecture.file), "ex9data"}
-    own = "|".join(names - {"Device", "WorkerDevice", "Server", "Store", "Election"})  # plain words
-    named = re.compile(rf"\b({own})\b|(?i:lecture[ =!<>\"_]{{0,5}}(?!42\b)\d)")
+    names -= {"Device", "WorkerDevice", "Server", "Store", "Election"}  # plain words
+    numbered = re.compile(r"lecture[ =!<>\"_]{0,5}(?!42\b)\d")
     files = [*(ROOT / "emulators").rglob("*.py"), *(ROOT / "site" / "src").rglob("*.py")]
-    found = [
-        f"{file.relative_to(ROOT)}: {line.strip()}"
-        for file in files
-        for line in file.read_text("utf-8").splitlines()
-        if file.name not in IMPORT_BY_TABLE and named.search(line)
-    ]
+    found = []
+    for file in files:
+        if file.name not in IMPORT_BY_TABLE:
+            text = file.read_text("utf-8")
+            mentions = [
+                *names.intersection(re.findall(r"\w+", text)),
+                *numbered.findall(text.lower()),
+            ]
+            found += [f"{file.relative_to(ROOT)}: {mention}" for mention in mentions]
     assert not found, "\n".join(found)
 
 

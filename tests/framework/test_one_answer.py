@@ -50,6 +50,14 @@ def program(request, write):  # noqa: F811
     return request.param
 
 
+def run_pytest(*arguments):
+    """Grade with pytest, without the plugins that only the framework's own tests need."""
+    environment = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    return process(
+        "-m", "pytest", "-p", "emulators.pytest_entry", *arguments, environment=environment
+    )
+
+
 def timeless(text):
     return re.sub(r" in [\d.]+ s", "", text)
 
@@ -84,9 +92,7 @@ def test_a_submission_has_one_grade(program, course):  # noqa: F811
     assert do("grade --lecture 42")["verdict"]["text"] == result.summary
 
     suite = course / "tests/lectures/test_lecture42.py"
-    tested = process(
-        "-m", "pytest", "-p", "emulators.pytest_entry", "-rp", suite, "--course", course
-    )
+    tested = run_pytest("-rp", suite, "--course", course)
     assert set(re.findall(r"^PASSED \S+::test_(\w+)", tested.stdout, re.MULTILINE)) == passed(
         outcomes
     )
@@ -150,10 +156,7 @@ def test_pytest_and_a_class_show_the_chain_of_grade(faulty_line, course):  # noq
     assert faulty_line in lines
     suite = course / "tests/lectures/test_lecture42.py"
     options = (f"--course={course}", f"--grading-out={course}", f"--exercises={handed_in}")
-    assert (
-        shown(process("-m", "pytest", "-p", "emulators.pytest_entry", suite, *options).stdout)
-        == lines
-    )
+    assert shown(run_pytest(suite, *options).stdout) == lines
 
     command("grade", "--lecture", 42, "--submissions", "class")
     (page,) = (course / "grades.results").rglob("ada.html")

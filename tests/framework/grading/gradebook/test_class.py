@@ -18,6 +18,7 @@ import pytest
 from emulators.grading.batch import isolated_process
 from emulators.grading.batch.record import Record
 from emulators.grading.downloads.file_names import portable
+from emulators.grading.gradebook import class_results
 from emulators.grading.gradebook.decisions import table_header
 from emulators.grading.suites import suite
 from tests.framework.command_line import ROOT, command, refusal
@@ -57,6 +58,12 @@ def runs(monkeypatch, tmp_path):
     monkeypatch.setattr(isolated_process, "_judged_once", told)
     monkeypatch.chdir(tmp_path)
     return names
+
+
+@pytest.fixture(autouse=True)
+def small_framework(monkeypatch):
+    """Spare each command from hashing all files of the framework, which no test here changes."""
+    monkeypatch.setattr(class_results, "PACKAGE_DIR", Path(class_results.__file__).parent)
 
 
 def hand_in(files):
