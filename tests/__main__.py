@@ -1,8 +1,8 @@
 """`python3 tests`: test the framework in a few minutes; `python3 tests --all`: all of it.
 
-The quick suite leaves out what is marked `slow`, and most cases of what is marked `sampled`.
-`tests/lectures`, which judges submissions, is no part of either. Other arguments go to pytest:
-`python3 tests -k gossip`. Missing tools are installed first.
+The quick tests leave out what is marked `slow` or `content`, and most cases of what is marked
+`sampled`. `tests/lectures`, which judges submissions, is no part of either. Other arguments go to
+pytest: `python3 tests -k gossip`. Missing tools are installed first.
 """
 
 import os
@@ -47,7 +47,7 @@ def main() -> int:
     options += ["-m", "" if "--all" in given else "not slow"]
     status = int(pytest.main([*options, *chosen]))
     if not given:
-        print("Left out: the tests marked slow (more cases, seeds and sizes); --all runs them.")
+        print("Left out: slow tests and most checks of the course's content; --all runs them.")
     solved = changed()
     if solved:
         print(f"Left out, because you have changed them: {', '.join(solved)}")

@@ -1,6 +1,7 @@
-"""Markers that run a test with a sample of its parameters, and leave the rest to a later stage.
+"""Markers that leave a test, or most of its cases, to a later stage of the check.
 
-The samples are fixed, so a stage runs the same cases every time.
+The samples are fixed, so a stage runs the same cases every time. `.ci/run` selects the tests of
+each stage by the markers that are added here.
 """
 
 from collections import Counter
@@ -10,8 +11,11 @@ import pytest
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items):
-    """Mark the cases that are not in a sample as slow or as exhaustive."""
+    """Mark what the quick tests leave out as slow, and what CI leaves out as exhaustive."""
     not_slow = [item for item in items if not item.get_closest_marker("slow")]
+    for item in not_slow:
+        if item.get_closest_marker("content") and not item.get_closest_marker("sampled"):
+            item.add_marker(pytest.mark.slow)
     for item in outside_the_sample(not_slow, "sampled"):
         item.add_marker(pytest.mark.slow)
     for item in outside_the_sample(items, "sampled_in_ci"):

@@ -69,13 +69,13 @@ jobs:
           exercise-runner --lecture 0 --algorithm PingPong --type async --devices 3
 
   slow:
-    name: All slow tests
+    name: All slow tests and checks of the course
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v6
-      - run: sudo bash .ci/run slow exhaustive
+      - run: sudo bash .ci/run slow content exhaustive
 
   same-as-linux:
     name: The same recording and grades under Wine

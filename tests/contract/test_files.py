@@ -127,6 +127,7 @@ def missing(then: Any, now: Any, where: str = "") -> list[str]:
     return [] if isinstance(now, kinds) else [f"{where} = {then!r}"]
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("name", COMMANDS["answers"])
 def test_a_command_answers_as_it_did(name: str, folder: Path, run: Any) -> None:
     line = COMMANDS["answers"][name]

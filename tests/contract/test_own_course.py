@@ -261,6 +261,7 @@ def test_a_link_to_notes_that_stay_behind_gets_a_warning(course):
     )
 
 
+@pytest.mark.slow
 def test_a_class_is_graded(course, tmp_path):
     done, rows = grades(course, hand_in(tmp_path / "handed-in", right=SOLUTION, wrong=WRONG))
     assert (done.status, rows["right"]["points"], rows["wrong"]["points"]) == (0, "3", "0")
@@ -318,6 +319,7 @@ def test_pytest_grades_by_its_suites():
 SUITE, DECLARATION = "tests/lectures/test_lecture42.py", "lectures/lecture42.py"
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("file", "old", "new", "words"),
     [

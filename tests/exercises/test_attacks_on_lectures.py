@@ -7,24 +7,23 @@ from emulators.runs.config import RunConfig
 from emulators.stress.model import models_of
 from emulators.stress.search import stress
 
+pytestmark = pytest.mark.content
+
 
 def attack(lecture, algorithm, folder, runs, **options):
     config = RunConfig(lecture, algorithm, exercises=folder, **options)
     return stress(models_of(config), seed=0, runs=runs, effort=0)
 
 
-@pytest.mark.slow
 def test_a_liar_speaks_out_of_turn(tmp_path):
     mutant = next(found for found in mutants(6) if found.name == "anybody_is_the_king")
     assert attack(6, "King", mutant.write(tmp_path), 60).found
 
 
-@pytest.mark.slow
 def test_who_follows_a_winner_that_crashed_while_it_told_them_is_left_out():
     assert not attack(7, "Bully", SOLUTIONS, 60).found
 
 
-@pytest.mark.slow
 def test_the_channels_of_the_bank_stay_fifo():
     answer = attack(13, "Bank", SOLUTIONS, 30, checks=("fifo",))
     assert answer.tally.faults["delay"]

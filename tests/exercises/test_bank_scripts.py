@@ -6,6 +6,7 @@ import pytest
 
 from tests.running import run
 
+pytestmark = pytest.mark.content
 START = "StartMaster; CreateNode 1 1000; CreateNode 2 500; CreateNode 3 0; "
 KINDS = ["sync", "async"]
 

@@ -15,6 +15,8 @@ from ex9data import make_books
 from ex9data.files import read_counts, read_text, results_folder, text_files, write_counts
 from ex9data.unpack import ARCHIVE, PROJECT, BooksError, ensure_books, read_archive
 
+pytestmark = pytest.mark.content
+
 # Of the archive, as `sha256sum ex9data/books.zip` prints it.
 ARCHIVE_SHA256 = "1d99cf18e8cb42fc81d497452da9fca4db84a9e2c5ec5f6701d12b832cdb7d03"
 
@@ -35,7 +37,6 @@ def archive_of(folder: Path, **texts: str) -> Path:
 # -- making
 
 
-@pytest.mark.slow
 def test_the_generator_writes_the_committed_archive_byte_for_byte(books, tmp_path):
     make_books.write_zip(books, tmp_path / "books.zip")
     assert (tmp_path / "books.zip").read_bytes() == ARCHIVE.read_bytes()
@@ -48,7 +49,6 @@ def test_there_are_20_books_of_about_2_megabytes(books):
     assert ARCHIVE.stat().st_size < 750_000
 
 
-@pytest.mark.slow
 def test_words_come_as_often_as_zipf_says(books):
     text = b" ".join(books.values()).decode("utf-8").lower()
     counts = Counter("".join(c if c.isalpha() else " " for c in text).split())
@@ -90,7 +90,6 @@ def test_a_folder_with_other_files_is_not_touched(tmp_path):
     assert os.listdir(tmp_path) == ["picture.png"]
 
 
-@pytest.mark.slow
 def test_several_processes_may_unpack_at_once(books, tmp_path):
     command = [sys.executable, str(ARCHIVE.with_name("unpack.py")), str(tmp_path / "books")]
     running = [subprocess.Popen(command, stdout=subprocess.DEVNULL) for _ in range(4)]

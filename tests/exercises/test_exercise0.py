@@ -4,6 +4,7 @@ import pytest
 
 from tests.running import run
 
+pytestmark = pytest.mark.content
 KINDS = ("sync", "async")
 SIZES = (2, 3, 4, 10, 50)
 

@@ -8,6 +8,7 @@ from tests.framework.grading.suites import judging
 from tests.running import run
 from tests.solutions.exercise1 import telephone_calls
 
+pytestmark = pytest.mark.content
 KINDS = ("sync", "async")
 SIZES = (2, 3, 50)
 

@@ -6,6 +6,7 @@ from exercises import exercise10 as given
 from lectures.lecture10_blockchain.signatures import is_signed, public_key, sign
 from tests.running import run
 
+pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 
 

@@ -7,6 +7,8 @@ import pytest
 from exercises import exercise11 as template
 from tests.running import run
 
+pytestmark = pytest.mark.content
+
 
 @pytest.fixture(autouse=True)
 def empty_ring():

@@ -7,6 +7,8 @@ import pytest
 from exercises import exercise12 as template
 from tests.running import run
 
+pytestmark = pytest.mark.content
+
 # -- the template: the network
 
 

@@ -8,6 +8,7 @@ from emulators.runs.run import RunConfig, prepared
 from lectures.lecture13_bank.properties import ChannelStates, Conservation, ConsistentCut
 from tests.running import SOLUTIONS, run
 
+pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 
 

@@ -13,6 +13,7 @@ from tests.framework.walking import picture
 from tests.running import SOLUTIONS, run
 from tests.solutions.exercise14 import MonitorDevice
 
+pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 
 
@@ -102,7 +103,6 @@ def verdicts_after(old, new, folder):
     return list(judging(14, folder, names=MONITORS, seeds=2, evidence=False).verdicts())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new"),
     [
@@ -117,14 +117,12 @@ def test_what_the_text_allows_costs_nothing(old, new, tmp_path):
     assert all(verdict.earns for verdict in verdicts), told(verdicts)
 
 
-@pytest.mark.slow
 def test_requests_that_are_sent_twice_break_only_a_rule(tmp_path):
     send = "self.medium.send(template.MonitorRequest(self.index, other, number))"
     verdicts = verdicts_after(send, f"{send}; {send}", tmp_path)
     assert [verdict.only_rule for verdict in verdicts if not verdict.earns] == [True]
 
 
-@pytest.mark.slow
 def test_a_stack_in_the_token_keeps_no_case_from_running(tmp_path):
     outcomes = {verdict.outcome for verdict in verdicts_after("pop(0)", "pop()", tmp_path)}
     assert outcomes == {Outcome.PASSED, Outcome.FAILED}

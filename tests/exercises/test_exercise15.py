@@ -14,6 +14,7 @@ from emulators.scenarios.network import Network
 from exercises.server import Server
 from tests.running import run
 
+pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 BRIEF = {"OPERATIONS_PER_CLIENT": 4}
 
@@ -131,7 +132,6 @@ def test_an_answer_that_is_no_message_is_a_failure_that_names_the_method(servers
     assert "process returned 5, which is no ServerMessage" in result.failures[0].text
 
 
-@pytest.mark.slow
 def test_a_request_that_comes_twice_is_handled_once():
     result = played(level=6, seed=3)
     doubled = [event for event in result.trace if event.kind == "duplicate"]
@@ -211,7 +211,6 @@ def test_a_conflict_violates_the_property(capsys):
 # -- the game
 
 
-@pytest.mark.slow
 def test_the_whole_game_is_one_command(capsys):
     arguments = ["game", "--exercises", "tests/solutions", "--seeds", "1", "--set"]
     assert command_line.main([*arguments, "OPERATIONS_PER_CLIENT=4"]) == 0
@@ -243,7 +242,6 @@ def test_a_game_that_cannot_be_played_is_refused_in_one_line(arguments, text, ca
     assert text in line
 
 
-@pytest.mark.slow
 def test_half_of_the_nodes_with_a_tie_breaker_breaks_only_a_rule(tmp_path):
     with_tie_breaker = "2 * len(answers()) + (self.nodes[0] in answers()) > len(self.nodes)"
     edit = ("len(answers()) >= count", with_tie_breaker)
@@ -253,7 +251,6 @@ def test_half_of_the_nodes_with_a_tie_breaker_breaks_only_a_rule(tmp_path):
     assert (verdict.only_rule, verdict.points) == (True, 2.25)
 
 
-@pytest.mark.slow
 def test_a_leader_may_need_the_values_of_a_majority_to_take_over(tmp_path):
     heartbeat_with_value = (
         "self.send_message(node, AliveMessage())",

@@ -12,6 +12,7 @@ from exercises.exercise16 import coterie_of
 from tests.framework.grading.suites import judging, told
 from tests.running import SOLUTIONS, run
 
+pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 LONG = {"max_rounds": 600, "max_time": 60}
 
@@ -133,7 +134,6 @@ def test_the_log_has_the_deferred_requests_of_each_voter():
         assert last[device.index] == f"deferred: {queue or 'nobody'}"
 
 
-@pytest.mark.slow
 def test_a_channel_that_waits_for_two_acknowledgments_breaks_only_a_rule(tmp_path):
     forget = "self.unanswered.pop(message.number, None)"
     on_the_second = f"""\
@@ -146,7 +146,6 @@ if message.number in self.handled:
     assert [verdict.points for verdict in verdicts] == [1, 0.75, 1.5, 1.5], told(verdicts)
 
 
-@pytest.mark.slow
 def test_a_renamed_constant_of_the_template_costs_nothing(tmp_path):
     template = (EXERCISES / "exercise16.py").read_text(encoding="utf-8")
     solution = (SOLUTIONS / "exercise16.py").read_text(encoding="utf-8")

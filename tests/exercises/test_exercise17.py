@@ -10,6 +10,7 @@ from lectures.lecture17_rpc.picture import PICTURE
 from tests.lectures import test_lecture17
 from tests.running import SOLUTIONS, run
 
+pytestmark = pytest.mark.content
 NUMBER_IS_KEPT = "            self.latest[request.source] = request.number\n"
 
 
@@ -76,7 +77,6 @@ class Forgetful(System):
 """
 
 
-@pytest.mark.slow
 def test_a_server_that_hides_its_results_earns_nothing_for_forgetting(tmp_path):
     text = (SOLUTIONS / "exercise17.py").read_text(encoding="utf-8")
     (tmp_path / "exercise17.py").write_text(text + HIDING_SERVER, encoding="utf-8")

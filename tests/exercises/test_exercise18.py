@@ -19,6 +19,7 @@ from lectures.lecture18_raft.messages import Entry
 from tests.framework.command_line import command
 from tests.running import run
 
+pytestmark = pytest.mark.content
 SPLIT = {"partition": [{"groups": [[0, 3], [1, 2, 4]], "start": "1.7s", "heal": "4.7s"}]}
 
 
@@ -154,7 +155,6 @@ def assert_only_a_rule_is_broken(verdicts):
     assert all(verdict.points >= 0.75 * verdict.case.points for verdict in verdicts)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "reaction", ["pass", "self.medium.send(Vote(self.index, message.source, self.term, False))"]
 )
@@ -173,7 +173,6 @@ def test_sticking_to_a_live_leader_breaks_only_a_rule(reaction, tmp_path):
     )
 
 
-@pytest.mark.slow
 def test_replaying_a_stored_commit_index_breaks_only_a_rule(tmp_path):
     start = "        self.expect_a_leader()\n        while True:"
     replay = """\
@@ -187,7 +186,6 @@ def test_replaying_a_stored_commit_index_breaks_only_a_rule(tmp_path):
     assert_only_a_rule_is_broken(verdicts_on_variant("Recovery", edits, tmp_path))
 
 
-@pytest.mark.slow
 def test_a_deposed_leader_without_a_timer_fails_when_no_other_server_can_win(tmp_path):
     (mutant,) = (mutant for mutant in mutants(18) if mutant.name == "deposed_leader_has_no_timer")
     (case,) = (case for case in suite(18) if case.name == "a_follower_catches_up")

@@ -9,6 +9,7 @@ from emulators.scenarios.network import Network
 from tests.framework.command_line import command
 from tests.running import SOLUTIONS, run
 
+pytestmark = pytest.mark.content
 DOWN = {"crash": [{"device": 0, "at": 3}]}
 UNHEARD = {
     "link": [{"from": 1, "to": 0, "loss": 1}],

@@ -7,6 +7,7 @@ import pytest
 from emulators.runs.run import EXERCISES
 from tests.running import run
 
+pytestmark = pytest.mark.content
 KINDS = ("sync", "async")
 # Long enough for all tables to converge.
 LIMITS = {"sync": {"max_rounds": 60}, "async": {"max_time": 10}}

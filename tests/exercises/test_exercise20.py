@@ -11,6 +11,7 @@ from lectures.lecture20_eventual_consistency.given import TwoPhaseSet, snapshot
 from lectures.lecture20_eventual_consistency.specifications import AddWins, LastWrite, Sum, Update
 from tests.running import SOLUTIONS, run
 
+pytestmark = pytest.mark.content
 CUT_OFF = Network.parse({"partition": [{"groups": [[0], [1, 2]], "heal": "3s"}]})
 
 
@@ -91,7 +92,6 @@ def test_the_value_of_a_node_may_use_what_a_copy_of_it_lacks(tmp_path):
     assert run(20, "Dynamo", "async", 6, exercises=tmp_path, **options).violations == []
 
 
-@pytest.mark.slow
 def test_asking_the_stand_ins_at_once_breaks_only_a_rule(tmp_path):
     (variant,) = (mutant for mutant in mutants(20) if mutant.name == "stand_ins_at_once")
     submission = Submission(20, variant.write(tmp_path), evidence=False)

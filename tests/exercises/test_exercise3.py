@@ -7,6 +7,8 @@ from tests.framework.command_line import command
 from tests.framework.grading.suites import judging
 from tests.running import SOLUTIONS, run
 
+pytestmark = pytest.mark.content
+
 
 def report(tmp_path, algorithm, old, new, kind="async"):
     """What a run prints of the reference with one mistake."""
@@ -48,7 +50,6 @@ def test_clocks_are_set_in_rounds_too(algorithm):
     assert "bounded_error holds" in command(*asked, "--exercises", SOLUTIONS, "--check", "all").out
 
 
-@pytest.mark.slow
 def test_a_client_that_holds_up_the_rounds_is_not_blamed_for_its_clock(tmp_path):
     said = report(tmp_path, "Cristian", "self.pause(", "__import__('time').sleep(", "sync")
     assert "cannot tell" in said

@@ -12,6 +12,7 @@ from emulators.stress.search import stress
 from tests.framework.grading.suites import judging, told
 from tests.running import run
 
+pytestmark = pytest.mark.content
 KINDS = ["sync", "async"]
 
 
@@ -192,14 +193,12 @@ def test_a_device_that_works_in_a_thread_listens_meanwhile(algorithm, kind):
     assert heard_inside(beside) > 0
 
 
-@pytest.mark.slow
 def test_stress_finds_a_ring_whose_heartbeats_go_on_without_a_token(tmp_path):
     (mutant,) = (mutant for mutant in mutants(4) if mutant.name == "lost_token_stays_lost")
     config = RunConfig(4, "HeartbeatTokenRing", exercises=mutant.write(tmp_path))
     assert stress(models_of(config), runs=10, effort=0).found.signature == ("carries_on",)
 
 
-@pytest.mark.slow
 def test_a_ring_that_listens_while_inside_without_a_thread_breaks_only_a_rule(tmp_path):
     start_thread = "        threading.Thread(target=self.work_and_release).start()\n"
     listen_meanwhile = """\

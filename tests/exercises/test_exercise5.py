@@ -33,6 +33,7 @@ from tests.running import run
 from tests.solutions.exercise5 import FifoTOSEQMulticast, ReliableFifoTOSEQMulticast
 from tests.solutions.exercise5 import ISISMulticast as SolvedISISMulticast
 
+pytestmark = pytest.mark.content
 PICTURES = Path(__file__).resolve().parents[2] / "docs/lectures/pictures"
 
 
@@ -290,19 +291,16 @@ def verdicts_on_groups(methods, folder):
     return list(judging(5, folder, names=names, seeds=2, evidence=False).verdicts())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("methods", [SENT_TO_ALL, AS_BYTES], ids=["sent_to_all", "as_bytes"])
 def test_groups_are_judged_by_deliveries_and_not_by_messages(methods, tmp_path):
     verdicts = verdicts_on_groups(methods, tmp_path)
     assert sum(verdict.points for verdict in verdicts) == 3, told(verdicts)
 
 
-@pytest.mark.slow
 def test_a_missing_delivery_is_found_although_contents_travel_as_bytes(tmp_path):
     assert "but device 0 has not" in verdicts_on_groups(DROPS_SOME, tmp_path)[0].happened
 
 
-@pytest.mark.slow
 def test_dropping_late_contents_earns_only_the_points_for_total_order(tmp_path):
     (mutant,) = (mutant for mutant in mutants(5) if mutant.name == "late_ones_are_dropped")
     names = (("FifoTOSEQMulticast", "FifoTOSEQMulticast"),)
@@ -339,7 +337,6 @@ class FifoTOSEQMulticast(TOSEQMulticast):
 """
 
 
-@pytest.mark.slow
 def test_a_batch_that_a_device_passes_to_its_base_class_is_not_a_content(tmp_path):
     next_class = "class FifoOverlapMulticast("
     edits = ((next_class, IN_BATCHES + next_class),)

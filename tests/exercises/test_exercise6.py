@@ -6,6 +6,8 @@ import pytest
 
 from tests.running import run
 
+pytestmark = pytest.mark.content
+
 
 def decisions(result, but=()):
     """What the devices decided, without those that failed on purpose."""

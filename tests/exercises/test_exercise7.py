@@ -10,6 +10,8 @@ from tests.framework.grading.suites import judging, told
 from tests.running import SOLUTIONS, run
 from tests.solutions import exercise7 as solutions
 
+pytestmark = pytest.mark.content
+
 
 def leaders(result):
     return [device._leader for device in result.devices]
@@ -84,7 +86,6 @@ VARIANTS = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("variant", VARIANTS)
 def test_a_safe_variant_breaks_only_rules_and_keeps_three_quarters(variant, tmp_path):
     source = (SOLUTIONS / "exercise7.py").read_text(encoding="utf-8")

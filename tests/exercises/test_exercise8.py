@@ -5,6 +5,7 @@ import pytest
 from exercises import exercise8 as given
 from tests.running import run
 
+pytestmark = pytest.mark.content
 SHORT = {"PATIENCE": 20, "ATTEMPTS": 1}  # the clients give up soon
 
 

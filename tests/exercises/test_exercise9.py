@@ -14,6 +14,7 @@ from ex9data.unpack import PROJECT, ensure_books
 from exercises import exercise9 as template
 from tests.running import run
 
+pytestmark = pytest.mark.content
 NETWORKS = ("sync", "async")
 TEXTS = {  # small books
     "a.txt": "One word, two words: three WORDS!\n",
@@ -70,7 +71,6 @@ def solve(network, devices, partitions, settings, seed=1, **options):
 # -- the promise: every word of every book is counted once
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("network", NETWORKS)
 def test_the_count_over_all_books_equals_an_independent_count(network, tmp_path):
     settings = {"RESULTS_FOLDER": str(tmp_path)}
@@ -86,7 +86,6 @@ def test_the_count_over_all_books_equals_an_independent_count(network, tmp_path)
 # -- what the given parts do
 
 
-@pytest.mark.slow
 def test_the_partition_of_a_word_is_the_same_in_every_process():
     program = (
         "from exercises.exercise9 import MapReduceWorker as W\n"

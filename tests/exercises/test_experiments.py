@@ -9,6 +9,7 @@ from docs.lectures.pictures.draw_experiments import GIVEN, HERE, SOLVED, sweeps
 from emulators.course.catalog import BUILTIN_COURSE
 from tests.framework.command_line import in_one_process
 
+pytestmark = pytest.mark.content
 SWEEPS = sweeps()
 TEXTS = {int(path.stem): path.read_text("utf-8") for path in HERE.parent.glob("[0-9][0-9].md")}
 LAWS = [
@@ -68,7 +69,6 @@ def test_a_sweep_names_its_button_and_stands_in_a_plain_block(number):
     assert all(re.fullmatch(r"python3 .*  # [A-Z].*", line) for line in lines)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("sweep", SWEEPS, ids=lambda sweep: f"{sweep.lecture}-{sweep.plot}")
 def test_the_command_of_a_text_yields_its_measures(sweep):
     options = dict(zip(sweep.words[1::2], sweep.words[2::2], strict=True))
@@ -82,7 +82,6 @@ def test_the_command_of_a_text_yields_its_measures(sweep):
         assert is_meant_to_fail or not row["bad_runs"]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("lecture", "algorithm", "measure"), LAWS)
 def test_a_declared_law_holds(lecture, algorithm, measure):
     solution = (SOLVED / f"exercise{lecture}.py").read_text("utf-8")

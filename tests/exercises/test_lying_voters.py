@@ -1,9 +1,13 @@
 """Liars say 0 or 1 where an honest device names a value, and leave the rest of a message alone."""
 
+import pytest
+
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.byzantine import Pretender, set_payload
 from emulators.scenarios.network import Network
 from tests.running import run
+
+pytestmark = pytest.mark.content
 
 
 class Vote(MessageStub):

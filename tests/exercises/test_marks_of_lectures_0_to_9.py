@@ -9,6 +9,7 @@ from emulators.course.catalog import BUILTIN_COURSE
 from emulators.visualization.marks import marks_of
 from tests.running import run
 
+pytestmark = pytest.mark.content
 ONE_CONTENT = {"settings": {"CONTENTS": 1}, "max_rounds": 30}
 ONE_RECORD = {"settings": {"RECORDS_PER_CLIENT": 1}}
 TWO_BOOKS = {"settings": {"NUMBER_OF_BOOKS": 2}}

@@ -13,6 +13,7 @@ from emulators.runs.run import in_steps
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.marks import marks_of
 
+pytestmark = pytest.mark.content
 SOLUTIONS = Path(__file__).parents[1] / "solutions"
 
 

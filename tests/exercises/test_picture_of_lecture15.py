@@ -19,6 +19,7 @@ from exercises.exercise15 import LEVELS, ClientWriteRequest
 from tests.framework.website.page import ask
 from tests.running import run
 
+pytestmark = pytest.mark.content
 READ = 'todo("find out the value, with the help of the other nodes, and return it")'
 WRITE = 'todo("write the value, here and on other nodes, and return that it is written")'
 OWN_COPY = (
@@ -59,7 +60,6 @@ def values_at(step):
 # -- the picture
 
 
-@pytest.mark.slow
 def test_the_score_falls_to_0_at_the_step_of_the_conflict(program):
     steps = story_of(program(*OWN_COPY)).steps
     conflict = steps[-1].failure.step
@@ -69,13 +69,11 @@ def test_the_score_falls_to_0_at_the_step_of_the_conflict(program):
     assert not any(view.text for view in steps[conflict].devices[4:])
 
 
-@pytest.mark.slow
 def test_a_game_that_is_not_lost_opens_with_its_final_score(program):
     story = story_of(program(*ONLY_READS))
     assert story.steps[story.start].score.points == 89
 
 
-@pytest.mark.slow
 def test_late_steps_of_a_game_have_score_and_values_but_no_state(program, monkeypatch):
     monkeypatch.setattr(run_data, "MOST_SEEN_OF_A_GAME", 5)
     *_, late, end = story_of(program(*OWN_COPY)).steps
@@ -139,7 +137,6 @@ def brief(folder):
     return "--exercises", folder, "--set", "OPERATIONS_PER_CLIENT=3"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("nodes", "tone", "text"),
     [
@@ -154,7 +151,6 @@ def test_a_run_that_has_not_won_is_not_good(program, nodes, tone, text):
     assert (verdict["tone"], verdict["text"][: len(text)]) == (tone, text)
 
 
-@pytest.mark.slow
 def test_a_row_of_the_game_leads_to_its_run(program):
     outcome = outcome_of("game", "--seeds", 2, *brief(program(*OWN_COPY)))
     assert outcome["verdict"]["tone"] == "bad"
@@ -164,7 +160,6 @@ def test_a_row_of_the_game_leads_to_its_run(program):
     assert ask(**row["request"])["verdict"]["text"].startswith("Score 0 of 100. Finished, but")
 
 
-@pytest.mark.slow
 def test_the_game_is_good_only_for_a_register_that_answers(program):
     def verdict(folder):
         return outcome_of("game", "--seeds", 1, "--set", "level=1", *brief(folder))["verdict"]

@@ -1,8 +1,12 @@
 """What a run of a replicated object is worth."""
 
+import pytest
+
 from emulators.events.model import as_event
 from emulators.kernel.time_units import ROUND
 from lectures.lecture15_game.score import Score
+
+pytestmark = pytest.mark.content
 
 
 def scored(*answers):

@@ -182,7 +182,7 @@ WAYS = [
 ]
 
 
-@pytest.mark.sampled(every=6)
+@pytest.mark.sampled(every=18)
 @pytest.mark.parametrize(("file", "name", "how"), WAYS)
 def test_a_constructor_takes_its_parameters_and_makes_the_attributes(cls, published, how):
     for instance, _ in built(cls, constructor(published), how):

@@ -7,7 +7,7 @@ from tests.framework.handout.courses import hand_out
 from tests.framework.type_checkers import CHECKERS, errors
 from tests.untouched import changed, published
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.content
 MESSAGES = """
 from dataclasses import dataclass, field
 

@@ -62,6 +62,7 @@ def timeless(text):
     return re.sub(r" in [\d.]+ s", "", text)
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("name", QUESTIONS)
 def test_a_run_or_a_search_has_one_verdict(program, name):
     options = {"lecture": 42, "algorithm": "Largest", **QUESTIONS[name]}
@@ -77,6 +78,7 @@ def test_a_run_or_a_search_has_one_verdict(program, name):
         assert timeless(outcome["verdict"]["text"]).startswith(timeless(result.summary))
 
 
+@pytest.mark.sampled(every=2)
 def test_a_submission_has_one_grade(program, course):  # noqa: F811
     result = scripts.grade(42, jobs=1)
     outcomes = {name: str(verdict.outcome) for name, verdict in result.cases.items()}
@@ -126,6 +128,7 @@ def replay_in(text):
     return words_of(typed)[2:]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("name", QUESTIONS)
 def test_a_run_or_a_search_has_one_chain(faulty_line, name):
     options = {"lecture": 42, "algorithm": "Largest", "record": "run.jsonl", **QUESTIONS[name]}
@@ -139,6 +142,7 @@ def test_a_run_or_a_search_has_one_chain(faulty_line, name):
     assert numbers(json.loads(command(*replay_in(text), "--json").out)["why"]) == lines
 
 
+@pytest.mark.slow
 def test_a_failed_case_has_one_chain(faulty_line):
     lines = [line.line for line in scripts.grade(42, jobs=1).why.lines]
     graded = ("grade", "--lecture", 42, "--jobs", 1)
@@ -174,6 +178,7 @@ def test_a_run_in_real_processes_has_the_chain_of_its_replay(faulty_line):
     assert scripts.run(replay="run.jsonl", checks="all").why.lines == result.why.lines
 
 
+@pytest.mark.slow
 def test_a_program_that_never_ends_gets_one_answer_from_every_search(tmp_path):
     (file := tmp_path / "counting.py").write_text(COUNTING)
     bounds = {"states": 50, "strategy": "bfs"}

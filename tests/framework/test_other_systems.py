@@ -87,6 +87,7 @@ def test_a_closed_pipe_ends_a_run_without_a_word_with_or_without_sigpipe(before)
 # -- memory
 
 
+@pytest.mark.slow
 def test_growth_is_measured_without_the_files_of_linux(monkeypatch, tmp_path):
     monkeypatch.setattr(memory, "_OF_LINUX", tmp_path / "none")
     with memory.track_memory_growth() as growth:

@@ -15,6 +15,7 @@ import pytest
 from tests.framework.command_line import ROOT, command
 from tests.manual.pages import LECTURE_PAGES, blocks_of, is_part_of, text_of
 
+pytestmark = pytest.mark.content
 _WRITES = ("--record", "--replay", "--save", "--html", "--to", "export")
 _PING_RING = """
 
@@ -28,7 +29,6 @@ class PingRing(PingPong):
 """
 _QUIT = 130
 """The exit status after `quit`, which these tests type after one step."""
-_LONG = [f"docs/lectures/{name}.md" for name in ("04", 15, 16, 17, 18, 19, 20, "teaching")]
 
 
 def commands_of(page):
@@ -68,11 +68,7 @@ def outputs(page, commands, scratch):
                 yield out + err
 
 
-@pytest.mark.sampled(every=6)
-@pytest.mark.parametrize(
-    "page",
-    [pytest.param(page, marks=[pytest.mark.slow] * (page in _LONG)) for page in LECTURE_PAGES],
-)
+@pytest.mark.parametrize("page", LECTURE_PAGES)
 def test_the_commands_of_a_text_run_and_print_what_it_shows(page, scratch):
     commands = [typed for typed in commands_of(page) if "grade" not in typed[0]]
     assert commands
@@ -83,7 +79,6 @@ def test_the_commands_of_a_text_run_and_print_what_it_shows(page, scratch):
         assert any(is_part_of(shown.text, output) for output in printed), shown.place
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("page", LECTURE_PAGES)
 def test_a_text_names_classes_that_are_graded(page, scratch):
     for arguments, status in commands_of(page):
@@ -106,7 +101,6 @@ def solved(tmp_path_factory):
     return folder
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("page", [*filter(other_commands, LECTURE_PAGES)])
 def test_the_other_commands_of_a_text_run_with_the_solutions(page, solved, scratch):
     for arguments in other_commands(page):

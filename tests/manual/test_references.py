@@ -30,7 +30,7 @@ OF_THE_READER = re.compile(r"42|_build")
 FOR_STUDENTS = dict(manual.files_for_students(ROOT))
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=16)
 @pytest.mark.parametrize("page", PAGES)
 def test_the_links_of_a_page_lead_somewhere(page):
     assert broken_links(ROOT / page) == []
@@ -73,6 +73,7 @@ def test_an_address_that_a_release_printed_leads_somewhere_for_students_too(addr
     assert leads_somewhere(FOR_STUDENTS[page], anchor)
 
 
+@pytest.mark.slow
 def test_students_get_every_page_that_their_lectures_and_their_manual_link_to():
     texts = [page for page in LECTURE_PAGES if not page.endswith("teaching.md")]
     pages = [*texts, *(name for name in FOR_STUDENTS if name.endswith(".md"))]

@@ -6,6 +6,7 @@ from emulators.runs.run import RunConfig, prepared
 from tests.exercises.pasting import pasted
 from tests.running import run
 
+pytestmark = pytest.mark.content
 ALL = ("conservation", "consistent_cut", "channel_states")
 FREE = {"BALANCE": 200, "TRANSFERS": 12, "SNAPSHOTS": 4}
 SCRIPT = """StartMaster

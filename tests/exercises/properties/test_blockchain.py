@@ -10,6 +10,8 @@ from exercises.exercise10 import Block, Blockchain
 from lectures.lecture10_blockchain import original
 from tests.framework.properties.histories import asked, device, guilty, verdict
 
+pytestmark = pytest.mark.content
+
 
 class BlockchainMessage(MessageStub):
     """As in lecture 10."""

@@ -5,6 +5,7 @@ import pytest
 from emulators.grading.mutants import mutants
 from tests.running import run
 
+pytestmark = pytest.mark.content
 BOOKS = {"BOOKS_FOLDER": "tests/lectures/books"}
 
 

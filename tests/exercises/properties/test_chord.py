@@ -12,6 +12,8 @@ from emulators.MessageStub import MessageStub
 from lectures.lecture11_chord import original
 from tests.framework.properties.histories import asked, device, event, guilty, reason, verdict
 
+pytestmark = pytest.mark.content
+
 
 class PutMessage(MessageStub):
     """As in lecture 11."""

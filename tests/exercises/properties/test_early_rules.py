@@ -7,6 +7,7 @@ from lectures.lecture03_time.time_service import Answer, Request
 from lectures.lecture07_bully.rules import ElectionRules
 from tests.framework.properties.histories import Letter, asked, reason
 
+pytestmark = pytest.mark.content
 LATER = [("log", 0, "")] * 25
 """Steps in which 2.5 seconds pass."""
 

@@ -8,6 +8,8 @@ from emulators.events.model import as_event
 from emulators.MessageStub import MessageStub
 from tests.framework.properties.histories import asked, device, event, guilty, reason, verdict
 
+pytestmark = pytest.mark.content
+
 
 class AllocateChunkReqMessage(MessageStub):
     """As in lecture 8."""

@@ -7,6 +7,8 @@ from emulators.MessageStub import MessageStub
 from tests.framework.properties.histories import asked, device, guilty, reason, verdict
 from tests.running import run
 
+pytestmark = pytest.mark.content
+
 
 def test_who_lacks_a_secret_is_named_with_it():
     devices = [device(0, _secrets={0, 1, 2}), device(1, _secrets=[0, 1]), device(2, _secrets=())]

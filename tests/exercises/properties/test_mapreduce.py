@@ -9,6 +9,8 @@ from emulators.course.property_registry import available_properties
 from emulators.MessageStub import MessageStub
 from tests.framework.properties.histories import Step, asked, device, verdict
 
+pytestmark = pytest.mark.content
+
 
 class ClientJobStartMessage(MessageStub):
     """As in lecture 9."""

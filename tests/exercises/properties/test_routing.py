@@ -9,6 +9,7 @@ from emulators.MessageStub import MessageStub
 from tests.framework.properties.histories import asked, device, guilty, reason, verdict
 from tests.running import run
 
+pytestmark = pytest.mark.content
 LINE = {0: [1], 1: [0, 2], 2: [1]}
 TABLES = {0: {1: (1, 1), 2: (1, 2)}, 1: {0: (0, 1), 2: (2, 1)}, 2: {1: (1, 1), 0: (1, 2)}}
 

@@ -7,6 +7,7 @@ from emulators.scenarios.network import Network
 from lectures.lecture06_consensus import original_properties as original
 from tests.running import SOLUTIONS, run
 
+pytestmark = pytest.mark.content
 HEARD = "heard = {message.source: message.value for message in self.medium.receive_all()}"
 READS_BACKWARD = """
 class ReadsBackward(given.PAXOS):

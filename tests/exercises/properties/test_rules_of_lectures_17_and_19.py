@@ -5,6 +5,7 @@ import pytest
 from emulators.scenarios.network import Network
 from tests.running import SOLUTIONS, run
 
+pytestmark = pytest.mark.content
 PING = "        self.medium.send(Ping(self.index, SERVER, self.confirmed))\n"
 BACKUP_CRASHES = {"crash": [{"device": 2, "at": "0.1s"}]}
 VOTES_ONCE = ("(message, Prepare)", "(message, Prepare) and not self.has_voted_yes")

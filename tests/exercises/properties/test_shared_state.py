@@ -5,6 +5,8 @@ import pytest
 from exercises.exercise14 import MonitorRequest, MonitorToken
 from tests.framework.properties.histories import asked, guilty, reason
 
+pytestmark = pytest.mark.content
+
 
 def token(kind, sender, to, state=b"", serial=1):
     return (kind, sender, to, serial, {"state": state, "queue": [], "ln": []}, MonitorToken)

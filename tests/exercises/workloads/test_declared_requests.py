@@ -10,6 +10,7 @@ from tests.exercises.workloads import lectures_0_to_12, lectures_13_to_20
 from tests.exercises.workloads.cases import played
 from tests.framework.walking import events
 
+pytestmark = pytest.mark.content
 CASES = [*lectures_0_to_12.CASES, *lectures_13_to_20.CASES]
 
 
@@ -31,6 +32,7 @@ def test_every_declared_request_has_a_case(number):
     assert not untested
 
 
+@pytest.mark.sampled(every=13)
 @pytest.mark.parametrize("case", CASES, ids=str)
 def test_a_request_has_its_effect_keeps_all_promises_and_is_replayed(case, tmp_path):
     with played(case.config(tmp_path), f"live; {case.script}") as run:
@@ -47,6 +49,7 @@ def test_a_request_has_its_effect_keeps_all_promises_and_is_replayed(case, tmp_p
         again.close()
 
 
+@pytest.mark.sampled(every=13)
 @pytest.mark.parametrize("case", CASES, ids=str)
 def test_without_the_request_a_live_run_goes_on_and_lacks_the_effect(case, tmp_path):
     others = [line for line in case.script.split(";") if line.split()[:1] != ["request"]]

@@ -12,6 +12,7 @@ from tests.exercises.workloads.cases import played
 from tests.exercises.workloads.lectures_13_to_20 import logged, results
 from tests.running import SOLUTIONS
 
+pytestmark = pytest.mark.content
 OTHER_STYLES = PROJECT_ROOT / "benchmarks" / "data" / "other_styles"
 BANK, BUFFER, GAME = (13, "Bank", 5), (14, "BoundedBuffer", 3), (15, "ReplicationNetwork", 7)
 SANDERS, CALLS, COMMIT = (16, "Sanders", 4), (17, "ExactlyOnce", 3), (19, "TwoPhaseCommit", 3)

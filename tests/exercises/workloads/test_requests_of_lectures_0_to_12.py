@@ -12,6 +12,7 @@ from tests.exercises.workloads.lectures_0_to_12 import CASES
 from tests.framework.command_line import ROOT
 from tests.untouched import changed
 
+pytestmark = pytest.mark.content
 FIRST = {case.lecture: case for case in reversed(CASES)}
 ORIGINALS = ROOT / "tests" / "framework" / "grading" / "originals"
 

@@ -70,6 +70,7 @@ def test_a_name_that_is_not_offered_cannot_be_imported():
         from emulators.api.lectures import Simulation  # noqa: F401
 
 
+@pytest.mark.slow
 def test_using_a_name_is_no_tampering_but_replacing_one_is():
     textbook = import_module("emulators.api.lectures").textbook
     before = tamper_detection.state()
@@ -109,6 +110,7 @@ def test_manual_and_scaffold_import_only_the_entry_modules():
     assert found == []
 
 
+@pytest.mark.slow
 def test_lectures_and_suites_use_only_what_a_namespace_offers():
     offered = {name: one.__all__ for entry in ENTRIES for name, one in namespaces_of(entry).items()}
     for file, code in texts("lectures/**/*.py", "tests/lectures/*.py").items():
@@ -173,6 +175,7 @@ def test_reading_by_position_is_found(code):
     assert read_by_position(code)
 
 
+@pytest.mark.content
 def test_no_lecture_suite_or_example_reads_an_event_by_position():
     sources = [*texts("lectures/**/*.py", "tests/lectures/*.py").items(), *shown_code()]
     assert [(str(file), line) for file, code in sources for line in read_by_position(code)] == []

@@ -134,6 +134,7 @@ def test_a_damaged_header_is_called_damaged(recordings, which, old, new, tmp_pat
     assert (status, "line 1 is damaged" in err) == (2, True), err
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("depth", [300, 100_000])
 def test_a_line_that_is_nested_too_deeply_is_called_damaged(recordings, depth, tmp_path):
     deep = f'{{"e":"log","t":0,"s":{"[" * depth}{"]" * depth}}}'

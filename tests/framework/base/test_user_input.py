@@ -9,6 +9,7 @@ from tests.framework.command_line import PING, command, refusal
 TEXT = "# größer\n0 1\n1 2\n"
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
 @pytest.mark.parametrize("end", ["\n", "\r\n", "\r"])
 def test_a_text_is_read_whatever_its_encoding_and_line_ends(tmp_path, encoding, end):

@@ -213,7 +213,7 @@ def of_an_older_python(folder):
     library.rename(library.with_name("python3.9"))
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("change", [through_a_zip, of_a_python_that_is_gone, of_an_older_python])
 def test_an_environment_that_no_longer_works_is_mended_and_keeps_its_files(project, change):
     project.start()
@@ -223,6 +223,7 @@ def test_an_environment_that_no_longer_works_is_mended_and_keeps_its_files(proje
     assert (project.venv / "mine.txt").exists()
 
 
+@pytest.mark.slow
 def test_a_setting_that_sends_packages_elsewhere_is_overruled(project, monkeypatch):
     monkeypatch.setenv("PIP_TARGET", "elsewhere")
     assert project.start()[0] == 0
@@ -245,6 +246,7 @@ def test_a_disk_that_may_not_hold_programs_is_named_before_anything_is_installed
         virtualenv._create_venv([], "")
 
 
+@pytest.mark.slow
 def test_a_package_of_another_system_is_one_line(tmp_path):
     (tmp_path / "greenlet").mkdir()
     (tmp_path / "greenlet" / "__init__.py").write_text("from ._greenlet import greenlet")

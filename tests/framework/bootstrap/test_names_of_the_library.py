@@ -39,7 +39,7 @@ def test_a_file_in_the_projects_folder_does_not_hide_pythons_own(checkout, netwo
     assert "a first try" not in done.stdout
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("option", ["-E", "-I"])
 def test_a_run_works_without_pythons_environment_variables(option):
     done = process(option, "exercise_runner.py", *PING)

@@ -283,7 +283,7 @@ def test_a_counterexample_that_cannot_be_saved_is_shown_and_said(tmp_path):
     assert err.startswith("Not saved: /dev/full: ")
 
 
-@pytest.mark.sampled(every=5)
+@pytest.mark.slow
 @needs_full_device
 @pytest.mark.parametrize(
     "options",

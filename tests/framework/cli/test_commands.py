@@ -101,6 +101,7 @@ until round 9 | The run is over: round 9 never held""",
 """What is typed, and parts of what is printed."""
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("session", SESSIONS)
 def test_a_session(say, session):
     for row in SESSIONS[session].split("\n")[1:]:
@@ -199,6 +200,7 @@ LINES = st.lists(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=50)
 @given(LINES)
 def test_whatever_is_typed_is_done_or_refused(lines):

@@ -154,7 +154,7 @@ def test_a_seed_is_drawn_and_printed_and_repeats_its_run(monkeypatch):
     assert untimed(command(*given, "--seed", seed).out) == untimed(first)
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("algorithm", "options", "limit"),
     [

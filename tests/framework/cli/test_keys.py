@@ -53,6 +53,7 @@ def position(*keys, **options):
     return walked(*keys, **options).stepper.position
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("keys", "steps", "said"),
     [

@@ -121,6 +121,7 @@ def test_a_property_that_was_never_called_does_not_hold(tmp_path):
     assert as_json("explore", *asked)["properties"][0]["holds"] is None
 
 
+@pytest.mark.slow
 def test_a_search_checks_the_promises_unasked(mute):
     status, line = last("explore", *mute)
     assert (status, line[:31]) == (1, "all_secrets_known is violated: ")

@@ -19,6 +19,7 @@ def test_a_program_that_shares_only_one_name_with_a_lecture_has_none(name, devic
     assert lecture_of_file(tmp_path / name) is None
 
 
+@pytest.mark.slow
 def test_stress_checks_what_the_lecture_promises(tmp_path):
     search = ("stress", "--runs", 5, "--jobs", 1)
     forgets = pasted("exercise1").replace("self.tell(0)\n            self.listen()", "self.tell(0)")

@@ -73,7 +73,7 @@ def test_the_beginning_of_an_option_of_a_run_is_enough_in_other_commands():
     assert "of 2 devices" in command(*GOAL, "--dev", 2, "--dup", 0).out
 
 
-@pytest.mark.sampled(every=5)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("arguments", "option"),
     [

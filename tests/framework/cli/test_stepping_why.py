@@ -37,6 +37,7 @@ def typed(capsys):
     return typed
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("lines", "step", "code"),
     [
@@ -90,6 +91,7 @@ def test_an_answer_is_about_the_present_branch(walked, typed):
     assert "5" not in said.partition(STORES)[2].partition("\n")[0]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("source", "line", "code"),
     [(FAILS, "why", "30 // (6 - offer.price)"), (HANGS, "why", WAITS), (HANGS, "why 2", WAITS)],

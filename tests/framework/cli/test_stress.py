@@ -154,6 +154,7 @@ def test_without_a_file_the_answer_says_how_to_get_the_recording(folder):
     assert (folder / "run.jsonl").is_file()
 
 
+@pytest.mark.slow
 def test_json_has_the_steps_of_a_find():
     answer = json.loads(stress("Toggling --faults duplicate --runs 500 --json").out)
     assert (answer["verdict"], answer["find"]["size"]["faults"]) == ("broken", {"duplicate": 1})
@@ -170,6 +171,7 @@ def test_the_faults_that_a_chain_lacks_are_listed(monkeypatch):
     assert re.findall(r"\n +\d+  device \d (\w+)", told) == ["crashes", "restarts"]
 
 
+@pytest.mark.slow
 def test_the_long_story_of_a_run_that_cannot_be_traced_is_folded(monkeypatch):
     monkeypatch.setattr(
         "emulators.stress.counterexamples.StressCounterexample.explain_failure",
@@ -235,6 +237,7 @@ def test_a_seed_that_does_not_fail_is_one_line():
 # -- no find
 
 
+@pytest.mark.slow
 def test_without_a_find_the_answer_says_what_was_tried():
     status, out, _ = stress("StableBallot --faults loss,restart --victims 2 --runs 20")
     assert status == 0

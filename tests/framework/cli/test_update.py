@@ -296,6 +296,7 @@ def test_it_goes_away_when_the_student_has_copied_it(conflict):
     assert conflict.files == {FILE: with_hint(GIVEN)}
 
 
+@pytest.mark.slow
 def test_grading_takes_neither_the_record_nor_a_copy_for_the_exercise(conflict, tmp_path):
     (conflict.folder / FILE).rename(conflict.folder / f"{FILE}.old")
     shutil.copytree(conflict.folder, tmp_path / "class" / "ada")

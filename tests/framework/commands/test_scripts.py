@@ -77,6 +77,7 @@ def test_a_subclass_has_the_promises_of_its_lecture():
     assert run(Mine, seed=1).summary == run(Gossip, seed=1).summary
 
 
+@pytest.mark.slow
 def test_a_class_in_a_function_has_its_variables_and_a_virtual_clock():
     divisor = 0
 
@@ -162,6 +163,7 @@ def test_a_patched_constant_of_a_class_of_the_test_counts(monkeypatch):
     assert run(Boss).devices[0].first == 5
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("value", [Role.BOSS, ROOT, range(3), float("inf"), len])
 def test_a_local_class_may_use_any_parameter(value):
     class Keeper(Device):
@@ -179,6 +181,7 @@ def test_a_base_class_from_another_folder_is_loaded_anew_too():
     assert run(Same, seed=1).summary == run(FResilientConsensus, seed=1).summary
 
 
+@pytest.mark.slow
 def test_a_subclass_is_graded_in_the_place_of_its_base():
     class Mine(ImprovedGossip):
         pass
@@ -259,6 +262,7 @@ def test_a_patched_constant_of_an_imported_class_gets_a_warning(monkeypatch, cap
     assert "each run takes PingPong from its file, not its current value" in capsys.readouterr().err
 
 
+@pytest.mark.content
 def test_every_reference_solution_is_taken_as_it_is(capsys):
     pytest.importorskip("cryptography")
     for lecture in BUILTIN_COURSE.values():
@@ -308,6 +312,7 @@ def test_ctrl_c_ends_a_loop_over_runs():
         run(PingPong, observers=[Impatient()])
 
 
+@pytest.mark.slow
 def test_the_row_of_a_bad_run_can_be_run():
     row = sweep(PingPong, loss=[0, 1], seeds=1, checks="all", jobs=1).table.rows[1]
     assert (row.tone, run(row.request).failed) == ("bad", True)

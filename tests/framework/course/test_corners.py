@@ -103,6 +103,7 @@ RUN = ("--type", "async", "--devices", 4, "--seed", 1, "--quiet")
 SEARCH = ("--runs", 40, "--jobs", 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("corner", MISTAKES)
 def test_stress_finds_a_mistake_that_needs_a_corner_and_names_the_corner(till, corner):
     found = command("stress", *till(MISTAKES[corner]), *SEARCH)
@@ -110,18 +111,21 @@ def test_stress_finds_a_mistake_that_needs_a_corner_and_names_the_corner(till, c
     assert corner in found.out
 
 
+@pytest.mark.slow
 def test_without_a_mix_no_run_has_a_corner(till):
     options = till(" or ".join(MISTAKES.values()))
     assert command(*options, *RUN).status == 0
     assert command("stress", *options, *SEARCH, "--mix", "none").status == 0
 
 
+@pytest.mark.slow
 def test_stress_says_how_many_runs_had_each_corner(till):
     corners = json.loads(command("stress", *till(), *SEARCH, "--json").out)["corners"]
     assert len(corners) == 6
     assert all(0 < runs < 25 for runs in corners.values())
 
 
+@pytest.mark.slow
 def test_a_corner_overrules_nothing_that_was_chosen(till):
     options = till(f"{MISTAKES['long backlog']} or {MISTAKES['11 devices']}")
     assert command("stress", *options, *SEARCH, "--devices", 4, "--set", "DEPOSITS=2").status == 0

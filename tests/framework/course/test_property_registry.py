@@ -30,7 +30,8 @@ KEPT = [
 ]
 
 
-@pytest.mark.sampled(every=5)
+@pytest.mark.content
+@pytest.mark.sampled(every=30)
 @pytest.mark.parametrize("network", ["sync", "async"])
 @pytest.mark.parametrize(("lecture", "algorithm", "devices"), KEPT)
 def test_the_reference_solutions_keep_what_they_promise(lecture, algorithm, devices, network):

@@ -57,7 +57,7 @@ def test_exact_values_get_their_formula(cost, growth, formula):
     assert clean(cost) == (growth, formula, "", (growth,))
 
 
-@pytest.mark.sampled(every=8)
+@pytest.mark.sampled(every=16)
 @pytest.mark.parametrize("sizes", [SIZES, DOUBLING])
 @pytest.mark.parametrize("growth", LAWS)
 def test_each_law_is_mostly_named_through_noise_and_never_another(growth, sizes):
@@ -182,7 +182,7 @@ def test_a_noisy_constant_says_how_much_growth_it_may_hide():
     assert (found.growth, found.doubt) == ("constant", "the noise may hide growth by up to 10 %")
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("factor", [3, 5, 10])
 def test_a_line_plus_a_logarithm_is_not_called_a_square_root_without_a_doubt(factor):
     for seed in range(5):

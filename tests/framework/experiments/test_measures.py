@@ -122,6 +122,7 @@ def test_the_heading_names_the_load_only_where_it_matters():
     assert "load" not in sweep(*PING, *measure).out
 
 
+@pytest.mark.slow
 def test_a_run_at_low_load_is_recorded_as_such(tmp_path):
     words, file = ("--lecture", 4, "--algorithm", "Maekawa", "--seed", 1), tmp_path / "run.jsonl"
     assert command(*words, "--quiet").status == 1  # the deadlock needs two requests

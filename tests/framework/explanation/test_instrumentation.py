@@ -159,6 +159,7 @@ def events(config, tracer=None):
         return [encode_lines([event_to_line(event)]) for event in run.trace]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("code", CONSTRUCTS.values(), ids=CONSTRUCTS)
 def test_hooks_change_no_construct_of_the_language(code, tmp_path):
     text = f"""

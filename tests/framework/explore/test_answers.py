@@ -464,7 +464,7 @@ def test_a_device_that_draws_numbers_in_a_constructor_can_be_looked_into(tmp_pat
     assert (answer.verdict, answer.because) == (HOLDS, [])
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("old", "new", "devices"),
     [

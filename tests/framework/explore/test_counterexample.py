@@ -200,7 +200,7 @@ ChangRoberts --check 'device[1].leader == device[2].leader'
 """
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.slow
 @pytest.mark.parametrize("asked", FOLLOWED.strip().splitlines())
 def test_the_command_that_is_printed_shows_the_same_run(asked):
     found = command(*EXPLORE, *shlex.split(asked), "--show-all").out

@@ -38,6 +38,7 @@ SHARED = [
 ]
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(("head", "value"), HARMLESS)
 def test_what_no_device_changes_is_not_shared(head, value, tmp_path):
     answer = ask_about(tmp_path, WITH_DATACLASS.format(head, value), strategy="bfs")

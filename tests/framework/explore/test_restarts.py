@@ -46,6 +46,7 @@ def test_a_vote_that_is_stored_before_it_is_announced_holds(tmp_path):
     assert "more restarts than 2" in answer.not_tried
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("strategy", ["bfs", "dfs", "random"])
 def test_a_vote_that_is_announced_before_it_is_stored_is_found(strategy, tmp_path):
     example = elected(tmp_path, HASTY, strategy=strategy).counterexample
@@ -55,6 +56,7 @@ def test_a_vote_that_is_announced_before_it_is_stored_is_found(strategy, tmp_pat
     assert (events[crash + 1], example.message_event_count) == ("device 0 restarts", 8)
 
 
+@pytest.mark.slow
 def test_random_runs_find_it_where_no_search_is_possible(tmp_path):
     shared = edited(HASTY, ("def run(self):", "def run(self):\n        Program.last = self.index"))
     shared = edited(shared, ("    stable", "    last = None\n    stable"))
@@ -88,6 +90,7 @@ def explore(folder, source, restarts):
     return "explore", *program, "--devices", 3, "--restarts", restarts, "--check", ONE_LEADER
 
 
+@pytest.mark.slow
 def test_the_run_that_was_found_replays_steps_and_is_followed_again(tmp_path):
     asked, saved = explore(tmp_path, HASTY, 1), tmp_path / "run.jsonl"
     found = command(*asked, "--record", saved).out

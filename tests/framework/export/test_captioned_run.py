@@ -14,6 +14,7 @@ from tests.framework.command_line import command, refusal
 WITH_A_PROGRAM = [number for number in BUILTIN_COURSE if BUILTIN_COURSE[number].file]
 
 
+@pytest.mark.content
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("number", WITH_A_PROGRAM)
 def test_every_lecture_has_a_run_with_captions_and_a_question_but_no_solution(number):
@@ -32,7 +33,7 @@ def test_every_lecture_has_a_run_with_captions_and_a_question_but_no_solution(nu
         assert [line for line in lines if len(line) > 15 and line.strip('"#. ') in texts] == []
 
 
-@pytest.mark.slow
+@pytest.mark.content
 @pytest.mark.parametrize("number", WITH_A_PROGRAM)
 def test_a_stored_run_is_what_the_solution_does_today(number):
     """If it is not: exercise_runner.py watch --lecture N --record"""

@@ -23,6 +23,7 @@ def test_a_page_has_the_steps_and_events_of_the_window(name, event, fails):
     assert story.start == (steps[-1].failure.step if fails else 0)
 
 
+@pytest.mark.slow
 def test_a_device_stands_at_its_line_though_two_files_have_one_name():
     story = story_in(page_of(RUNS["rounds"]))
     place = story.steps[1].devices[0].place

@@ -116,6 +116,7 @@ def test_a_recording_without_bookmarks_is_watched_with_its_program(run, tmp_path
     assert story_of_file(tmp_path / "run.jsonl", tmp_path).steps[6].event > 0
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("change", "words"),
     [

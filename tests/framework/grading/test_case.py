@@ -39,6 +39,7 @@ def judge(folder, out=None):
     made.judge(Submission(4, folder, out=out).judged_by(made))
 
 
+@pytest.mark.slow
 def test_a_schedule_that_violates_a_property_fails_with_a_recording_of_it(tmp_path):
     mutant = next(one for one in mutants(4) if one.name == "tie_break_by_stamp_only")
     wrong = mutant.write(tmp_path)
@@ -65,7 +66,7 @@ class RicartAgrawala(RicartAgrawala):
 """
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("more", ["", SHARED], ids=["right", "the search cannot tell"])
 def test_what_is_not_known_to_be_wrong_passes(more, tmp_path):
     source = (SOLUTIONS / "exercise4.py").read_text(encoding="utf-8")

@@ -29,6 +29,7 @@ class Node(Device):
 """
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     "call",
     [
@@ -76,6 +77,7 @@ def test_a_checklist_shows_the_note(tmp_path):
     assert "line 11 was skipped" in result_of(first, Judging([first.case], submission)).hint
 
 
+@pytest.mark.slow
 def test_a_debugger_at_the_top_of_the_file_is_named_once(tmp_path):
     (tmp_path / "exercise1.py").write_text(f"import pdb; pdb.set_trace()\n{RIGHT}", "utf-8")
     options = ("--lecture", 1, "--algorithm", "RingGossip", "--seeds", 1, "--jobs", 1)

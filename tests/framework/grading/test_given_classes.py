@@ -56,7 +56,7 @@ def is_unchanged(submission):
     return Judging(cases_of(runs_well), submission, full=False).unchanged == ["Given"]
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "text",
     [
@@ -71,7 +71,7 @@ def test_what_a_class_cannot_reach_does_not_change_it(handed_in, text):
     assert is_unchanged(handed_in(text))
 
 
-@pytest.mark.sampled(every=14)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "end",
     [
@@ -99,10 +99,12 @@ def test_a_line_at_the_end_of_the_file_changes_a_class(handed_in, end):
             del Device.added
 
 
+@pytest.mark.slow
 def test_an_imported_class_is_changed_through_its_module(handed_in):
     assert not is_unchanged(handed_in(IMPORTED + "given.WAIT = 0"))
 
 
+@pytest.mark.slow
 def test_a_changed_helper_file_changes_a_class(handed_in):
     assert not is_unchanged(handed_in(TEMPLATE, helper="def step(): return 0\n"))
 
@@ -135,6 +137,7 @@ def verdict(judge, submission, **options):
     return only
 
 
+@pytest.mark.slow
 def test_the_verdict_on_an_unchanged_class_says_how_few_runs_it_had(handed_in):
     brief = verdict(runs_well, handed_in(TEMPLATE), full=False)
     assert brief.outcome is Outcome.PASSED
@@ -142,7 +145,7 @@ def test_the_verdict_on_an_unchanged_class_says_how_few_runs_it_had(handed_in):
     assert verdict(runs_well, handed_in(TEMPLATE)).looked_at.startswith("8 runs")
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("judge", [runs_another, fails])
 def test_a_case_that_fails_or_runs_another_class_is_tested_in_full(handed_in, judge):
     submission = handed_in(TEMPLATE)

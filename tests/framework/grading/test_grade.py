@@ -35,6 +35,7 @@ def test_a_failure_is_told_with_the_command_that_shows_it(wrong, tmp_path):
     assert [path.suffix for path in (tmp_path / "out").iterdir()] == [".jsonl"]
 
 
+@pytest.mark.slow
 def test_one_algorithm_is_graded_and_written_in_every_form(tmp_path):
     options = [part for form in FORMS for part in (f"--{form}", tmp_path / form)]
     _, out, _ = command(*BULLY, *options, "--out", tmp_path)
@@ -55,7 +56,7 @@ def test_a_class_of_another_name_is_graded_in_its_place(tmp_path):
     assert "  passed" in out
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("form", FOR_OTHERS)
 def test_who_gives_points_by_a_report_is_not_deceived(form, tmp_path):
     path = tmp_path / "result.json"

@@ -151,6 +151,7 @@ class PingPong(Device):
 """
 
 
+@pytest.mark.slow
 def test_messages_that_double_are_stopped(tmp_path):
     source = GROWS.format(grow="message.text += message.text")
     first, _ = verdicts(handed_in(tmp_path, source=source))
@@ -160,7 +161,7 @@ def test_messages_that_double_are_stopped(tmp_path):
     assert "1 of " in first.evidence.run
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("limits", "words"),
     [

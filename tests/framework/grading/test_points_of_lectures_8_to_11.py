@@ -5,7 +5,7 @@ import pytest
 from emulators.grading.mutants import SOLUTIONS, mutants
 from tests.framework.grading.suites import Outcome, judging, told
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.content
 
 
 def edited(lecture, folder, edits):

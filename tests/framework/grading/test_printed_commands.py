@@ -14,7 +14,6 @@ from tests.framework.command_line import command, words_of
 from tests.running import SOLUTIONS
 
 STEPS = ("--type", "stepping", "--no-gui")
-QUICK = (1, 17)
 
 
 @pytest.fixture(autouse=True)
@@ -34,11 +33,8 @@ def failed_with_a_command(lecture, folder):
     raise AssertionError("no report has a command")
 
 
-@pytest.mark.sampled(every=2)
-@pytest.mark.parametrize(
-    "lecture",
-    [pytest.param(n, marks=() if n in QUICK else pytest.mark.slow) for n in lectures()],
-)
+@pytest.mark.content
+@pytest.mark.parametrize("lecture", lectures())
 def test_the_command_of_a_failed_case_shows_its_failure(lecture, tmp_path):
     verdict = failed_with_a_command(lecture, tmp_path)
     reason = verdict.happened.splitlines()[0].removeprefix("only a rule of the text is broken: ")
@@ -56,7 +52,7 @@ def test_what_a_case_has_found_is_not_said_of_a_changed_program(tmp_path):
     assert "the program has changed" in json.dumps(answer)
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("more", [(), STEPS], ids=["at once", "in steps"])
 def test_the_replay_of_a_deadlock_that_a_search_has_found_fails(tmp_path, more):
     search = "explore --lecture 4 --algorithm Maekawa --devices 2 --entries 1 --record"

@@ -146,6 +146,7 @@ DEMANDS_LESS = {
 }
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("old", "new", "expected"),
     [
@@ -234,6 +235,7 @@ def test_without_a_declared_harness_a_change_costs_nothing(hand_in):
     assert (verdict.points, note) == (1, "Provided code was changed: Client.run")
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("way", DEMANDS_LESS)
 def test_a_harness_that_demands_less_hides_no_bug(hand_in, way):
     old, new, _ = DEMANDS_LESS[way]
@@ -242,6 +244,7 @@ def test_a_harness_that_demands_less_hides_no_bug(hand_in, way):
     assert verdict.happened.startswith("it passes only because provided code was changed (")
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize("way", DEMANDS_LESS)
 def test_a_correct_program_keeps_its_points_with_a_changed_harness(hand_in, way):
     old, new, _ = DEMANDS_LESS[way]
@@ -315,6 +318,8 @@ def test_the_gradebook_has_the_note(hand_in, tmp_path):
     assert "Provided code was changed: Client.run" in gradebook.read_text("utf-8")
 
 
+@pytest.mark.content
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("lecture", range(1, 21))
 def test_a_reference_solution_gets_no_note_even_where_it_is_not_known(lecture):
     submission = Submission(lecture, BUILTIN_COURSE.solution_path(lecture).parent)
@@ -329,6 +334,8 @@ def test_a_declaration_names_only_parts_that_its_template_has(lecture):
     assert [name for name in declaration.harness + declaration.editable if name not in parts] == []
 
 
+@pytest.mark.content
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     "lecture", [number for number in BUILTIN_COURSE if BUILTIN_COURSE[number].harness]
 )

@@ -76,6 +76,7 @@ def wrong(handout):
     return handout
 
 
+@pytest.mark.slow
 def test_a_checkout_grades_a_lecture_and_nothing_of_the_framework():
     options = ("--lecture", 7, "--exercises", "tests/solutions", "-p", "no:cacheprovider")
     status, lines = typed(ROOT, *options, "--grading-seeds=1")

@@ -7,7 +7,7 @@ from emulators.grading.grader import Judging, judged
 from emulators.grading.mutants import SOLUTIONS
 from emulators.grading.suites import suite
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.content
 
 SKIPS_PHASE_ONE = {
     "        self._network.prepare(self._proposed_id)\n": """\

@@ -221,6 +221,7 @@ HARMLESS = {
 }
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("variable", SHORTCUTS)
 def test_a_program_that_needs_shared_memory_fails_and_the_variable_is_named(variable, tmp_path):
     verdict = verdict_on(SHORTCUTS[variable], tmp_path, evidence=False)
@@ -228,6 +229,7 @@ def test_a_program_that_needs_shared_memory_fails_and_the_variable_is_named(vari
     assert verdict.happened.startswith(f"it works only because the devices share {variable};")
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize("sharing", HARMLESS)
 def test_harmless_sharing_costs_nothing(sharing, tmp_path):
     verdict = verdict_on(HARMLESS[sharing], tmp_path)
@@ -329,6 +331,7 @@ def test_a_variable_that_ends_as_it_began_is_noticed(tmp_path):
     assert "share BOARD;" in verdict_on(source, tmp_path, evidence=False).happened
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("judge", [knows_under_stress, knows_in_every_order])
 def test_an_adversary_and_a_search_do_not_overlook_shared_memory(judge, tmp_path):
     source = through("BOARD", top="BOARD = []", after="assert len(BOARD) > 1; self.largest = 0")
@@ -365,6 +368,7 @@ def test_a_variable_of_an_unknown_class_is_refused(tmp_path):
         run(lecture=0, algorithm="PingPong", exercises=tmp_path, separate=["Nod.board"])
 
 
+@pytest.mark.sampled(every=6)
 @pytest.mark.parametrize(
     ("lecture", "algorithm", "devices"),
     [(6, "King", 5), (8, "GfsNetwork", 7), (11, "ChordNetwork", 6), (12, "AodvNode", 6)],

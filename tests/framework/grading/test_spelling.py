@@ -23,7 +23,7 @@ def drawn_mutants(lecture, number=3):
     return random.Random(lecture).sample(list(mutants(lecture)), number)
 
 
-@pytest.mark.slow
+@pytest.mark.content
 @each_lecture
 def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
     """It is pasted into its template, calls `self.index()`, and is not taken for tampering."""
@@ -35,7 +35,7 @@ def test_a_solution_keeps_all_points_however_it_is_spelled(lecture):
     assert found == ("", [], {"passed"}), words(record)
 
 
-@pytest.mark.slow
+@pytest.mark.content
 @pytest.mark.parametrize(
     "mutant", [mutant for lecture in lectures() for mutant in drawn_mutants(lecture)], ids=str
 )

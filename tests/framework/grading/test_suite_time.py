@@ -123,7 +123,7 @@ def loop_forever():
         pass
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("place", PLACES)
 def test_a_suite_may_take_longer_than_the_program_may(place, tmp_path):
     pauses = [0.7]
@@ -135,6 +135,7 @@ def test_a_suite_may_take_longer_than_the_program_may(place, tmp_path):
     assert verdict_of(tmp_path, place, work).outcome is Outcome.PASSED
 
 
+@pytest.mark.slow
 def test_many_short_calls_of_a_suite_are_not_charged_either(tmp_path):
     verdict = verdict_of(tmp_path, in_an_adversary, lambda: compute(0.004), messages=100)
     assert verdict.outcome is Outcome.PASSED
@@ -147,7 +148,7 @@ def test_a_slow_program_is_stopped_beside_a_slow_suite(tmp_path):
     assert verdict.happened.startswith("a run takes more than")
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("place", PLACES)
 @pytest.mark.usefixtures("short_suite_limits")
 def test_an_endless_suite_is_a_suite_error_that_names_its_line(place, tmp_path):
@@ -157,12 +158,14 @@ def test_an_endless_suite_is_a_suite_error_that_names_its_line(place, tmp_path):
     assert "endless loop" in verdict.happened
 
 
+@pytest.mark.slow
 def test_a_condition_that_is_slow_at_every_step_has_a_limit_too(tmp_path, monkeypatch):
     monkeypatch.setattr(suite_time, "MAX_SECONDS", 0.5)
     verdict = verdict_of(tmp_path, in_a_condition, lambda: compute(0.01), messages=1000)
     assert verdict.outcome is Outcome.SUITE_ERROR
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_suite_limits")
 def test_an_endless_story_that_calls_the_program_is_a_suite_error(tmp_path):
     def story(stage):
@@ -175,6 +178,7 @@ def test_an_endless_story_that_calls_the_program_is_a_suite_error(tmp_path):
     assert verdict_of(tmp_path, tell, None).outcome is Outcome.SUITE_ERROR
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("caller", ["story", "check"])
 @pytest.mark.usefixtures("short_suite_limits")
 def test_an_endless_method_that_the_suite_calls_is_the_programs_failure(caller, tmp_path):
@@ -189,6 +193,7 @@ def test_an_endless_method_that_the_suite_calls_is_the_programs_failure(caller, 
     assert "in endless" in verdict.happened
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_suite_limits")
 def test_a_suite_that_is_slow_only_with_this_program_is_not_blamed(tmp_path):
     verdict = verdict_of(tmp_path, in_a_check, loop_forever, sound_cases=("it",))

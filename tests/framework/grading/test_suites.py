@@ -29,17 +29,9 @@ from tests.framework.grading.suites import Outcome, judging, told
 from tests.lectures.test_lecture2 import runs as lecture2_runs
 from tests.windows_lacks import need_rust
 
-pytestmark = pytest.mark.usefixtures("by_name_only")
+pytestmark = [pytest.mark.content, pytest.mark.usefixtures("by_name_only")]
 HERE = Path(__file__).parent
 each_lecture = pytest.mark.parametrize("lecture", lectures())
-
-
-def slow_for(long, values=None):
-    """Parameters of a test, of which the long ones are left to the slow tests."""
-    return [
-        pytest.param(value, marks=pytest.mark.slow if value in long else ())
-        for value in values or lectures()
-    ]
 
 
 def all_pass(verdicts):
@@ -57,7 +49,6 @@ def test_a_copy_of_the_project_without_the_suites_is_told_so(tmp_path):
 # -- the reference solution and the template
 
 
-@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("lecture", [1, 2, 7, 13])
 def test_the_reference_solution_passes(lecture):
     """Slower tests grade the other reference solutions, both in a sandbox and on 200 seeds."""
@@ -77,7 +68,6 @@ class Dealt(Submission):
         return Submission.runs(replace(self, first=first), *names, **options)
 
 
-@pytest.mark.slow
 @pytest.mark.sampled_in_ci(every=6)
 @each_lecture
 def test_the_reference_solution_passes_on_200_seeds(lecture):
@@ -89,7 +79,8 @@ def test_the_reference_solution_passes_on_200_seeds(lecture):
     assert sum(few.dealt) >= 200
 
 
-@pytest.mark.parametrize("lecture", slow_for((4,)))
+@pytest.mark.sampled(every=10)
+@each_lecture
 def test_the_template_is_not_yet_implemented_and_nothing_else(lecture):
     verdicts = list(judging(lecture, EXERCISES, seeds=1, in_turns=True).verdicts())
     to_do = Outcome.NOT_YET_IMPLEMENTED
@@ -97,7 +88,6 @@ def test_the_template_is_not_yet_implemented_and_nothing_else(lecture):
     assert [one.outcome for one in verdicts] == expected, told(verdicts)
 
 
-@pytest.mark.sampled(every=20)
 @each_lecture
 def test_programs_that_do_nothing_get_no_points(lecture, tmp_path):
     classes = dict.fromkeys(case.algorithm for case in suite(lecture) if not case.given)
@@ -121,7 +111,6 @@ def test_tables_that_flood_the_network_are_judged_in_few_and_short_runs(tmp_path
     assert (right, flooding) == ((10, 4_000), (4, 1_000))
 
 
-@pytest.mark.slow
 def test_a_total_order_that_is_given_gets_no_points(tmp_path):
     text = (EXERCISES / "exercise5.py").read_text(encoding="utf-8")
     text = text.replace('todo("total order that is FIFO order too")', "print(message_id)")
@@ -145,7 +134,6 @@ STRANGERS = [
 ]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("file", "names"), STRANGERS, ids=str)
 def test_a_right_solution_of_a_stranger_passes(file, names):
     lecture = int(re.findall(r"\d+", file.name)[0])
@@ -191,20 +179,17 @@ def on_original(lecture, folder, change, seeds=2, about=()):
     return [one for one in found if one.outcome is not Outcome.NOT_YET_IMPLEMENTED]
 
 
-@pytest.mark.sampled(every=4)
-@pytest.mark.parametrize("change", [str, pytest.param(in_calls, marks=pytest.mark.slow)])
-@pytest.mark.parametrize("lecture", slow_for((4, 5, 6, 8, 9, 10, 12), ORIGINALS))
+@pytest.mark.parametrize("change", [str, in_calls])
+@pytest.mark.parametrize("lecture", ORIGINALS)
 def test_a_right_solution_on_the_original_template_gets_all_points(lecture, change, tmp_path):
     verdicts = on_original(lecture, tmp_path, change)
     all_pass(verdict for verdict in verdicts if verdict.outcome is not Outcome.NOT_ASKED)
 
 
-@pytest.mark.slow
 def test_a_routing_table_may_be_private(tmp_path):
     all_pass(on_original(2, tmp_path, lambda text: re.sub(r"\b(routing_table)\b", r"_\1", text)))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "outcome"),
     [("gives_up_after_one_try", Outcome.NOT_YET_IMPLEMENTED), ("waits_for_all", Outcome.FAILED)],
@@ -216,13 +201,11 @@ def test_the_original_paxos_needs_a_majority_but_no_second_try(name, outcome, tm
     assert judged(case, submission).outcome is outcome
 
 
-@pytest.mark.slow
 def test_a_late_miner_starts_in_time_on_any_seed():
     made = judging(10, HERE / "originals", first=301, seeds=2, evidence=False)
     all_pass([made.verdict(made.cases["a_longer_chain_is_taken"])])
 
 
-@pytest.mark.slow
 def test_miners_of_the_first_template_need_not_take_transactions(tmp_path):
     takes = """        elif isinstance(ingoing, TransactionMessage):
             self.blockchain.add_new_transaction(ingoing.transaction)
@@ -244,7 +227,6 @@ def short_books(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-@pytest.mark.slow
 @pytest.mark.sampled_in_ci(every=5)
 @pytest.mark.usefixtures("short_books")
 @pytest.mark.parametrize(("lecture", "variant"), VARIANTS)
@@ -292,7 +274,6 @@ def failures_of_smaller_runs(lecture, folder, monkeypatch):
     return found
 
 
-@pytest.mark.slow
 @pytest.mark.sampled_in_ci(every=4)
 @pytest.mark.parametrize(
     "lecture",
@@ -308,6 +289,7 @@ ALL = list(mutants())
 each_mutant = pytest.mark.parametrize("mutant", ALL, ids=str)
 
 
+@pytest.mark.sampled(every=10)
 @pytest.mark.parametrize("mutant", {mutant.lecture: mutant for mutant in ALL}.values(), ids=str)
 def test_a_mutant_of_each_lecture_is_caught_on_its_seed(mutant, tmp_path):
     assert mutant.caught_by
@@ -317,7 +299,6 @@ def test_a_mutant_of_each_lecture_is_caught_on_its_seed(mutant, tmp_path):
     assert missed == [], told(missed)
 
 
-@pytest.mark.slow
 @each_mutant
 def test_a_mutant_is_caught_as_a_submission_is_graded(mutant, tmp_path):
     """On few seeds where these show it, else on all that a submission gets."""
@@ -343,7 +324,6 @@ def task_of(case):
     return case.task.partition(".")[0]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "mutant", [one for one in ALL if one.name.startswith("shortcut_")], ids=str
 )

@@ -52,6 +52,7 @@ def test_the_report_says_which_template_it_is(tmp_path):
     assert "--template ours" in out
 
 
+@pytest.mark.slow
 def test_an_option_overrules_the_template(tmp_path):
     out = grade("--exercises", ORIGINALS, "--record", tmp_path, "--template", "ours", "--json").out
     assert json.loads(out)["template"] == "ours"

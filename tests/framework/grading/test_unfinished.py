@@ -64,6 +64,7 @@ class RipCommunication(Device):
     ]
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     ("lecture", "classes", "found", "others"),
     [
@@ -219,6 +220,7 @@ class TokenRing(WorkerDevice):
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("text", "outcome"),
     [

@@ -68,6 +68,7 @@ def is_read(name, lecture):
     return name.lstrip("_") in BUILTIN_COURSE[lecture].reads
 
 
+@pytest.mark.slow
 def test_a_message_without_its_base_constructor_fails_there(tmp_path):
     text = re.sub(r" +super\(\).__init__\(sender, destination\)\n", "", pasted("exercise1"))
     first = verdicts_on(1, text, tmp_path)[0]
@@ -82,7 +83,7 @@ def test_a_field_that_the_grader_cannot_read_is_the_submissions_matter(tmp_path)
     assert "your program has a value that the grader cannot read" in told(verdicts)
 
 
-@pytest.mark.slow
+@pytest.mark.content
 @pytest.mark.sampled_in_ci(every=3)
 @pytest.mark.parametrize("lecture", lectures())
 def test_no_value_of_the_attributes_that_are_read_is_blamed_on_the_suite(lecture, tmp_path):

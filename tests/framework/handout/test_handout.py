@@ -57,7 +57,7 @@ def test_an_outside_course_runs_and_grades_in_its_handout(out):
     assert "1 passed" in typed_in(out, "-m", "pytest", "tests/lectures", "--lecture", 43)
 
 
-@slow
+@pytest.mark.content
 @pytest.mark.parametrize("lecture", [1, 9, 12, 13, 15])
 def test_a_lecture_alone_has_all_that_it_imports_and_nothing_of_another(lecture, out):
     hand_out(out, "--lectures", lecture)
@@ -105,6 +105,7 @@ def test_a_template_that_solves_a_later_lecture_is_named(course, out):
     assert "exercise44.py, which already earns 3 of the 3 points of lecture 42" in warnings
 
 
+@pytest.mark.slow
 def test_what_only_looks_like_a_link_a_picture_or_a_case_is_not_mistaken(course):
     append(course / "docs/lectures/42.md", "\nV[i](e) grows. ![Answers](answers.md)\n")
     append(course / "docs/lectures/answers.md", "42")
@@ -134,6 +135,7 @@ def test_no_pattern_of_data_hands_out_a_solution(course, out):
     assert not (out / "tests/solutions").exists()
 
 
+@pytest.mark.slow
 def test_a_template_that_imports_a_solution_is_refused(course, out):
     append(course / "exercises/exercise44.py", "from tests.solutions.exercise42 import Largest\n")
     assert "which students do not get" in refusal("handout", out, "--course", course)
@@ -187,7 +189,7 @@ def test_a_student_gets_the_next_week_by_an_update(tmp_path, out):
     assert (mine / "exercises/exercise42.py").read_text("utf-8").endswith("# mine\n")
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("arguments", "told"),
     [

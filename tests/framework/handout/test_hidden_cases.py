@@ -64,7 +64,7 @@ def test_a_suite_may_have_hidden_cases_only(course, tmp_path):
     assert "only your instructor can grade lecture 43: 1 case with 1 point is hidden" in printed
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("options", "body", "told"),
     [
@@ -80,6 +80,7 @@ def test_a_visible_case_cannot_rest_on_one(options, body, told, course, tmp_path
     assert told in line
 
 
+@pytest.mark.slow
 def test_one_that_cannot_be_cut_out_is_refused(course, tmp_path):
     made = """
 for name in ("test_open", "test_closed"):
@@ -124,6 +125,7 @@ def test_a_handout_grades_a_repository_for_a_platform_by_its_own_suite(course, t
     assert "0 of 3 points" in typed_in(course, *grade, "--classroom50", "result.json")
 
 
+@pytest.mark.slow
 def test_one_in_a_module_that_goes_out_is_refused_even_if_no_suite_has_it(course, tmp_path):
     hidden = '@case("Largest", hidden=True)\ndef test_spare(submission):\n    "Secret."\n'
     append(course / "tests/lectures/spare.py", f"from emulators.grading import case\n{hidden}")
@@ -132,6 +134,7 @@ def test_one_in_a_module_that_goes_out_is_refused_even_if_no_suite_has_it(course
     assert "the hidden case test_spare is in" in told
 
 
+@pytest.mark.slow
 def test_only_a_grader_gets_the_data_beside_the_suites(course):
     append(course / "tests/lectures/secret.json", "[]")
     with using_course(course):

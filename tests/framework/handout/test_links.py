@@ -93,6 +93,7 @@ PIECES = [
 ]
 
 
+@pytest.mark.slow
 @given(st.lists(st.sampled_from([*PIECES, "|", "\n|-|\n", "[^1]: ", "$", "x", " "])).map("".join))
 def test_any_text_only_loses_characters_and_keeps_its_later_links_in_place(text):
     left = iter(text)

@@ -29,7 +29,7 @@ from tests.framework.handout.courses import (
 from tests.untouched import changed
 
 pytestmark = [
-    pytest.mark.slow,
+    pytest.mark.content,
     pytest.mark.skipif(bool(changed()), reason="exercises are solved"),
 ]
 BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```$|<pre>(.*?)</pre>", re.MULTILINE | re.DOTALL)

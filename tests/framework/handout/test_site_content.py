@@ -220,6 +220,7 @@ def test_a_run_of_the_template_has_as_many_devices_as_its_lecture_needs(files, s
     assert re.search(rb"<title>Greeter: [^<]*4 devices", files[shown[43]["watch"]])
 
 
+@pytest.mark.content
 def test_our_texts_have_a_task_for_every_point_and_a_captioned_run(tmp_path):
     files = site_of(tmp_path)
     for lecture in lectures_of_site(files):

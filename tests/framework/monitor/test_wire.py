@@ -70,6 +70,7 @@ bodies = st.builds(
 )
 
 
+@pytest.mark.slow
 @given(st.one_of(st.builds(RequestFrame, indices, numbers), st.builds(TokenFrame, indices, bodies)))
 def test_a_frame_comes_back_as_it_was(frame):
     assert decode_frame(encoded(frame), 5, 0) == frame

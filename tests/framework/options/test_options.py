@@ -36,6 +36,7 @@ def option(request):
     return OPTIONS[request.param]
 
 
+@pytest.mark.sampled(every=4)
 def test_it_is_in_the_help_of_the_commands_that_take_it(option):
     for name in ("run", "explore", "stress", "sweep"):
         is_listed = f"\n  {option.flag} " in command(name, "--help").out

@@ -54,6 +54,7 @@ def everybody(file, indices, *options, parts=None):
         ]
 
 
+@pytest.mark.slow
 def test_devices_with_keys_find_each_other_and_their_parts_are_joined_to_one_recording(
     tmp_path, keys
 ):

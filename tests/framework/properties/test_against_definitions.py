@@ -98,7 +98,7 @@ def multicast(contents, orders):
     ]
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("contents", ["abcd", "abab", "aabc"])
 def test_total_order_is_one_order_for_every_two_devices(contents):
     def compared(seed):
@@ -114,6 +114,7 @@ def test_total_order_is_one_order_for_every_two_devices(contents):
     agree(map(compared, SEEDS))
 
 
+@pytest.mark.slow
 def test_agreement_is_that_all_deliver_or_none():
     def compared(seed):
         orders = orders_of(Random(seed), "abc")
@@ -153,7 +154,7 @@ class Chatty(Device):
             self.medium.wait_for_next_round()
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("doubled", [0.0, 0.5])
 def test_the_first_arrival_of_a_message_counts_in_fifo_and_causal_order(doubled):
     network = Network.parse({"duplicate": doubled, "latency": "0s:0.3s", "loss": 0.1})

@@ -120,7 +120,7 @@ def histories(draw, kind, most=6, swaps=False):
     return made.operations
 
 
-@pytest.mark.sampled(every=7)
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [*ASKED, None], ids=lambda kind: kind and kind.__name__)
 @settings(max_examples=60)
 @given(data=st.data())

@@ -13,6 +13,7 @@ from tests.framework.command_line import ROOT
 FOLDERS = ("emulators/properties/textbook", "lectures", "tests/lectures")
 
 
+@pytest.mark.slow
 def test_every_report_of_a_violation_names_subjects_or_events():
     texts = {
         path: path.read_text("utf-8") for name in FOLDERS for path in (ROOT / name).rglob("*.py")
@@ -31,6 +32,7 @@ def test_every_report_of_a_violation_names_subjects_or_events():
     assert bare == []
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("lecture", "name", "kinds"),
     [

@@ -157,6 +157,7 @@ def test_what_cannot_be_done_is_refused_and_changes_nothing(line, error):
     assert not walked.branch.actions
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     "text", ["tea", "007", "a b", 'it\'s "x"', "1 | 2", "{0}", "\\", "(", "True"]
 )
@@ -168,6 +169,7 @@ def test_a_value_from_a_form_arrives_as_that_text(text):
     assert walked.do(with_values(request, [text]).line).arguments == (text,)
 
 
+@pytest.mark.slow
 def test_everything_in_a_menu_can_be_done():
     scene = "live", "timeout 1", 20, "partition 0 1 | 2 3 4", "crash 2"
     config, walked = after(RAFT, *scene)
@@ -234,6 +236,7 @@ ACTIONS = st.one_of(
 )
 
 
+@pytest.mark.slow
 @settings(max_examples=25)
 @given(st.sampled_from([STORE, TOKEN]), st.lists(ACTIONS, max_size=10))
 def test_any_live_run_replays_from_its_file(tmp_path_factory, config, lines):
@@ -301,6 +304,7 @@ def test_a_change_of_a_mark_is_the_headline_although_its_message_is_lost():
     assert "starts an election" in next_change(*after(RAFT, "live", "partition 0 | 1 | 2 | 3 | 4"))
 
 
+@pytest.mark.slow
 def test_the_step_after_a_commit_is_no_change_and_the_search_for_one_ends():
     config, walked = after(replace(RAFT, devices=4), "live", "timeout 1", 12, "request 1 submit")
     told = [next_change(config, walked) for _ in range(5)]

@@ -226,6 +226,7 @@ def test_looking_changes_nothing():
     assert list(watched.emulator.devices[0].stream) == [1, 2]
 
 
+@pytest.mark.slow
 def test_what_costs_too_much_stops_the_run_and_says_so(walked):
     walked.emulator.devices[0].many = list(range(500_000))
     predicate = parse_condition("any(x < 0 for x in device[0].many)")
@@ -237,6 +238,7 @@ def test_what_costs_too_much_stops_the_run_and_says_so(walked):
 KEPT = stepper(Member)
 
 
+@pytest.mark.slow
 @given(st.text(alphabet="device[]()._ =<>!'012andortany forinrou\"+-*%", max_size=40))
 def test_whatever_is_written_is_read_or_refused(text):
     with contextlib.suppress(UsageError):

@@ -267,7 +267,7 @@ BAD: list[tuple[Callable[[bytes], bytes], str]] = [
 ]
 
 
-@pytest.mark.sampled(every=5)
+@pytest.mark.sampled(every=15)
 @pytest.mark.parametrize("use", ["replay", "steps", "export"])
 @pytest.mark.parametrize(("damage", "told"), BAD, ids=range(len(BAD)))
 def test_a_damaged_recording_is_called_damaged_and_no_program_is_blamed(

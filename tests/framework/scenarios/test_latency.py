@@ -28,7 +28,7 @@ def drawn(value, in_rounds=False):
 SOMETIMES = {"model": "sometimes", "delay": 3, "probability": 0.2, "otherwise": 1}
 
 
-@pytest.mark.sampled(every=6)
+@pytest.mark.sampled(every=12)
 @pytest.mark.parametrize(
     ("value", "in_rounds", "lowest", "highest", "average", "deviation"),
     [

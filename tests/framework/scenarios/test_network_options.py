@@ -53,7 +53,7 @@ def test_the_screen_tells_what_happened_to_messages_and_devices():
 # -- recordings
 
 
-@pytest.mark.sampled(every=8)
+@pytest.mark.sampled(every=24)
 @pytest.mark.parametrize("kind", ["sync", "async"])
 @pytest.mark.parametrize("name", scenario_names())
 def test_a_recording_needs_no_scenario_to_be_replayed(kind, name, tmp_path):

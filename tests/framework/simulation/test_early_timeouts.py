@@ -61,6 +61,7 @@ def test_the_device_acts_at_once_and_by_its_own_clock_the_time_is_over(patient, 
     assert walked.emulator.devices[2].woke_at > 4
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("timing", ["sync", "async"])
 @pytest.mark.parametrize("way", WAYS_TO_WAIT)
 def test_the_others_wait_as_long_as_ever(patient, way, timing):

@@ -132,7 +132,7 @@ def order_of_ten(emulator, seed, **options):
     return run(emulator, kind, seed=seed, **options).devices[1].got
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @every
 def test_every_message_may_come_first_unless_channels_are_fifo(emulator):
     orders = [order_of_ten(emulator, seed) for seed in range(80)]
@@ -255,6 +255,7 @@ CALLS = {
 }
 
 
+@pytest.mark.sampled(every=3)
 @every
 @pytest.mark.parametrize("does", CALLS.values(), ids=CALLS)
 def test_a_device_that_swallows_every_exception_does_not_keep_the_run_alive(emulator, does):

@@ -207,6 +207,7 @@ def stepped(moves, in_rounds):
     return walk
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize("in_rounds", [False, True], ids=["async", "sync"])
 @pytest.mark.parametrize(("story", "moves"), CASES)
 def test_a_story_and_a_person_get_the_same_effect_from_the_same_fault(story, moves, in_rounds):
@@ -215,6 +216,7 @@ def test_a_story_and_a_person_get_the_same_effect_from_the_same_fault(story, mov
     walk.close()
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(("story", "moves"), CASES)
 def test_going_back_undoes_an_action_and_going_on_repeats_it(story, moves):
     walk, calm = stepped(moves, False), stepper()
@@ -279,6 +281,7 @@ def test_a_held_message_that_is_lost_holds_up_no_other():
     walk.close()
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("line", "problem"),
     [

@@ -44,6 +44,7 @@ def over(emulator, kind, devices=2, **network):
     return run(emulator, kind, devices, limits=LONG, network=Network.parse(network))
 
 
+@pytest.mark.sampled(every=2)
 @both
 def test_messages_are_lost_doubled_and_corrupted_as_often_as_the_network_says(emulator):
     chances = {"loss": 0.05, "duplicate": 0.2, "corrupt": [{"probability": 0.1}]}

@@ -144,6 +144,7 @@ class Beacon(Device):
             self.medium.receive_all()
 
 
+@pytest.mark.slow
 @few
 @given(st.booleans(), st.integers(0, 50), st.integers(0, 40), st.integers(0, 30), st.integers(0, 3))
 def test_a_crash_stops_one_device_until_it_begins_anew(synchronous, seed, steps, pause, victim):

@@ -116,7 +116,7 @@ LoopsAndSendsInPrintResult | [self.medium.send] | more than 500 messages were se
 """
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=12)
 @pytest.mark.parametrize("row", ELSEWHERE.splitlines()[1:])
 def test_a_failure_elsewhere_is_explained_too(row):
     failing(row, "--max-messages", 500)
@@ -135,7 +135,7 @@ def test_devices_that_wait_for_ever_are_found_with_their_lines(network):
 # -- what is no failure
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("typed", "words"),
     [

@@ -156,7 +156,7 @@ self.medium.broadcast({1}) | wrap it in an object of a class that extends Messag
 MORE = [*NAMES.splitlines()[1:], *CALLS.splitlines()[1:]]
 
 
-@pytest.mark.sampled(every=8)
+@pytest.mark.sampled(every=24)
 @pytest.mark.parametrize(
     "row",
     [
@@ -246,6 +246,7 @@ def test_a_search_names_the_line_of_an_exception(tmp_path):
 # -- what the lecture declares
 
 
+@pytest.mark.slow
 def test_an_algorithm_that_needs_rounds_says_so_in_a_run_without():
     given = ("--lecture", 6, "--algorithm", "SingleByzantine", "--devices", 4, "--seed", 1)
     assert "SingleByzantine needs --type sync" in command(*given, "--type", "async").err

@@ -105,7 +105,7 @@ MISTAKES = [
 """A part of the right program, what is written in its place, and words of the answer."""
 
 
-@pytest.mark.sampled(every=12)
+@pytest.mark.sampled(every=48)
 @pytest.mark.parametrize(("right", "wrong", "words"), MISTAKES)
 @pytest.mark.parametrize("network", ["sync", "async"])
 def test_a_mistake_is_named(tmp_path, network, right, wrong, words):
@@ -155,6 +155,7 @@ def test_a_constant_keeps_its_type(tmp_path, constant, setting, shown):
 # -- searches
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("wrong", "words"),
     [
@@ -195,6 +196,7 @@ def test_a_search_without_an_end_asks_a_run(tmp_path, checks, status: int, words
 # -- runs
 
 
+@pytest.mark.slow
 def test_a_deadlock_is_told_unasked_with_who_waits_for_whom():
     maekawa = ("--lecture", 4, "--algorithm", "Maekawa", "--type", "async", "--devices", 3)
     answer = command(*maekawa, "--seed", 2, "--check", "all")

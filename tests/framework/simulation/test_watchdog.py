@@ -46,7 +46,7 @@ LOOPS = {
 }
 
 
-@pytest.mark.sampled(every=8)
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize("network", ["sync", "async"])
 @pytest.mark.parametrize("algorithm", LOOPS)
@@ -84,7 +84,7 @@ def test_a_file_that_is_never_loaded_to_its_end_is_refused(tmp_path):
 PROCESSOR_TIME = [time.process_time]  # in a list, where no stand-in takes its place
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 @making.both
 def test_a_message_taken_out_of_a_full_inbox_is_progress(monkeypatch, emulator):

@@ -39,6 +39,7 @@ LOOPS = {
 }
 
 
+@pytest.mark.sampled(every=3)
 @both
 @pytest.mark.parametrize("lines", LOOPS.values(), ids=LOOPS)
 def test_a_loop_that_catches_everything_ends_with_its_run(tmp_path, emulator, lines):
@@ -63,6 +64,7 @@ REFUSED = {
 }
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("call", REFUSED)
 @pytest.mark.parametrize("lines", CAUGHT.values(), ids=CAUGHT)
 def test_a_refusal_is_reported_once_whoever_catches_it(tmp_path, lines, call):

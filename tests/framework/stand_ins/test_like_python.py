@@ -332,6 +332,7 @@ DRAWS = [
 ]
 
 
+@pytest.mark.slow
 @QUICKLY
 @given(st.integers() | st.text("abcé"), st.lists(st.sampled_from(DRAWS), min_size=1))
 def test_a_seed_gives_the_numbers_of_python(in_a_run, seed, draws):
@@ -340,6 +341,7 @@ def test_a_seed_gives_the_numbers_of_python(in_a_run, seed, draws):
     assert in_a_run(expression) == in_python(expression)
 
 
+@pytest.mark.slow
 @QUICKLY
 @given(st.floats(86400, 4e9), st.integers(-12, 24), st.integers(-40, 40))
 def test_dates_are_those_of_a_computer_in_utc(in_a_run, moment, month, day):
@@ -356,6 +358,7 @@ def test_dates_are_those_of_a_computer_in_utc(in_a_run, moment, month, day):
     assert in_a_run(", ".join(pairs)) == in_python(", ".join(pairs.values()))
 
 
+@pytest.mark.slow
 @QUICKLY
 @given(
     st.sampled_from(["Lock()", "RLock()", "Semaphore(2)", "BoundedSemaphore(2)", "Condition()"]),

@@ -107,7 +107,7 @@ MADE = {
 }
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=16)
 @both
 @pytest.mark.parametrize("place", ["made = {}", "made = None\nclass Before:\n    made = {}"])
 @pytest.mark.parametrize("call", MADE)
@@ -152,6 +152,7 @@ class Kind(Device):
 """
 
 
+@pytest.mark.sampled(every=3)
 @both
 def test_a_file_that_uses_every_module_gives_the_same_trace_for_the_same_seed(emulator, taken):
     module = taken(HEAD + EVERYTHING)
@@ -353,7 +354,7 @@ own = hash(Key())
     assert (module.same, module.own) == ([True] * 7, 7)
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.sampled(every=6)
 @both
 @pytest.mark.parametrize("kind", ["Queue", "LifoQueue", "PriorityQueue", "SimpleQueue"])
 def test_a_queue_keeps_what_was_put_into_it_while_the_file_was_read(emulator, taken, kind):

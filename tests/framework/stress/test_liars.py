@@ -39,6 +39,7 @@ def find_of(algorithm):
     return stress(models(algorithm), runs=60, effort=3_000).find
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("algorithm", ["Obedient", "Nested"])
 def test_a_message_that_the_code_of_a_liar_never_sends_is_made_up(algorithm):
     find = find_of(algorithm)
@@ -67,10 +68,12 @@ def test_liars_in_walks_make_up_messages_too():
     assert any(flaw and trial.emulator.timing.has_own_clocks for _, _, trial, flaw in runs)
 
 
+@pytest.mark.slow
 def test_liars_that_keep_their_turn_make_up_nothing():
     assert stress(models("Obedient", liars_keep_turn=True), runs=30).found is None
 
 
+@pytest.mark.slow
 def test_a_liar_takes_no_seal_from_another_run():
     answer = stress(models("Sealed"), runs=40)
     assert answer.found is None

@@ -21,6 +21,7 @@ def search(guard, right=False, runs=150, **options):
     return stress(models_of(config, devices=[2], **options), runs=runs, effort=2_000)
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("guard", GUARDS)
 def test_a_lost_update_is_found_and_replayed(guard, tmp_path):
     find = search(guard).find
@@ -29,15 +30,18 @@ def test_a_lost_update_is_found_and_replayed(guard, tmp_path):
     assert run(file=PROGRAMS, replay=file).failures
 
 
+@pytest.mark.sampled(every=7)
 @pytest.mark.parametrize("guard", GUARDS)
 def test_a_guarded_update_is_not_lost(guard):
     assert search(guard, right=True, runs=20).found is None
 
 
+@pytest.mark.slow
 def test_threads_of_an_executor_switch_where_none_may_stand_still():
     assert search("Executor", types=["sync"]).find
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize("options", [{"types": ["sync"]}, {"faults": ["delay"]}], ids=str)
 def test_a_find_has_only_the_switch_that_it_needs(options):
     find = search("Lock", **options).find
@@ -46,6 +50,7 @@ def test_a_find_has_only_the_switch_that_it_needs(options):
     assert "switches threads: thread 1 runs before the main thread" in line
 
 
+@pytest.mark.slow
 def test_no_thread_stands_still_where_delays_have_a_bound():
     assert search("Listener", runs=40, faults=["delay"], longest_delay=0.1).found is None
 

@@ -73,6 +73,7 @@ def test_a_seed_that_does_not_fail_is_not_shrunk():
     assert shrink_run(config("Stream", "never_backwards", seed=1), QUICK) is None
 
 
+@pytest.mark.slow
 def test_a_bounded_delay_keeps_one_clock_and_its_bound():
     find = search(config("Stream", "never_backwards"), ["delay"], longest_delay=0.4).find
     (hold,) = find.run.config.attack.faults
@@ -99,7 +100,7 @@ def test_progress_is_judged_after_the_network_has_healed(right):
     assert answer.found or answer.tally.judged.total() == 30
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["sync", "async"])
 def test_fifo_channels_are_never_reordered(kind):
     faults = ["delay", "duplicate", "loss", "partition"]
@@ -108,6 +109,7 @@ def test_fifo_channels_are_never_reordered(kind):
     assert not search(replace(run, fifo=True), faults, types=[kind]).found
 
 
+@pytest.mark.slow
 def test_only_victims_crash_and_no_more_than_allowed():
     most = 0
     for trace in traces(

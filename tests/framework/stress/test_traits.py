@@ -67,6 +67,7 @@ def attacks(*arguments, **options):
     return [trial.config.attack for trial, _ in runs(*arguments, **options)]
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("fault", ["loss", "partition", "restart"])
 @pytest.mark.parametrize("mistake", [{"LONGEST_PAUSE": 1e9}, {"TRIES": 30}])
 def test_a_long_outage_shows_a_back_off_without_a_cap_and_a_retry_that_gives_up(
@@ -78,12 +79,14 @@ def test_a_long_outage_shows_a_back_off_without_a_cap_and_a_retry_that_gives_up(
     assert Trial(found, ProgramCode()).build().run().violation.reason == "device 0 has no answer"
 
 
+@pytest.mark.slow
 def test_a_back_off_needs_no_cap_unless_that_is_assumed(only):
     only("long outage")
     run = config("Caller", ANSWERED, LONGEST_PAUSE=1e9)
     assert not failing(run, ["loss", "partition", "restart"], 60, victims=[1])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", [pytest.param("sync", marks=pytest.mark.slow), "async"])
 @pytest.mark.parametrize("cap", [0.25, 8])
 def test_a_back_off_with_a_cap_gets_over_a_long_outage_even_if_the_cap_is_above_the_limit(
@@ -96,6 +99,7 @@ def test_a_back_off_with_a_cap_gets_over_a_long_outage_even_if_the_cap_is_above_
     )
 
 
+@pytest.mark.slow
 def test_a_long_outage_keeps_to_the_longest_that_is_assumed(only):
     only("long outage")
     run, longest = config("Caller", ANSWERED, LONGEST_PAUSE=1e9), 0

@@ -116,12 +116,14 @@ def test_a_loop_over_all_messages_shows_each_with_its_effect_also_untraced(progr
     assert all(step.changes_mark and not step.batch for step in steps)
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("style", IN_ORDER)
 def test_tracing_finds_the_message_that_is_handled(program, style):
     steps, senders = of_host(program(IN_ORDER[style]))
     assert news(steps) == [(sender,) for sender in senders]
 
 
+@pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
     ("run", "explains"),
     [pytest.param(run, True, id=name) for name, run in AS_ONE.items()]
@@ -299,6 +301,7 @@ def test_a_device_that_crashes_within_its_loop_shows_only_what_it_has_handled(pr
         assert news(steps) == [(lookahead.rows[steps[0].event].source,), (), ()]
 
 
+@pytest.mark.slow
 def test_a_step_of_a_long_batch_is_the_same_however_one_has_come_to_it(program):
     config, stepper = in_steps(program(LOOP.replace("handle", "answer"), devices=31))
     before = sys.gettrace()
@@ -317,6 +320,7 @@ def solved(lecture, algorithm, devices):
     return RunConfig(lecture, algorithm, "sync", devices, 1, solutions, max_messages=20)
 
 
+@pytest.mark.slow
 def test_a_request_changes_its_own_entry_and_the_token_stays_until_it_is_sent():
     steps = in_window(solved(4, "SuzukiKasami", 5))[0][9:12]
     assert [mark(step, "rn").text for step in steps] == ["0 1 0 0 0", "0 1 1 0 0", "0 1 1 0 0"]
@@ -325,6 +329,7 @@ def test_a_request_changes_its_own_entry_and_the_token_stays_until_it_is_sent():
     assert words(steps[2].above) == "While it handles REQUEST, stamp 1 from device 1"
 
 
+@pytest.mark.slow
 def test_an_acceptor_promises_the_number_of_the_prepare_that_is_shown():
     steps = in_window(solved(6, "PAXOS", 3))[0][10:13]
     assert [words(step.sentence) for step in steps] == [

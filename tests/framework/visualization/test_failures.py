@@ -175,6 +175,7 @@ def test_a_focus_is_small_and_counts_all_that_it_leaves_out():
     assert devices == 12 - len(focus.lanes) >= 4
 
 
+@pytest.mark.slow
 def test_an_answer_is_told_with_its_operation(relay):
     story, failure = opened(relay("Stale", "linearizable"))
     assert words(story.steps[failure.step].sentence) == "Device 2's read returns 7"
@@ -191,6 +192,7 @@ def test_the_end_leaves_to_the_lights_what_they_say():
     assert (words(end.sentence), end.detail) == ("Finished", "all checked properties hold")
 
 
+@pytest.mark.slow
 def test_a_run_that_is_stuck_after_a_loss_shows_the_lost_message():
     config = RunConfig(4, "RicartAgrawala", "async", 2, 1, ROOT / "exercises")
     story, failure = opened(replace(config, network=Network(loss=0.2)))
@@ -199,6 +201,7 @@ def test_a_run_that_is_stuck_after_a_loss_shows_the_lost_message():
     assert f"forever, after {lost.text} from device {lost.source} to" in words(failure.sentence)
 
 
+@pytest.mark.slow
 def test_devices_that_wait_for_each_other_are_named_as_a_circle():
     _, failure = opened(RunConfig(4, "Maekawa", "async", 4, 1, ROOT / "exercises"))
     waiters, awaited = zip(*failure.waits, strict=True)

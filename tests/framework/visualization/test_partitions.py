@@ -64,6 +64,7 @@ def test_the_devices_of_a_group_stand_together_in_a_table_but_not_in_a_topology(
         assert sorted(range(5), key=lambda at: centers[at].y) == order
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("arrangement", ARRANGEMENTS)
 def test_the_name_of_a_partition_and_its_button_cover_no_text(arrangement):
     step, rows, flights = busy(1, 5, arrangement)

@@ -40,6 +40,7 @@ def test_undo_makes_a_live_run_an_ordinary_one_again():
     assert story(act(live, 3, "undo")).steps[-1].is_end
 
 
+@pytest.mark.slow
 def test_the_menu_has_the_requests_of_the_lecture_and_each_is_a_step(short_pages):
     run = do(RAFT)
     first, *others = playing(run).menus[5][1]
@@ -51,6 +52,7 @@ def test_the_menu_has_the_requests_of_the_lecture_and_each_is_a_step(short_pages
     assert said(asked)[1].startswith("You asked device 1 to submit X. The run is live")
 
 
+@pytest.mark.slow
 def test_the_pages_of_a_busy_run_follow_each_other_in_both_directions(short_pages):
     first = act(do(RAFT), 5, "isolate", 0)
     later = act(first, numbers(first)[-1], "show")
@@ -61,6 +63,7 @@ def test_the_pages_of_a_busy_run_follow_each_other_in_both_directions(short_page
     assert [kind for _, kind, _ in playing(again).deeds] == ["live", "partition"]
 
 
+@pytest.mark.slow
 def test_operations_are_numbered_as_in_the_window_before_and_after_an_action():
     run = do(f"{SOLVED} --lecture 17 --algorithm Retrying --type async --devices 4 --max-time 0.3")
     config = RunConfig(17, "Retrying", "async", 4, 1, SOLUTIONS)

@@ -76,6 +76,7 @@ def test_a_student_can_act_in_the_run_of_a_failed_check(write):
     assert_actions_keep_the_past(news[-1]["result"], seed=1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "command",
     [
@@ -113,6 +114,7 @@ def test_a_pick_within_the_delay_that_is_allowed_excuses_no_failure(tmp_path):
     assert "assum" not in words
 
 
+@pytest.mark.slow
 def test_a_link_that_is_cut_again_is_mended():
     cut = act(do(f"{PING_PONG} --seed 1"), 0, "cut", 0, 2)
     tone, words = said(act(cut, 1, "cut", 2, 0))
@@ -120,6 +122,7 @@ def test_a_link_that_is_cut_again_is_mended():
     assert words.startswith("You restored the link between devices 0 and 2. At the end: Finished")
 
 
+@pytest.mark.slow
 def test_a_partition_heals_and_a_held_message_is_released():
     run = do(f"{PING_PONG} --seed 1")
     cut, held = act(run, 0, "partition 0 1 | 2"), act(run, 1, "hold", 1)
@@ -129,11 +132,13 @@ def test_a_partition_heals_and_a_held_message_is_released():
     assert [said(outcome)[0] for outcome in outcomes] == ["bad", "good", "bad", "good"]
 
 
+@pytest.mark.slow
 def test_an_earlier_action_takes_back_the_later_ones():
     crashed = act(do(f"{PING_PONG} --seed 1"), 3, "crash", 2)
     assert "crash" not in {row.kind for row in story(act(crashed, 2, "pick", 2)).rows}
 
 
+@pytest.mark.slow
 def test_an_action_at_the_end_is_done_at_the_step_before():
     run = do(f"{PING_PONG} --seed 1")
     end = story(run).steps[-1].number
@@ -142,6 +147,7 @@ def test_an_action_at_the_end_is_done_at_the_step_before():
     assert outcome["run"]["step"] == end - 1
 
 
+@pytest.mark.slow
 def test_undo_takes_back_the_last_action_only():
     once = act(do(f"{PING_PONG} --seed 1"), 1, "crash", 1)
     undone = act(act(once, 2, "crash", 2), 3, "undo")
@@ -163,6 +169,7 @@ def test_what_is_impossible_gets_one_sentence_and_no_run():
         assert outcome["run"] is None
 
 
+@pytest.mark.sampled(every=2)
 @pytest.mark.parametrize(
     "loop",
     [

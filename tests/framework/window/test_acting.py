@@ -44,6 +44,7 @@ def type_in(shown, form, text):
     settled(shown.session)
 
 
+@pytest.mark.slow
 def test_the_menu_has_the_offers_under_the_name_of_the_device(counter):
     menu = right_click(counter.network, device(counter, 1))
     titles = [offer.title for offer in offers(counter.session.snapshot.step, 1)]
@@ -51,6 +52,7 @@ def test_the_menu_has_the_offers_under_the_name_of_the_device(counter):
     assert [text for text in entries(menu) if "…" not in text] == [*titles, "Why", "Only its steps"]
 
 
+@pytest.mark.slow
 def test_the_menu_opens_by_a_button_a_second_click_a_key_and_in_the_diagram(shown):
     def opened_menu():
         menu = QApplication.activePopupWidget()
@@ -69,6 +71,7 @@ def test_the_menu_opens_by_a_button_a_second_click_a_key_and_in_the_diagram(show
     assert opened_menu() == "device 3"
 
 
+@pytest.mark.slow
 def test_a_form_keeps_its_error_until_the_value_is_right(counter):
     choose(counter, 1, "Increment…")
     form = counter.findChild(RequestForm)
@@ -82,6 +85,7 @@ def test_a_form_keeps_its_error_until_the_value_is_right(counter):
     assert counter.session.snapshot.last_action == "ask device 1: increment 7"
 
 
+@pytest.mark.slow
 def test_a_request_is_left_out_if_one_steps_back_and_acts_differently(counter):
     go_to(counter, 5)
     choose(counter, 1, "Increment by 1")
@@ -94,6 +98,7 @@ def test_a_request_is_left_out_if_one_steps_back_and_acts_differently(counter):
     assert [event.device for event in counter.session.events if event.kind == "request"] == [2]
 
 
+@pytest.mark.slow
 def test_a_remark_on_the_model_moves_nothing(counter):
     go_to(counter, 5)
     before = counter.network.mapTo(counter, QPoint()), counter.network.size()
@@ -103,6 +108,7 @@ def test_a_remark_on_the_model_moves_nothing(counter):
     assert counter.banner.x() >= counter.network.width()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("layout", LAYOUTS)
 def test_a_loop_is_a_partition_even_before_the_first_step_and_one_click_heals(shown, layout):
     shown.network.arrange(layout)
@@ -128,6 +134,7 @@ def test_a_stroke_that_cuts_nothing_more_is_no_action(shown):
     assert "does not separate any more devices" in shown.banner.text
 
 
+@pytest.mark.slow
 def test_a_partition_is_made_with_the_buttons_of_a_form(shown):
     shown.footer.buttons["partition"].click()
     form = shown.findChild(PartitionForm)
@@ -149,6 +156,7 @@ def test_undo_returns_to_the_step_without_the_action(shown):
     assert shown.banner.text == "Undone: crash device 1"
 
 
+@pytest.mark.slow
 def test_an_action_at_the_end_is_done_a_step_before_it(shown):
     press(shown, Key.Key_Return)
     end = shown.session.snapshot.position
@@ -160,6 +168,7 @@ def test_an_action_at_the_end_is_done_a_step_before_it(shown):
     assert shown.session.snapshot.output.count("Results") == 1
 
 
+@pytest.mark.slow
 def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
     press(shown, Key.Key_V)
     assert "live" in shown.header.title.text()
@@ -173,6 +182,7 @@ def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
     assert (shown.session.snapshot.position, shown.session.snapshot.by_hand) == (0, False)
 
 
+@pytest.mark.slow
 def test_what_is_done_to_a_run_that_waits_is_seen_at_once(shown):
     press(shown, Key.Key_V)
     go_to(shown, 1000)
@@ -181,6 +191,7 @@ def test_what_is_done_to_a_run_that_waits_is_seen_at_once(shown):
     assert (shown.session.snapshot.position, splits(shown)) == (position, (((0,), (1, 2, 3)),))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_presented", [False, True])
 def test_the_footer_is_complete_at_1280_by_720(app, shown, is_presented):
     shown.session.set_presentation(is_presented)

@@ -62,10 +62,12 @@ def test_the_clicker_goes_from_bookmark_to_bookmark_and_back_the_same_way(shown)
     assert [told(shown, Key.Key_PageUp) for _ in range(2)] == there[1::-1]
 
 
+@pytest.mark.slow
 def test_space_takes_single_steps_between_bookmarks(shown):
     assert told(shown, Key.Key_Space)[0] == 1
 
 
+@pytest.mark.slow
 def test_play_stops_at_each_bookmark(shown):
     for step in (3, 8):
         shown.session.run(0)
@@ -73,6 +75,7 @@ def test_play_stops_at_each_bookmark(shown):
         assert shown.session.snapshot.position == step
 
 
+@pytest.mark.slow
 def test_a_caption_is_kept_at_its_step_when_the_run_moves_while_it_is_typed(shown):
     type_caption(shown, 5, "Half a")
     go_to(shown, 6)
@@ -80,6 +83,7 @@ def test_a_caption_is_kept_at_its_step_when_the_run_moves_while_it_is_typed(show
     assert (captions(shown)[5], shown.editor.isVisible()) == ("Half a", False)
 
 
+@pytest.mark.slow
 def test_escape_leaves_a_caption_as_it_was_and_remove_takes_the_bookmark_away(shown):
     type_caption(shown, 3, " Or not")
     QTest.keyClick(shown.editor.text, Key.Key_Escape)
@@ -89,6 +93,7 @@ def test_escape_leaves_a_caption_as_it_was_and_remove_takes_the_bookmark_away(sh
     assert captions(shown) == {3: "It <b>begins</b>."}
 
 
+@pytest.mark.slow
 def test_a_bookmark_that_a_fork_leaves_behind_is_mentioned_and_listed(shown):
     go_to(shown, 5)
     request(shown, "act", "crash", 1)
@@ -99,6 +104,7 @@ def test_a_bookmark_that_a_fork_leaves_behind_is_mentioned_and_listed(shown):
     assert "Who is next?" in shown.caption.text
 
 
+@pytest.mark.slow
 def test_the_slider_names_bookmarks_and_coming_faults_and_a_click_goes_there(shown):
     go_to(shown, 10)
     request(shown, "act", "crash", 1)
@@ -111,6 +117,7 @@ def test_the_slider_names_bookmarks_and_coming_faults_and_a_click_goes_there(sho
     assert shown.session.snapshot.position == 10
 
 
+@pytest.mark.slow
 def test_a_caption_and_the_lists_do_not_make_the_window_grow_beyond_a_small_screen(shown):
     shown.resize(1260, 660)
     shown.listening.show()
@@ -121,6 +128,7 @@ def test_a_caption_and_the_lists_do_not_make_the_window_grow_beyond_a_small_scre
     assert shown.height() == 660
 
 
+@pytest.mark.slow
 def test_closing_and_opening_ask_first_while_bookmarks_are_not_saved(shown, tmp_path):
     for leave in (shown.close, lambda: shown.open_run(str(tmp_path / "other.jsonl"))):
         leave()

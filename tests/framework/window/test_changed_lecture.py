@@ -65,6 +65,7 @@ def score_after_check(desk):
     return str(desk.work.score)
 
 
+@pytest.mark.sampled(every=8)
 @pytest.mark.parametrize(
     "name",
     [
@@ -81,6 +82,7 @@ def test_a_change_to_a_file_of_the_lecture_makes_the_score_stale(desk, course, n
     assert str(desk.work.score) == "was 4/4"
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("name", ["lectures/lecture43.py", "docs/lectures/42.md", "notes.txt"])
 def test_a_change_to_another_file_keeps_the_score(desk, course, name):
     append(course / name, "# changed\n")

@@ -208,6 +208,7 @@ def test_a_tab_from_before_an_edit_says_so(desk, file, no_process):
     assert (view.outdated.isHidden(), desk.tabs.tabText(0)[-3:]) == (False, "(…)")
 
 
+@pytest.mark.slow
 def test_few_tabs_are_kept(desk, no_process):
     for _ in range(7):
         desk.start().status = 0
@@ -222,6 +223,7 @@ def test_a_step_is_a_link_only_if_there_is_a_run_to_open(desk, recording):
     assert ("href" in card.body.toHtml()) == bool(recording)
 
 
+@pytest.mark.slow
 def test_a_lecture_with_all_points_says_so_and_offers_the_next(app):
     desk = StartWindow()
     desk.lectures.setCurrentRow(1)
@@ -371,6 +373,7 @@ def test_an_exploration_that_is_stopped_says_how_far_it_came(desk):
     assert re.search(r"\d (states|random runs)", view.card.body.toPlainText())
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("chosen", "is_live", "words"),
     [
@@ -426,6 +429,7 @@ def test_the_file_opens_in_the_chosen_editor(desk, file, monkeypatch):
     assert "No editor could be started" in desk.banner.text
 
 
+@pytest.mark.slow
 def test_an_editor_that_gives_up_is_told_with_the_whole_path(desk, file):
     file.write_text("raise SystemExit(3)", encoding="utf-8")
     settings().setValue("editor", sys.executable)

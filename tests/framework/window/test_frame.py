@@ -29,6 +29,7 @@ def is_in_view(view, number):
     return is_across and top <= area.top() + 1 and area.bottom() <= top + view.viewport().height()
 
 
+@pytest.mark.slow
 def test_a_long_sentence_wraps_in_type_that_can_be_read(opened):
     shown = opened()
     go_to(shown, 1)
@@ -40,6 +41,7 @@ def test_a_long_sentence_wraps_in_type_that_can_be_read(opened):
     assert sum(block.height for block in headline.blocks) <= headline.height()
 
 
+@pytest.mark.slow
 def test_only_the_changed_leaf_is_marked_and_it_is_in_view_even_if_folded(opened):
     shown = opened(NESTED)
     go_to(shown, 5)
@@ -75,6 +77,7 @@ def failing(opened, tmp_path):
     return shown
 
 
+@pytest.mark.slow
 def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(failing):
     session, failure = failing.session, failing.session.snapshot.step.failure
     assert failing.failure.text == f"✗ {plain(failure.sentence)}"
@@ -100,6 +103,7 @@ def test_the_light_of_what_holds_opens_a_list_of_all_properties(opened):
     assert not shown.header.listing.isVisible()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("is_at_end", [False, True])
 def test_a_presentation_shows_the_line_that_has_raised_an_exception(app, opened, is_at_end):
     shown = opened(TALK.replace("self.heard += 1", "self.heard += 1 // 0"))

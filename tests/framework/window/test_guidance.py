@@ -29,6 +29,7 @@ def roles(shown):
     return [device.marks[0].text for device in shown.session.snapshot.devices]
 
 
+@pytest.mark.slow
 def test_what_one_can_do_is_shown_until_the_run_moves(opened):
     shown = opened()
     assert shown.first_steps.isVisible()
@@ -41,6 +42,7 @@ def test_a_condition_with_another_meaning_names_no_mark(text):
     assert not parse_mark_name(text)
 
 
+@pytest.mark.slow
 def test_window_and_terminal_stop_at_the_step_that_shows_a_role(opened, tmp_path):
     shown = opened(ROLES)
     request(shown, "run_until", "old hand")
@@ -54,6 +56,7 @@ def test_window_and_terminal_stop_at_the_step_that_shows_a_role(opened, tmp_path
     walk.close()
 
 
+@pytest.mark.slow
 def test_a_role_is_a_breakpoint(opened):
     shown = opened(ROLES)
     request(shown, "add_breakpoint", "old hand")
@@ -62,6 +65,7 @@ def test_a_role_is_a_breakpoint(opened):
     assert (roles(shown).count("Old hand"), shown.banner.text) == (1, "Breakpoint: old hand")
 
 
+@pytest.mark.slow
 def test_a_word_that_no_device_shows_leaves_the_run_where_it_is(opened):
     shown = opened(ROLES)
     request(shown, "run_until", "old hnad")
@@ -69,6 +73,7 @@ def test_a_word_that_no_device_shows_leaves_the_run_where_it_is(opened):
     assert "did you mean old hand?" in shown.banner.text
 
 
+@pytest.mark.slow
 def test_the_field_offers_roles_and_messages_that_are_still_to_come(opened):
     shown = opened(ROLES)
     found = Heard(shown.session.conditions_found)
@@ -83,6 +88,7 @@ def test_the_field_offers_roles_and_messages_that_are_still_to_come(opened):
     assert "Old hand" in roles(shown)
 
 
+@pytest.mark.slow
 def test_a_presentation_folds_the_buttons_and_the_picture_stays_when_they_return(opened):
     shown = opened()
     shown.actions_table["present"].setChecked(True)
@@ -94,6 +100,7 @@ def test_a_presentation_folds_the_buttons_and_the_picture_stays_when_they_return
     assert (shown.footer.is_folded, shown.network.size()) == (False, size)
 
 
+@pytest.mark.slow
 def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened, tmp_path):
     shown = opened()
     for step in (2, 6):
@@ -118,6 +125,7 @@ def test_a_run_that_becomes_live_says_so_and_names_its_new_speed(opened):
     assert shown.headline.text == "Nothing has happened yet"
 
 
+@pytest.mark.slow
 def test_undo_names_the_device_and_leaves_nothing_to_ask_about(opened, tmp_path):
     shown = opened(ROLES)
     request(shown, "save", str(tmp_path / "first.jsonl"))
@@ -157,6 +165,7 @@ def test_a_failed_run_opens_at_its_step_at_once_and_says_that_it_fails(opened, t
     assert shown.questions.answer.why.lines
 
 
+@pytest.mark.slow
 def test_history_beside_an_answer_keeps_the_window_within_a_small_screen(opened):
     shown = opened(FAILS)
     shown.resize(1260, 660)

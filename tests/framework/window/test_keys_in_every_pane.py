@@ -75,6 +75,7 @@ def test_f_goes_fast_only_while_it_is_held(shown):
         assert not shown.actions_table["fast"].isChecked(), widget
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", [Key.Key_Escape, Key.Key_Tab])
 @pytest.mark.parametrize("before", [(), (Key.Key_F11,)], ids=["window", "presentation"])
 def test_escape_and_tab_close_what_tab_has_opened(shown, before, key):
@@ -90,6 +91,7 @@ def test_escape_brings_back_the_list_that_tab_has_replaced(shown):
     assert shown.panels.events.isVisible()
 
 
+@pytest.mark.slow
 def test_return_in_a_text_field_is_for_that_field(shown):
     type_in(shown, Key.Key_U)
     shown.footer.until.setText("step 4")

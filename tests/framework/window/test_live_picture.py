@@ -26,6 +26,7 @@ def step_after(session, *moves):
     return session.snapshot.step
 
 
+@pytest.mark.slow
 def test_each_raft_server_has_one_ring_until_it_crashes():
     with begun(18, "Election", 3, synchronous=False) as session:
         assert [timer.device for timer in step_after(session, 12).timers] == [0, 1, 2]
@@ -37,12 +38,14 @@ def test_the_pauses_of_given_code_have_no_ring():
         assert step_after(session, 3).timers == ()
 
 
+@pytest.mark.slow
 def test_links_that_a_person_cuts_make_the_headline_under_one_name():
     with begun(18, "Election", 3, synchronous=False) as session:
         step = step_after(session, 2, "cut 0 1", "cut 0 2")
         assert plain(step.sentence) == "The network has a partition 0 | 1 2"
 
 
+@pytest.mark.slow
 def test_a_failure_in_a_live_run_says_that_the_person_has_left_the_model(tmp_path):
     file = tmp_path / "calm.py"
     file.write_text("def calm(devices):\n    return devices[2]._leader is None\n", encoding="utf-8")

@@ -95,6 +95,7 @@ def test_a_message_is_seen_all_the_way_and_only_moves_towards_its_receiver(at):
         before = away
 
 
+@pytest.mark.slow
 def test_hovering_tells_everything(at):
     long = "<b>" + "x" * 100
     shown = at(3, sending((0, 2, long), (3, 2, long), looks="a < b"), 4)
@@ -137,6 +138,7 @@ def test_a_partition_is_typed_and_a_menu_heals_it(at):
     assert kinds == ["partition", "heal", "pause", "resume", "partition"]
 
 
+@pytest.mark.slow
 def test_the_keyboard_reaches_devices_and_messages(at):
     shown = at(3, sending((0, 2, "one"), (0, 2, "two"), (1, 3, "x")), 4)
     view, session = shown.network, shown.session
@@ -157,6 +159,7 @@ def test_the_keyboard_reaches_devices_and_messages(at):
     assert (session.events[-1].kind, session.events[-1].message) == ("lose", 1)
 
 
+@pytest.mark.slow
 def test_a_device_can_be_dragged_elsewhere_and_back(at):
     shown = at(1)
     before, way = device(shown, 3), QPoint(60, 40)
@@ -168,6 +171,7 @@ def test_a_device_can_be_dragged_elsewhere_and_back(at):
     assert device(shown, 3) == before
 
 
+@pytest.mark.slow
 def test_a_click_on_a_link_cuts_it(at):
     shown = at(1)
     middle = (device(shown, 3) + device(shown, 4)) / 2
@@ -181,7 +185,7 @@ def test_a_click_on_a_link_cuts_it(at):
     assert shown.session.events[-1].kind == "partition"
 
 
-@pytest.mark.sampled(every=5)
+@pytest.mark.slow
 @pytest.mark.parametrize("layout", ["circle", "line", "star", "grid", "unknown"])
 def test_devices_stand_apart_in_every_arrangement(at, layout):
     shown = at(0, devices=7)
@@ -198,6 +202,7 @@ def test_devices_stand_where_the_network_has_them(at):
     assert len({center.y for center in line}) == 1
 
 
+@pytest.mark.slow
 def test_zoom_keeps_the_view_filled(at):
     view = at(1).network
     press(view, *[Key.Key_Plus] * 30)
@@ -207,6 +212,7 @@ def test_zoom_keeps_the_view_filled(at):
     assert view._transform().isIdentity()
 
 
+@pytest.mark.slow
 def test_only_single_steps_are_seen_moving(at):
     shown, seen = at(0), []
     for act in (

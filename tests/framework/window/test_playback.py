@@ -45,6 +45,7 @@ def shares(shown):
     return found
 
 
+@pytest.mark.slow
 def test_messages_of_a_round_fly_side_by_side_between_its_steps(opened):
     shown = opened(BOTH, devices=4)
     go_to(shown, 2)
@@ -68,6 +69,7 @@ def test_above_a_table_the_texts_of_messages_are_a_legend_with_their_signs():
     assert ["polygon", "text"] in pieces
 
 
+@pytest.mark.slow
 def test_the_moment_stays_after_a_pause_until_the_run_is_moved(opened):
     shown = opened(BOTH, devices=4)
     go_to(shown, 2)
@@ -79,6 +81,7 @@ def test_the_moment_stays_after_a_pause_until_the_run_is_moved(opened):
     assert playback.time is None
 
 
+@pytest.mark.slow
 def test_a_ring_runs_down_between_two_steps(opened):
     shown = opened(TICKING, devices=2, synchronous=False)
     go_to(shown, 4)
@@ -91,6 +94,7 @@ def test_a_ring_runs_down_between_two_steps(opened):
     assert shown.session.snapshot.position == 4
 
 
+@pytest.mark.slow
 def test_an_open_menu_holds_the_clock(opened):
     shown = opened(BOTH, devices=4)
     go_to(shown, 2)
@@ -103,6 +107,7 @@ def test_an_open_menu_holds_the_clock(opened):
     assert playback.time == ROUND / 2
 
 
+@pytest.mark.slow
 def test_play_goes_on_when_a_person_acts_on_a_run_that_waits(opened):
     shown = opened(BOTH, devices=4)
     session = shown.session

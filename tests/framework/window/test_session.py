@@ -77,7 +77,7 @@ def impatient(monkeypatch):
     monkeypatch.setattr(watchdog, "_MIN_CPU_SECONDS", 0.1)
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize(
     ("old", "new"),
@@ -115,7 +115,7 @@ def test_an_endless_loop_is_reported_and_closing_in_the_middle_of_one_ends_the_t
     assert threading.active_count() < before + 1
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize(
     ("source", "said"),

@@ -177,6 +177,7 @@ def test_selecting_elsewhere_brings_an_event_into_sight(at):
     assert row.text in shown.spacetime.accessibleDescription()
 
 
+@pytest.mark.slow
 def test_the_keyboard_goes_from_event_to_event(at):
     shown = at(3, sending((0, 2, ""), (1, 0, ""), (2, 0, "")), 3)
     for key, row in ((Key.Key_Left, 3), (Key.Key_Left, 2), (Key.Key_Down, 3), (Key.Key_Up, 2)):
@@ -184,6 +185,7 @@ def test_the_keyboard_goes_from_event_to_event(at):
         assert shown.session.selected_row == row
 
 
+@pytest.mark.slow
 def test_zooming_keeps_what_is_under_the_mouse(at):
     view = at(110).spacetime
     view.horizontalScrollBar().setValue(700)
@@ -233,6 +235,7 @@ def test_a_double_click_goes_to_the_event(at):
     assert shown.session.events[-1].row == row
 
 
+@pytest.mark.slow
 def test_hovering_and_clocks_tell_more_of_an_event(at):
     shown = at(2, sending((0, 1, "x" * 200)), 2)
     view = shown.spacetime

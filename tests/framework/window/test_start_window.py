@@ -38,6 +38,7 @@ def own(start, tmp_path):
     return start
 
 
+@pytest.mark.slow
 def test_lectures_have_titles_and_their_algorithms(start):
     titles = [start.lectures.item(row).text() for row in range(start.lectures.count())]
     assert "Mutual exclusion and election" in titles[4]
@@ -57,6 +58,7 @@ def test_a_lecture_on_paper_can_be_neither_started_nor_watched(app, tmp_path):
         start.close()
 
 
+@pytest.mark.slow
 def test_a_lecture_with_a_captioned_run_offers_to_watch_it(start, monkeypatch):
     monkeypatch.setattr("emulators.window.start.run_view.RunView.start", lambda view: None)
     start.lectures.setCurrentRow(1)
@@ -137,7 +139,7 @@ def finish(shown):
     shown.session.request("finish")
 
 
-@pytest.mark.sampled(every=2)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edit", "status", "stream", "says"),
     [
@@ -204,7 +206,7 @@ def test_nothing_of_a_window_is_left_for_the_end_of_python(app, tmp_path):
     assert [type(one) for one in here() if id(one) not in before] == []
 
 
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=21)
 @pytest.mark.parametrize("has_solution", [False, True])
 @pytest.mark.parametrize("number", [*current_course()])
 def test_a_run_works_with_the_defaults_of_every_task(start, number, has_solution):
@@ -223,6 +225,7 @@ def test_a_run_works_with_the_defaults_of_every_task(start, number, has_solution
         assert (status, complaints) == (0, ""), arguments
 
 
+@pytest.mark.slow
 def test_the_algorithm_follows_the_task_as_soon_as_the_file_has_it(start, tmp_path):
     file = tmp_path / "exercise1.py"
     file.write_text(TALK, encoding="utf-8")
@@ -234,6 +237,7 @@ def test_the_algorithm_follows_the_task_as_soon_as_the_file_has_it(start, tmp_pa
     assert start.algorithm.currentText() == "RingGossip"
 
 
+@pytest.mark.slow
 def test_a_number_of_devices_is_not_taken_along_to_another_lecture(own):
     own.devices.setValue(2)
     own.set_folder(current_course().exercises_folder)
@@ -269,6 +273,7 @@ def test_an_own_course_has_its_lectures_and_starts_them(app):
     assert "north has heard" in view.output.toPlainText()
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize("field", ["lectures", "algorithm", "devices", "seed"])
 def test_enter_in_the_form_starts_one_run(start, field, monkeypatch):
     monkeypatch.setattr("emulators.window.start.run_view.RunView.start", lambda view: None)
@@ -282,6 +287,7 @@ def test_an_enter_that_is_held_down_starts_no_more_runs(start, app):
     assert start.tabs.count() == 0
 
 
+@pytest.mark.slow
 def test_the_timing_follows_the_algorithm_until_the_user_chooses_one(start):
     def timing_of(lecture):
         start.lectures.setCurrentRow(lecture)
@@ -292,6 +298,7 @@ def test_the_timing_follows_the_algorithm_until_the_user_chooses_one(start):
     assert timing_of(18) == "sync"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("lecture", "task", "timing"), [(1, 0, "async"), (1, 1, "async"), (2, 0, "sync")]
 )
@@ -304,6 +311,7 @@ def test_run_and_step_have_the_timing_of_the_text(start, monkeypatch, lecture, t
     assert ("async" in start.step().arguments) == (timing == "async")
 
 
+@pytest.mark.slow
 def test_no_task_moves_when_one_is_chosen(start):
     start.lectures.setCurrentRow(1)
     start.resize(800, 600)

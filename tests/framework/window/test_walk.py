@@ -108,6 +108,7 @@ def test_a_run_stops_where_a_breakpoint_becomes_true_and_not_at_once_again(shown
     assert shown.snapshot.ended
 
 
+@pytest.mark.slow
 def test_running_until_a_device_is_in_a_state(shown):
     shown.do("run_until", "device[2].leader == 1")
     assert state(shown.snapshot.devices[2])["leader"] == "1"
@@ -119,6 +120,7 @@ def test_running_until_a_device_is_in_a_state(shown):
     assert shown.noted.values[-1] == "the run is over; `device[2].leader == 7` never became true"
 
 
+@pytest.mark.slow
 def test_the_next_event_of_a_device(shown):
     for _ in range(4):
         shown.do("next_of_device", 1)
@@ -190,6 +192,7 @@ def test_what_a_run_prints_is_kept_and_what_others_print_meanwhile_is_passed_on(
     assert sys.stdout.writable()
 
 
+@pytest.mark.slow
 def test_a_grant_is_told_with_the_entry_that_follows_from_it(walk):
     shown = walk(RunConfig(4, "Centralised", "stepping", 3, seed=1))
     shown.do("run_until", "kind == 'receive' and receiver != 0")
@@ -214,6 +217,7 @@ class Talker(Device):
 """
 
 
+@pytest.mark.sampled(every=3)
 @pytest.mark.parametrize(
     ("old", "new", "said"),
     [
@@ -233,6 +237,7 @@ def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
     assert rows_of([*tree, Block("d", "c", 2, 0, (0,))]) == {"a": 0, "c": 0, "d": 0, "b": 1}
 
 
+@pytest.mark.sampled(every=4)
 @pytest.mark.parametrize(
     ("lecture", "algorithm", "devices", "seen"),
     [
@@ -320,7 +325,7 @@ def test_an_answer_is_told_with_its_reason(told):
     assert not any(found[step] for step in range(1, 5))  # nobody has got anything yet
 
 
-@pytest.mark.sampled(every=6)
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("algorithm", "step", "text"),
     [
@@ -358,6 +363,7 @@ class Shy(Device):
     assert "sends nothing: it is tired" in told("Shy", 8, exercises=tmp_path).values()
 
 
+@pytest.mark.slow
 def test_a_recording_opens_with_its_own_program_or_asks_for_it(walk, tmp_path):
     shown = walk(RunConfig(1, "Gossip", "stepping", 3, seed=1))
     missing, opened = Heard(shown.session.program_missing), Heard(shown.session.opened)

@@ -90,6 +90,7 @@ def test_a_value_leads_to_its_line_then_to_the_sender_and_back(at):
     assert (shown.session.snapshot.position, shown.why.isVisible()) == (7, False)
 
 
+@pytest.mark.slow
 def test_a_mark_says_that_it_can_be_clicked_and_leads_to_its_line(at):
     shown = at(6)
     view = shown.network
@@ -118,6 +119,7 @@ def test_a_double_click_on_an_arrow_only_goes_there(at):
     assert (asked.values, shown.session.snapshot.position) == ([], 4)
 
 
+@pytest.mark.slow
 def test_shift_and_a_click_on_a_message_in_transit_ask_and_deliver_nothing(at):
     shown = at(5)
     rows, pieces = shown.session.events, shown.network.picture.pieces
@@ -127,6 +129,7 @@ def test_shift_and_a_click_on_a_message_in_transit_ask_and_deliver_nothing(at):
     assert len(shown.session.snapshot.branches) == 1
 
 
+@pytest.mark.slow
 def test_in_a_list_only_the_column_why_asks(at):
     shown = at(5)
     press(shown, Key.Key_Tab)
@@ -137,6 +140,7 @@ def test_in_a_list_only_the_column_why_asks(at):
     assert shows(shown, 4, PASSES_ON)
 
 
+@pytest.mark.slow
 def test_a_typed_question_about_nothing_gets_one_line(at):
     shown = at(6)
     shown.actions_table["why-typed"].trigger()
@@ -148,6 +152,7 @@ def test_a_typed_question_about_nothing_gets_one_line(at):
     assert not shown.why.isVisible()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("source", "code"), [(FAILS, "30 // (6 - offer.price)"), (HANGS, WAITS)], ids=["error", "hang"]
 )
@@ -163,6 +168,7 @@ def test_a_failure_is_explained_until_one_puts_that_away(at, source, code):
     assert shows(shown, shown.session.snapshot.step.failure.step, code)
 
 
+@pytest.mark.slow
 def test_the_chain_of_a_violation_has_the_lines_of_the_report(opened, tmp_path):
     file = tmp_path / "safety.py"
     file.write_text("def cheap(devices):\n    return devices[2]._best['apples'] < 6\n", "utf-8")
@@ -174,6 +180,7 @@ def test_the_chain_of_a_violation_has_the_lines_of_the_report(opened, tmp_path):
     assert shown.questions.answer.why.lines == report.why.lines
 
 
+@pytest.mark.slow
 def test_a_failure_without_events_shows_the_messages_of_its_chain(opened, tmp_path):
     file = tmp_path / "safety.py"
     file.write_text(AT_THE_END, "utf-8")
@@ -184,12 +191,14 @@ def test_a_failure_without_events_shows_the_messages_of_its_chain(opened, tmp_pa
     assert "best" in notes[receipt]
 
 
+@pytest.mark.slow
 def test_a_step_of_an_answer_can_be_clicked(at):
     shown = at(7, FAILS)
     click_text(shown, shown.why.steps, "Step 6")
     assert shows(shown, 6, "30 //")
 
 
+@pytest.mark.slow
 def test_a_presentation_explains_a_failure_only_when_asked(at):
     shown = at(0, FAILS)
     press(shown, Key.Key_F11, Key.Key_Return)
@@ -198,6 +207,7 @@ def test_a_presentation_explains_a_failure_only_when_asked(at):
     assert shows(shown, 7, "30 //")
 
 
+@pytest.mark.slow
 def test_a_newer_question_supersedes_one_that_takes_long(at, monkeypatch):
     shown, answer = at(6), Inquiry.answer
     has_begun, may_end = threading.Event(), threading.Event()
@@ -220,6 +230,7 @@ def test_a_newer_question_supersedes_one_that_takes_long(at, monkeypatch):
     assert {snapshot.position for snapshot in moves.values} <= {4, 6}
 
 
+@pytest.mark.slow
 def test_an_answer_goes_with_its_branch(at):
     shown = at(6)
     shown.session.ask("message 1")
@@ -229,6 +240,7 @@ def test_an_answer_goes_with_its_branch(at):
     assert not shown.why.isVisible()
 
 
+@pytest.mark.slow
 def test_an_enlarged_answer_returns_the_room_of_the_diagrams_when_it_is_closed(at):
     shown = at(7, FAILS)
     shown.why.more.setChecked(True)
@@ -237,6 +249,7 @@ def test_an_enlarged_answer_returns_the_room_of_the_diagrams_when_it_is_closed(a
     assert (shown.network.isVisible(), shown.why.isVisible()) == (True, False)
 
 
+@pytest.mark.slow
 def test_the_text_of_a_program_stays_text(at):
     shown = at(6, OFFERS.replace("] = offer.price\n", "] = offer.price + len('<b>&lt;')\n"))
     shown.session.ask("1 best")

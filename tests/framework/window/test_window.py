@@ -63,6 +63,7 @@ def test_the_published_keys(shown, session):
     assert session.snapshot.ended
 
 
+@pytest.mark.slow
 def test_fast_forward_while_its_key_is_held(shown, session):
     QTest.keyPress(shown, Key.Key_F)
     wait(lambda: session.snapshot.position > 1, session.moved)
@@ -72,6 +73,7 @@ def test_fast_forward_while_its_key_is_held(shown, session):
     settled(session)
 
 
+@pytest.mark.slow
 def test_keys_in_a_line_of_text_are_text(shown, session):
     press(shown, Key.Key_U)
     line = shown.footer.until
@@ -137,6 +139,7 @@ def test_the_views_share_the_selection(shown, session):
     assert (session.selected_row, session.selected_device) == (NONE, NONE)
 
 
+@pytest.mark.slow
 def test_the_inspector_shows_the_line_and_what_changed(shown, session):
     inspector = shown.inspector
     session.request("run_until", "kind == 'receive'")
@@ -180,6 +183,7 @@ def test_a_property_holds_only_so_far_before_the_end_and_a_deadlock_is_the_headl
         assert shown.session.close()
 
 
+@pytest.mark.slow
 def test_events_can_be_narrowed(shown, session):
     session.request("finish")
     settled(session)
@@ -258,6 +262,7 @@ def test_what_goes_wrong_is_said_in_the_window_until_it_is_over(shown, opened):
     assert "ZeroDivisionError" not in failing.headline.text + failing.failure.text
 
 
+@pytest.mark.slow
 def test_breakpoints_are_shown_and_removed(shown):
     view = shown.panels.breakpoints
     for text in ("device[0].leeder == 1", "round 3"):  # what is refused is not listed
@@ -311,7 +316,7 @@ def test_a_presentation_is_larger_and_has_no_panels(app, shown, session):
     assert not shown.isFullScreen()
 
 
-@pytest.mark.sampled(every=3)
+@pytest.mark.slow
 @pytest.mark.parametrize("name", themes.NAMES)
 def test_a_theme_colours_everything_and_the_edges_of_fields_are_seen(app, shown, name):
     shown.session.set_theme(name)
@@ -327,6 +332,7 @@ def test_a_theme_colours_everything_and_the_edges_of_fields_are_seen(app, shown,
     assert max(column) - min(column) > 0.15
 
 
+@pytest.mark.slow
 def test_every_field_says_what_it_is(shown):
     kinds = (QAbstractItemView, QComboBox, QLineEdit, QPlainTextEdit, QSlider, QTextBrowser)
     for field in [field for kind in kinds for field in shown.findChildren(kind)]:

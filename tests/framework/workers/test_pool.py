@@ -81,6 +81,7 @@ def test_a_pool_of_one_leaves_the_work_to_its_caller():
         assert pool.capacity() == 0
 
 
+@pytest.mark.slow
 @forking
 def test_a_pool_is_an_executor(forks):
     assert [*forks.map(pow, [2, 3, 4], [2, 2, 2])] == [4, 9, 16]

@@ -81,6 +81,7 @@ def test_after_the_last_verdict_only_a_chain_is_taken(tmp_path, line):
     assert after_the_end(tmp_path, line) == after_the_end(tmp_path)
 
 
+@pytest.mark.slow
 def test_a_chain_is_bounded_and_legible(tmp_path):
     lines = [{**LINE, "code": "\x1b[2J\n" * 10_000}] * 100
     (verdict,) = after_the_end(tmp_path, ("secret", "why", ("first", {"lines": lines}))).verdicts
