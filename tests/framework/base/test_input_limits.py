@@ -97,14 +97,22 @@ def test_more_devices_than_fit_into_memory_are_refused(monkeypatch):
 
 
 @pytest.fixture(scope="module")
-def recordings(tmp_path_factory):
+def searched(tmp_path_factory):
+    """The lines of a recording that a search has found; making it starts no process."""
+    file = tmp_path_factory.mktemp("searched") / "run"
+    command("explore", *PING, "--goal", "True", "--losses", 1, "--record", file)
+    return file.read_text("utf-8").splitlines()
+
+
+@pytest.fixture(scope="module")
+def recordings(tmp_path_factory, searched):
     """The lines of a recording in steps, of one that a search has found, and of a real run."""
     folder = tmp_path_factory.mktemp("recordings")
     steps = ("--type", "stepping", "--no-gui", "--crash", "1@5")
     process("exercise_runner.py", *PING, *steps, "--record", folder / "0", input="\nswap\nexit\n")
-    command("explore", *PING, "--goal", "True", "--losses", 1, "--record", folder / "1")
     command(*PING, "--type", "process", "--devices", 2, "--record", folder / "2")
-    return [(folder / name).read_text("utf-8").splitlines() for name in "012"]
+    stepped, real = ((folder / name).read_text("utf-8").splitlines() for name in "02")
+    return [stepped, searched, real]
 
 
 def replay(lines, file, *more):
@@ -152,13 +160,13 @@ def test_a_long_line_is_read_whole_up_to_its_limit(tmp_path, monkeypatch):
     assert "limit for a line" in refusal(*options, "--replay", tmp_path / "run")
 
 
-def test_a_last_line_that_does_not_say_how_the_run_ended_is_called_damaged(recordings, tmp_path):
-    lines = [recordings[1][0], '{"e":"finish","t":0,"s":[]}']
+def test_a_last_line_that_does_not_say_how_the_run_ended_is_called_damaged(searched, tmp_path):
+    lines = [searched[0], '{"e":"finish","t":0,"s":[]}']
     assert "line 2 is damaged" in replay(lines, tmp_path / "run").err
 
 
-def test_a_schedule_that_has_lost_its_length_does_not_run_for_ever(recordings, tmp_path):
-    header, *rest = recordings[1]
+def test_a_schedule_that_has_lost_its_length_does_not_run_for_ever(searched, tmp_path):
+    header, *rest = searched
     status, out, err = replay([header.replace('"moves":0', '"moves":null'), *rest], tmp_path / "r")
     assert (status, "the recording ends here" in out + err) == (1, True)
 
