@@ -1,1 +1,18 @@
-"""One device of a search: it runs alone, and is known by its fingerprint."""
+"""Turns one device of a program into a deterministic automaton that the search can use.
+
+A device runs alone, and is suspended whenever it needs something from outside: a message, the end
+of a wait or a random number. The search supplies the response, and then takes a fingerprint of the
+suspended device to find out whether it has seen that state before.
+
+Start with `process_automaton`, which numbers the states and caches the transitions. It builds on:
+
+- `isolated_device`, the emulator that runs a single device, with its `requests`, its
+  `isolated_scheduler` and its `batch_medium`;
+- `fingerprint`, which decides when two states are equal, using `code_analysis` and `value_stack`
+  to look into suspended functions;
+- `message_table`, `global_variables` and `incarnations`, which number the messages, the values of
+  shared variables, and what survives a restart;
+- `program_model`, the settings that all of these share.
+
+`counted_rounds` recognizes runs in which a device has timed out by counting its own rounds.
+"""

@@ -1,16 +1,13 @@
-"""What a suspended stack frame still needs: its live local variables, and the values on its stack.
+"""Bytecode analysis that tells a fingerprint what a suspended function still needs.
 
-Two devices at the same instruction have the same future, if all that they may still read is equal.
-A variable that is never read again, such as a message that was handled, must not keep them apart:
-that is liveness analysis, Aho, Sethi and Ullman, *Compilers*, section 10.6. It is done once per
-code object, on the bytecode that `dis` shows; where an instruction is unknown, all variables are
-taken to be live.
+Two devices at the same instruction have the same future if everything that they may still read is
+equal. A variable that is never read again, such as a message that has been handled, must not keep
+them apart. Finding the others is live-variable analysis (Aho, Sethi and Ullman, *Compilers*,
+section 10.6). If the code has an unknown instruction, all variables are taken to be live.
 
-The value stack, with the iterator of a ``for`` loop, is not accessible in Python. It is read in
-memory, where CPython has it right behind the locals. The layout depends on the version, so
-`is_stack_readable` tests it first on frames with known contents, comparing addresses before
-anything is used as an object. Where the test fails, frames with values on their stack are
-`NotComparable`.
+The analysis also computes the depth of the value stack at each instruction, so that `value_stack`
+knows how many values to read, and finds the name by which each call refers to its function.
+It works on the bytecode that `dis` shows, once per code object.
 """
 
 from __future__ import annotations
@@ -22,305 +19,395 @@ from bisect import bisect_right
 from collections.abc import Iterator
 from functools import cache, cached_property
 from types import CodeType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 
 class NotComparable(Exception):
     """Raised for a value or frame whose state cannot be read, so that it equals no other."""
 
 
-_JUMPS = frozenset(dis.hasjrel) | frozenset(dis.hasjabs)
-_ENDS = frozenset({"RETURN_VALUE", "RETURN_CONST", "RAISE_VARARGS", "RERAISE"})
-_NO_FALL = _ENDS | {
-    *("JUMP_FORWARD", "JUMP_ABSOLUTE", "JUMP_BACKWARD", "JUMP_BACKWARD_NO_INTERRUPT"),
-}
-_HANDLING = frozenset({"SETUP_FINALLY", "SETUP_WITH", "SETUP_ASYNC_WITH"})
-"""Instructions that name an exception handler, until 3.10."""
-_DELEGATES = frozenset({"SEND", "YIELD_FROM"})
-"""Instructions of ``yield from``."""
-_READS_ALL = frozenset({"locals", "eval", "exec", "vars", "dir", "f_locals"})
-_NARROW = frozenset(
-    {"CALL_FUNCTION", "CALL_FUNCTION_KW", *["CALL_FUNCTION_EX"] * (sys.version_info < (3, 11))}
+_JUMP_OPCODES = frozenset(dis.hasjrel) | frozenset(dis.hasjabs)
+_NO_FALL_THROUGH = frozenset(
+    {
+        "RETURN_VALUE",
+        "RETURN_CONST",
+        "RAISE_VARARGS",
+        "RERAISE",
+        "JUMP_FORWARD",
+        "JUMP_ABSOLUTE",
+        "JUMP_BACKWARD",
+        "JUMP_BACKWARD_NO_INTERRUPT",
+    }
 )
-"""Calls that have no place for ``self`` on the stack, only the function and its arguments."""
-_CALLS = _NARROW | {"CALL", "CALL_KW", "CALL_METHOD", "CALL_FUNCTION_EX"}
+"""Instructions that are never followed by the next one."""
+_HANDLER_SETUPS = frozenset({"SETUP_FINALLY", "SETUP_WITH", "SETUP_ASYNC_WITH"})
+"""Instructions that install an exception handler, in Python 3.10."""
+_YIELD_FROM = frozenset({"SEND", "YIELD_FROM"})
+"""The instructions at which ``yield from`` runs its iterator."""
+_CALLS_WITHOUT_SELF = {"CALL_FUNCTION", "CALL_FUNCTION_KW"}
+"""Calls that have only the function below their arguments, and no slot for ``self``."""
+if sys.version_info < (3, 11):
+    _CALLS_WITHOUT_SELF.add("CALL_FUNCTION_EX")
+_CALLS = _CALLS_WITHOUT_SELF | {"CALL", "CALL_KW", "CALL_METHOD", "CALL_FUNCTION_EX"}
 _NO_RESULT = frozenset(
     {"POP_TOP", "POP_ITER", "NOP", "NOT_TAKEN", "EXTENDED_ARG", "PRECALL", "PUSH_NULL"}
 )
-"""Instructions beside jumps that put no value on the stack."""
-_UNNAMED = "an expression"
-_CALL_BACK = frozenset(
-    name for home in (builtins, list, dict, set, str, bytes, tuple, int) for name in vars(home)
+"""Instructions other than jumps that produce no value."""
+
+_NAMES_THAT_READ_ALL_LOCALS = frozenset({"locals", "eval", "exec", "vars", "dir", "f_locals"})
+_C_FUNCTION_NAMES = frozenset(
+    name for owner in (builtins, list, dict, set, str, bytes, tuple, int) for name in vars(owner)
 ) | {"reduce", "partial", "sub", "subn", "heapify", "heappush", "heappop"}
-"""Names of functions in C that call functions in Python, and hide their own state."""
+"""Names of C functions that may call back into Python, while hiding their own state."""
+_UNNAMED = "an expression"
+"""Stands for the name of a called function that has no single name."""
 
 
 class _Handler(NamedTuple):
+    """An exception handler at instruction `target`, for those in ``range(start, end)``."""
+
     start: int
     end: int
     target: int
-    depth: int
+    stack_depth: int | None
+    """The depth when the handler is entered. None in 3.10, where a jump leads to the handler."""
+
+
+class _Call(NamedTuple):
+    """A call in progress: the name of the function, and how many stack values lie below it."""
+
+    function_name: str
+    depth_below: int
+
+
+class _VariableAccess(NamedTuple):
+    """The local variables that an instruction reads, and those that it overwrites."""
+
+    reads: frozenset[str] = frozenset()
+    writes: frozenset[str] = frozenset()
 
 
 class CodeAnalysis:
-    """Analysis of a code object: control flow, live variables and the depth of the stack.
+    """The control flow, live variables and stack depths of a code object, computed on demand.
 
-    Instructions are counted from 0.
+    An `offset` is a position in bytes, as in ``frame.f_lasti``. An `index` counts instructions.
     """
 
     def __init__(self, code: CodeType) -> None:
         self.code = code
         self.instructions = list(dis.get_instructions(code))
-        self._offsets = [one.offset for one in self.instructions]
-        self._call = cache(self._analyse_call)
-        self.is_result_iterated = cache(self._is_iterated)
+        self._offsets = [instruction.offset for instruction in self.instructions]
+        self._call_at = cache(self._analyze_call)
+        self.is_result_iterated = cache(self._is_result_iterated)
 
     def instruction_index(self, offset: int) -> int:
         """Return the index of the instruction at a byte offset of the code."""
         return bisect_right(self._offsets, offset) - 1
 
-    # -- where control goes
+    # -- control flow
 
     @cached_property
     def _handlers(self) -> list[_Handler]:
-        """The exception handlers of the code, each with its range, target and stack depth."""
+        """The exception handlers of the code."""
         if sys.version_info >= (3, 11):
-            entries = dis.Bytecode(self.code).exception_entries
-            return [
-                _Handler(
-                    self.instruction_index(entry.start),
-                    self.instruction_index(entry.end - 1) + 1,
-                    self.instruction_index(entry.target),
-                    entry.depth + entry.lasti + 1,
-                )
-                for entry in entries
-            ]
+            handlers = []
+            for entry in dis.Bytecode(self.code).exception_entries:
+                start = self.instruction_index(entry.start)
+                end = self.instruction_index(entry.end - 1) + 1
+                target = self.instruction_index(entry.target)
+                # Python pushes the exception, and for some handlers the offset that raised it.
+                pushed = 2 if entry.lasti else 1
+                handlers.append(_Handler(start, end, target, entry.depth + pushed))
+            return handlers
+        # Python 3.10 has no table of ranges. Letting each handler cover all of the code is safe,
+        # because it can only make more variables live.
         return [
-            _Handler(0, len(self.instructions), self.instruction_index(one.argval), -1)
-            for one in self.instructions
-            if one.opname in _HANDLING
+            _Handler(0, len(self.instructions), self.instruction_index(instruction.argval), None)
+            for instruction in self.instructions
+            if instruction.opname in _HANDLER_SETUPS
         ]
 
-    def _handlers_of(self, number: int) -> Iterator[_Handler]:
-        return (one for one in self._handlers if one.start <= number < one.end)
+    def _handlers_covering(self, index: int) -> list[_Handler]:
+        return [handler for handler in self._handlers if handler.start <= index < handler.end]
 
     @cached_property
-    def _next(self) -> list[list[int]]:
-        found = []
-        for number, one in enumerate(self.instructions):
-            after = [number + 1] if one.opname not in _NO_FALL else []
-            if one.opcode in _JUMPS:
-                after.append(self.instruction_index(one.argval))
-            found.append([place for place in after if place < len(self.instructions)])
-        return found
+    def _successors(self) -> list[list[int]]:
+        """For each instruction, those that can run right after it, unless it raises."""
+        successors = []
+        for index, instruction in enumerate(self.instructions):
+            targets = []
+            if instruction.opname not in _NO_FALL_THROUGH:
+                targets.append(index + 1)
+            if instruction.opcode in _JUMP_OPCODES:
+                targets.append(self.instruction_index(instruction.argval))
+            successors.append([target for target in targets if target < len(self.instructions)])
+        return successors
 
     @cached_property
-    def _previous(self) -> list[list[int]]:
-        found: list[list[int]] = [[] for _ in self.instructions]
-        for number, following in enumerate(self._next):
-            for place in following:
-                found[place].append(number)
-        return found
+    def _predecessors(self) -> list[list[int]]:
+        """For each instruction, those that can run right before it: `_successors` reversed."""
+        predecessors: list[list[int]] = [[] for _ in self.instructions]
+        for index, targets in enumerate(self._successors):
+            for target in targets:
+                predecessors[target].append(index)
+        return predecessors
 
-    # -- live locals
+    # -- live variables
 
     @cached_property
     def variable_names(self) -> tuple[str, ...]:
-        """Names of all variables of the function: local ones, and those of enclosing functions."""
-        return tuple(
-            dict.fromkeys((*self.code.co_varnames, *self.code.co_cellvars, *self.code.co_freevars))
-        )
+        """The names of the function's local variables and of those in its closure, each once."""
+        names = self.code.co_varnames + self.code.co_cellvars + self.code.co_freevars
+        return tuple(dict.fromkeys(names))
 
     @cached_property
-    def _live(self) -> list[frozenset[str]]:
+    def _live_after(self) -> list[frozenset[str]]:
         """For each instruction, the variables that may be read after it."""
-        everything = frozenset(self.variable_names)
-        if _READS_ALL & set(self.code.co_names) or not self._is_known():
-            return [everything] * len(self.instructions)
-        shared = everything & {*self.code.co_cellvars, *self.code.co_freevars}
-        accesses = [_accesses(one) or _NOTHING for one in self.instructions]
-        before: list[frozenset[str]] = [shared] * len(accesses)
-        after: list[frozenset[str]] = [shared] * len(accesses)
-        handlers = [[one.target for one in self._handlers_of(i)] for i in range(len(accesses))]
+        accesses = self._variable_accesses()
+        if accesses is None:
+            return [frozenset(self.variable_names)] * len(self.instructions)
+        return self._solve_liveness(accesses)
+
+    def _variable_accesses(self) -> list[_VariableAccess] | None:
+        """Return what each instruction reads and writes, or None if that cannot be known."""
+        if not _NAMES_THAT_READ_ALL_LOCALS.isdisjoint(self.code.co_names):
+            return None
+        accesses = []
+        for instruction in self.instructions:
+            access = _variable_access_of(instruction)
+            if access is None:
+                return None
+            accesses.append(access)
+        return accesses
+
+    def _solve_liveness(self, accesses: list[_VariableAccess]) -> list[frozenset[str]]:
+        """Return the variables that are live after each instruction.
+
+        This is the usual backward data-flow analysis, iterated until nothing changes.
+        """
+        # Another function may read a variable of a closure at any time.
+        always_live = frozenset(self.code.co_cellvars + self.code.co_freevars)
+        indices = range(len(accesses))
+        handlers = [self._handlers_covering(index) for index in indices]
+        live_before = [always_live for _ in indices]
+        live_after = [always_live for _ in indices]
         changed = True
         while changed:
             changed = False
-            for number in range(len(accesses) - 1, -1, -1):
-                reads, writes = accesses[number]
-                caught = frozenset().union(*(before[place] for place in handlers[number]))
-                ahead = caught.union(*(before[place] for place in self._next[number]), shared)
-                here = (ahead - writes) | reads | caught | shared
-                after[number] = ahead
-                if here != before[number]:
-                    before[number], changed = here, True
-        return after
-
-    def _is_known(self) -> bool:
-        """Return whether the effects of all instructions on local variables are known."""
-        return all(_accesses(one) is not None for one in self.instructions)
+            for index in reversed(indices):
+                # An instruction may raise before it writes, so it cannot kill what handlers read.
+                unkillable = always_live
+                for handler in handlers[index]:
+                    unkillable |= live_before[handler.target]
+                after = unkillable
+                for successor in self._successors[index]:
+                    after |= live_before[successor]
+                live_after[index] = after
+                access = accesses[index]
+                before = (after - access.writes) | access.reads | unkillable
+                if before != live_before[index]:
+                    live_before[index] = before
+                    changed = True
+        return live_after
 
     def live_variables(self, offset: int) -> frozenset[str]:
         """Return the variables that may be read after the instruction at an offset."""
-        return (
-            self._live[self.instruction_index(offset)]
-            if offset >= 0
-            else frozenset(self.variable_names)
-        )
+        if offset < 0:  # the function has not started
+            return frozenset(self.variable_names)
+        return self._live_after[self.instruction_index(offset)]
 
-    # -- the stack
+    # -- the value stack
 
     @cached_property
     def _depths(self) -> list[int | None]:
-        """For each instruction, the number of values on the stack before it, or None."""
+        """The number of values on the stack before each instruction; None if it is unreachable."""
         depths: list[int | None] = [None] * len(self.instructions)
-        todo = [(0, self._at_begin)]
-        while todo:
-            number, depth = todo.pop()
-            if depths[number] is not None:
-                continue
-            depths[number] = depth
-            todo += self._after(number, depth)
+        pending = [(0, self._initial_depth())]
+        while pending:
+            index, depth = pending.pop()
+            if depths[index] is None:
+                depths[index] = depth
+                pending.extend(self._successors_with_depths(index, depth))
         return depths
 
-    @property
-    def _at_begin(self) -> int:
-        """Stack depth at the start of the function: 1 in a generator, which removes that value."""
-        effects = 0
-        for before, one in zip([None, *self.instructions], self.instructions, strict=False):
-            effects += dis.stack_effect(one.opcode, one.arg)
-            if one.opname == "GEN_START" or (before and before.opname == "RETURN_GENERATOR"):
-                return -effects
-            if one.opname == "RESUME":
+    def _initial_depth(self) -> int:
+        """Return the stack depth to assume before the first instruction.
+
+        It is 0, except that a generator begins by popping the value sent to it, which no
+        instruction may have pushed. The depth is chosen so that the stack is empty after that.
+        """
+        total_effect = 0
+        previous_opname = ""
+        for instruction in self.instructions:
+            total_effect += dis.stack_effect(instruction.opcode, instruction.arg)
+            if instruction.opname == "GEN_START" or previous_opname == "RETURN_GENERATOR":
+                return -total_effect
+            if instruction.opname == "RESUME":  # the body of an ordinary function begins
                 break
+            previous_opname = instruction.opname
         return 0
 
-    def _after(self, number: int, depth: int) -> Iterator[tuple[int, int]]:
-        """Return the instructions that can follow this one, each with the stack depth there."""
-        one = self.instructions[number]
-        if one.opname not in _NO_FALL and number + 1 < len(self.instructions):
-            yield number + 1, depth + dis.stack_effect(one.opcode, one.arg, jump=False)
-        if one.opcode in _JUMPS:
-            yield (
-                self.instruction_index(one.argval),
-                depth + dis.stack_effect(one.opcode, one.arg, jump=True),
-            )
-        for handler in self._handlers_of(number):
-            if handler.depth >= 0:
-                yield handler.target, handler.depth
+    def _successors_with_depths(self, index: int, depth: int) -> Iterator[tuple[int, int]]:
+        """Yield the index and stack depth of each instruction that can run after this one.
 
-    def _is_iterated(self, offset: int) -> bool:
-        """Return whether a ``for`` loop iterates directly over the result of this call."""
-        after = [one.opname for one in self.instructions[self.instruction_index(offset) + 1 :][:2]]
-        return after == ["GET_ITER", "FOR_ITER"]
+        `depth` is the depth before the instruction at `index`. Exception handlers are included.
+        """
+        instruction = self.instructions[index]
+        if instruction.opname not in _NO_FALL_THROUGH and index + 1 < len(self.instructions):
+            effect = dis.stack_effect(instruction.opcode, instruction.arg, jump=False)
+            yield index + 1, depth + effect
+        if instruction.opcode in _JUMP_OPCODES:
+            effect = dis.stack_effect(instruction.opcode, instruction.arg, jump=True)
+            yield self.instruction_index(instruction.argval), depth + effect
+        for handler in self._handlers_covering(index):
+            if handler.stack_depth is not None:
+                yield handler.target, handler.stack_depth
+
+    def _is_result_iterated(self, offset: int) -> bool:
+        """Return whether a ``for`` loop runs directly over the result of the call at `offset`."""
+        index = self.instruction_index(offset)
+        next_two = self.instructions[index + 1 : index + 3]
+        return [instruction.opname for instruction in next_two] == ["GET_ITER", "FOR_ITER"]
 
     def stack_depth(self, offset: int) -> int:
-        """Return the number of values on the stack before an instruction, or -1 where unknown."""
+        """Return the number of values on the stack before an instruction, or -1 if unknown."""
         depth = self._depths[self.instruction_index(offset)]
         return -1 if depth is None else depth
 
     def advances_iterator(self, offset: int) -> bool:
-        """Return whether an instruction gets the next item of an iterator, as in a loop."""
-        return self.instructions[self.instruction_index(offset)].opname in {"FOR_ITER", *_DELEGATES}
+        """Return whether an instruction gets the next item for a loop or for ``yield from``."""
+        opname = self.instructions[self.instruction_index(offset)].opname
+        return opname == "FOR_ITER" or opname in _YIELD_FROM
 
     def depth_at_yield(self, offset: int) -> int:
-        """Return the number of values on the stack of a generator suspended at an offset."""
-        place = self.instruction_index(offset)
-        if offset < 0 or self._is_at(place, "GEN_START"):
-            return 0
-        if self._is_at(place, "RETURN_GENERATOR"):  # since 3.15, one in parentheses has its loop
-            names = [one.opname for one in self.instructions]
-            return self._depths[names.index("RESUME", place)] or 0
-        depth = self._depths[place]
-        if depth and self._is_at(place, "YIELD_VALUE"):
-            return depth - 1
-        if depth and self.instructions[place + 1].opname == "YIELD_FROM":  # is done again, in 3.10
-            return depth
-        raise NotComparable(f"a generator at {self.instructions[place].opname}")
+        """Return the number of values on the stack of a generator that is suspended at an offset.
 
-    def _is_at(self, place: int, name: str) -> bool:
-        """Return whether a generator is suspended at an instruction; since 3.13 the offset is the
-        next one.
+        Raises `NotComparable` if the generator is at an unexpected instruction.
         """
-        return name in {one.opname for one in self.instructions[max(0, place - 1) : place + 1]}
+        index = self.instruction_index(offset)
+        if offset < 0 or self._is_suspended_at(index, "GEN_START"):  # not started, in 3.10
+            return 0
+        if self._is_suspended_at(index, "RETURN_GENERATOR"):
+            # Not started. Since 3.15, a generator expression already has its loop on the stack.
+            opnames = [instruction.opname for instruction in self.instructions]
+            body_start = opnames.index("RESUME", index)
+            return self._depths[body_start] or 0
+        depth = self._depths[index]
+        if depth:
+            if self._is_suspended_at(index, "YIELD_VALUE"):
+                return depth - 1  # the yielded value has left the stack
+            # Python 3.10 steps back by one instruction, so that it executes YIELD_FROM again.
+            if self.instructions[index + 1].opname == "YIELD_FROM":
+                return depth
+        raise NotComparable(f"a generator at {self.instructions[index].opname}")
+
+    def _is_suspended_at(self, index: int, opname: str) -> bool:
+        """Return whether a generator whose frame points to `index` is suspended at an `opname`.
+
+        Since 3.13 the frame points to the instruction after that one, so both are accepted.
+        """
+        candidates = self.instructions[max(0, index - 1) : index + 1]
+        return any(instruction.opname == opname for instruction in candidates)
+
+    # -- calls
 
     def depth_below_call(self, offset: int) -> int:
-        """Return the number of values on the stack below those of a call in progress."""
-        return self._call(self.instruction_index(offset))[1]
+        """Return the number of values on the stack below those of the call at an offset."""
+        return self._call_at(self.instruction_index(offset)).depth_below
 
     def require_direct_call(self, offset: int, called: str) -> None:
-        """Raise `NotComparable` unless an instruction calls the function `called` directly.
+        """Raise `NotComparable` unless the instruction calls the function named `called` directly.
 
-        Otherwise code in C may stand between the two, which hides its state.
+        Otherwise a C function, whose state is hidden, may stand between the two frames.
         """
-        name = self._call(self.instruction_index(offset))[0]
-        if name != called or name in _CALL_BACK:
+        name = self._call_at(self.instruction_index(offset)).function_name
+        if name != called or name in _C_FUNCTION_NAMES:
             raise NotComparable(f"{called} called by {name}")
 
-    def _analyse_call(self, number: int) -> tuple[str, int]:
-        """Return the name of the function that is called, and the stack depth below the call."""
-        one, depth = self.instructions[number], self._depths[number]
+    def _analyze_call(self, index: int) -> _Call:
+        """Describe the call that an instruction makes, or raise `NotComparable` if unknown."""
+        instruction = self.instructions[index]
+        opname = instruction.opname
+        depth = self._depths[index]
         if depth is None:
-            raise NotComparable(f"the stack at {one.opname}")
-        if one.opname == "LOAD_ATTR":
-            return one.argval, depth - 1
-        if one.opname == "FOR_ITER":
-            return "__next__", depth
-        if one.opname in _DELEGATES:  # what is sent on has left the stack
-            return "send", depth - 1
-        if one.opname not in _CALLS:
-            raise NotComparable(f"a function called by {one.opname}")
-        base = depth + dis.stack_effect(one.opcode, one.arg, jump=False) - 1
-        return self._name_of_call(number, base + (1 if one.opname in _NARROW else 2)), base
+            raise NotComparable(f"the stack at {opname}")
+        if opname == "LOAD_ATTR":  # a property, called on the topmost value
+            return _Call(instruction.argval, depth - 1)
+        if opname == "FOR_ITER":
+            return _Call("__next__", depth)
+        if opname in _YIELD_FROM:  # the value that is sent has left the stack
+            return _Call("send", depth - 1)
+        if opname not in _CALLS:
+            raise NotComparable(f"a function called by {opname}")
+        # A call replaces the function and its arguments by one result.
+        depth_after = depth + dis.stack_effect(instruction.opcode, instruction.arg, jump=False)
+        depth_below = depth_after - 1
+        function_slots = 1 if opname in _CALLS_WITHOUT_SELF else 2
+        name = self._called_function_name(index, depth_below + function_slots)
+        return _Call(name, depth_below)
 
-    def _name_of_call(self, number: int, below_arguments: int) -> str:
-        """Return the name of the function that a call instruction calls.
+    def _called_function_name(self, call_index: int, depth_below_arguments: int) -> str:
+        """Return the name of the function that a call instruction calls, or `_UNNAMED`.
 
-        All ways through its arguments lead back to the instruction that has loaded the function.
+        This walks backward through the instructions that compute the arguments. Every such path
+        ends at an instruction that has loaded the function, and these must agree on its name.
         """
-        names, todo = set(), [number]
-        for later in todo:
-            depth = self._depths[later]
-            for place in self._previous[later] if depth is not None else ():
-                earlier = self.instructions[place]
-                has_result = earlier.opcode not in _JUMPS and earlier.opname not in _NO_RESULT
-                if has_result and (depth or 0) <= below_arguments:
-                    names.add(_loaded_name(earlier))
-                elif place not in todo:
-                    todo.append(place)
+        names = set()
+        reached = [call_index]
+        for index in reached:  # the list grows during the loop
+            depth = self._depths[index]
+            if depth is None:
+                continue
+            for predecessor in self._predecessors[index]:
+                instruction = self.instructions[predecessor]
+                if depth <= depth_below_arguments and _produces_value(instruction):
+                    names.add(_loaded_name(instruction))
+                elif predecessor not in reached:
+                    reached.append(predecessor)
         return names.pop() if len(names) == 1 else _UNNAMED
 
 
+def _produces_value(instruction: dis.Instruction) -> bool:
+    return instruction.opcode not in _JUMP_OPCODES and instruction.opname not in _NO_RESULT
+
+
 def _loaded_name(instruction: dis.Instruction) -> str:
-    """Return the name of the variable or attribute that an instruction leaves on the stack."""
-    names = instruction.argval
-    name = names[-1] if isinstance(names, tuple) and names else names
-    return name if "LOAD_" in instruction.opname and isinstance(name, str) else _UNNAMED
+    """Return the name of the variable or attribute that an instruction loads, or `_UNNAMED`."""
+    name = instruction.argval
+    # An instruction such as LOAD_FAST_LOAD_FAST has two names, and leaves the last one on top.
+    if isinstance(name, tuple) and name:
+        name = name[-1]
+    if "LOAD_" in instruction.opname and isinstance(name, str):
+        return name
+    return _UNNAMED
 
 
-_Accesses = tuple[frozenset[str], frozenset[str]]
-_NONE: frozenset[str] = frozenset()
-_NOTHING: _Accesses = (_NONE, _NONE)
+_NO_ACCESS = _VariableAccess()
 
 
-def _accesses(one: Any) -> _Accesses | None:
+def _variable_access_of(instruction: dis.Instruction) -> _VariableAccess | None:
     """Return which local variables an instruction reads and writes, or None if it is unknown."""
-    name = one.opname
-    if "FAST" not in name:
-        return _NOTHING
-    names = one.argval if isinstance(one.argval, tuple) else (one.argval,)
-    if not all(isinstance(each, str) for each in names):
+    opname = instruction.opname
+    if "FAST" not in opname:  # only these instructions touch ordinary local variables
+        return _NO_ACCESS
+    # An instruction that combines two others has a pair of names.
+    names = instruction.argval if isinstance(instruction.argval, tuple) else (instruction.argval,)
+    if not all(isinstance(name, str) for name in names):
         return None
-    first, last = frozenset(names[:1]), frozenset(names[1:])
-    if name.startswith("STORE_FAST_STORE_FAST"):
-        return _NONE, first | last
-    if name.startswith("STORE_FAST_LOAD_FAST"):
-        return last - first, first
-    if name.startswith(("STORE_FAST", "DELETE_FAST")):
-        return _NONE, first
-    if name.startswith("LOAD_FAST_AND_CLEAR"):
-        return first, first
-    return (first | last, _NONE) if name.startswith("LOAD_FAST") else None
+    first = frozenset(names[:1])
+    second = frozenset(names[1:])
+    if opname.startswith("STORE_FAST_STORE_FAST"):
+        return _VariableAccess(writes=first | second)
+    if opname.startswith("STORE_FAST_LOAD_FAST"):
+        return _VariableAccess(reads=second - first, writes=first)
+    if opname.startswith(("STORE_FAST", "DELETE_FAST")):
+        return _VariableAccess(writes=first)
+    if opname.startswith("LOAD_FAST_AND_CLEAR"):
+        return _VariableAccess(reads=first, writes=first)
+    if opname.startswith("LOAD_FAST"):
+        return _VariableAccess(reads=first | second)
+    return None
 
 
 analysis_of = cache(CodeAnalysis)
-"""Returns the analysis of a code object, which is made once."""
+"""Returns the analysis of a code object, which is created only once."""

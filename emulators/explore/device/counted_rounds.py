@@ -1,7 +1,8 @@
-"""Timeouts that a device makes by counting its rounds, which a search cannot tell from other steps.
+"""Recognizes runs that go wrong only because a device has timed out by counting its rounds.
 
-Without time, a device may count as far as it likes while a message is on its way. An algorithm
-that takes silence for a failure is wrong in such a run, and is not meant to be right in it.
+A search cannot tell such counting from any other step. It has no clock, so a device may count as
+far as it likes while a message is in transit. An algorithm that takes silence for a failure goes
+wrong in such a run, but it was never meant to survive one.
 """
 
 from __future__ import annotations
@@ -11,14 +12,16 @@ from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
 from emulators.runs.config import RunConfig
 from emulators.simulation.timing.event_timing import ROUND_WAIT_RANGE
 
-MAX_USUAL_WAIT_ROUNDS = (ticks(DEFAULT_LATENCY[1]) + ROUND_WAIT_RANGE[1]) // ROUND_WAIT_RANGE[0]
-"""Most rounds of a fast device until a slow one has a message, with the usual latency."""
+_MAX_USUAL_LATENCY = ticks(DEFAULT_LATENCY[1])
+_SHORTEST_ROUND, _LONGEST_ROUND = ROUND_WAIT_RANGE
+MAX_USUAL_WAIT_ROUNDS = (_MAX_USUAL_LATENCY + _LONGEST_ROUND) // _SHORTEST_ROUND
+"""How many rounds a fast device can count until a slow one has a message, at the usual latency."""
 
 
 def describe_excessive_delay(config: RunConfig, rounds: int, device: int) -> str:
-    """Return in words that a run is slower than its algorithm is meant for, or an empty text.
+    """Return a warning if a run has longer delays than its algorithm is meant to survive, or "".
 
-    The `device` has waited so many `rounds` in a row while messages were on their way.
+    In the run, `device` has waited for `rounds` rounds in a row while messages were in transit.
     """
     if rounds <= MAX_USUAL_WAIT_ROUNDS or config.lecture == NO_LECTURE:
         return ""

@@ -1,10 +1,12 @@
-"""Shared variables of a program: module globals and class variables, through which devices
-communicate without messages.
+"""Tracks the globals and class variables through which devices can communicate without messages.
 
-In a run all devices see the same module. A device that runs alone has to find there what the others
-have left. So variables with plain values are saved and restored as a part of the state, and those
-that still hold what the file gave them. A list, a dictionary or an object that devices change
-cannot be restored; it is reported.
+In an ordinary run, all devices see the same module. A device that runs in isolation must therefore
+find in it whatever the other devices have left there. So the variables that the program assigns to
+are part of the global state: they are restored before each step, and captured after it.
+
+That works for immutable values, and for a variable that still holds its initial object. A list, a
+dictionary or another object that devices change in place cannot be restored. Such a change is
+detected by its fingerprint, and reported as `UnsupportedSharing`.
 """
 
 from __future__ import annotations
@@ -14,12 +16,19 @@ import copyreg
 import dis
 import enum
 import functools
+import operator
 import re
 from collections.abc import Hashable, Iterable, Iterator
-from operator import is_
 from random import Random
-from types import BuiltinFunctionType, CodeType, FunctionType, ModuleType
-from typing import Any
+from types import (
+    BuiltinFunctionType,
+    CodeType,
+    FunctionType,
+    GenericAlias,
+    ModuleType,
+    UnionType,
+)
+from typing import Any, NamedTuple
 
 from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import Fingerprint, fingerprint, is_logging_class
@@ -27,180 +36,245 @@ from emulators.explore.transition import SearchInconclusive
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.inspection.generated_messages import complete_message_classes
 
+_UNCHANGING_TYPES = (
+    type,
+    ModuleType,
+    FunctionType,
+    BuiltinFunctionType,
+    staticmethod,
+    classmethod,
+    property,
+    functools._lru_cache_wrapper,
+    functools.cached_property,
+    enum.Enum,
+    re.Pattern,
+    GenericAlias,
+    UnionType,
+)
+"""Types of values that devices do not change."""
+_ASSIGNING_INSTRUCTIONS = frozenset({"STORE_GLOBAL", "STORE_ATTR", "DELETE_GLOBAL", "DELETE_ATTR"})
+_NAMES_THAT_ASSIGN_ANYTHING = frozenset(
+    {"setattr", "delattr", "globals", "vars", "__dict__", "exec"}
+)
+_WRAPPED_FUNCTION_ATTRIBUTES = ("__func__", "__wrapped__", "fget", "fset", "fdel", "func")
+"""Attributes in which a property, a class method or a decorated function keeps its functions."""
+
 
 class UnsupportedSharing(SearchInconclusive):
-    """Raised if devices share a variable that a search cannot restore; the text says which."""
+    """Raised if devices share a variable that a search cannot restore. The argument says which."""
 
     def __str__(self) -> str:
         return f"devices share {self.args[0]}"
 
 
-_HARMLESS = (
-    *(type, ModuleType, FunctionType, BuiltinFunctionType, staticmethod, classmethod, property),
-    *(functools._lru_cache_wrapper, functools.cached_property, enum.Enum, re.Pattern),
-    *(type(list[int]), type(int | str)),
-)
-"""Types of values that devices do not change."""
+class _Variable(NamedTuple):
+    """A global or class variable that devices may assign to."""
+
+    owner: Any
+    """The module or class that has the variable."""
+    name: str
+
+
+class _WatchedObject(NamedTuple):
+    """A mutable object in a global or class variable, which devices must not change."""
+
+    qualified_name: str
+    value: Any
+    initial_fingerprint: Fingerprint
 
 
 class SharedVariableStore:
-    """Global and class variables that all devices share; numbers stand for their values.
+    """Saves and restores the global and class variables of a program's modules.
 
-    `number` is that of the present content, 0 that of the initial one. `is_device_running` says whether a
-    device is running at the moment.
+    Each combination of values gets a number, and 0 stands for the initial one. The constructor
+    raises `UnsupportedSharing` if a variable holds an object whose changes it could not detect.
     """
 
     is_device_running = False
+    """Whether a device is in the middle of a step."""
 
     def __init__(self, modules: Iterable[ModuleType]) -> None:
         modules = list(modules)
-        complete_message_classes()  # as their first messages would
-        self._holders: list[Any] = [*modules, *_classes(modules)]
-        for holder in self._holders:
-            if isinstance(holder, type):  # as the first copy of an object would
-                copyreg._slotnames(holder)  # type: ignore[attr-defined]
-        assigned = set().union(*(_assigned_names(module) for module in modules), set())
+        # The first message of a class, and the first copy of an instance, add variables to the
+        # class. Add these now, so that they are not mistaken for changes that devices make.
+        complete_message_classes()
+        classes = [cls for module in modules for cls in _classes_defined_in(module)]
+        for cls in classes:
+            copyreg._slotnames(cls)  # type: ignore[attr-defined]
+
+        self._owners: list[Any] = [*modules, *classes]
+        self._variables: list[_Variable] = []
+        self._watched_objects: list[_WatchedObject] = []
         self.not_comparable: list[str] = []
-        self._variables: list[tuple[Any, str]] = []
-        self._objects: list[tuple[str, Any, Fingerprint]] = []
-        for holder in self._holders:
-            for name, value in list(vars(holder).items()):
-                self._classify(holder, name, value, assigned)
+        """The qualified names of the variables whose values cannot be inspected."""
+        self._find_variables(modules)
         if self.not_comparable:
             names = ", ".join(self.not_comparable)
             raise UnsupportedSharing(f"{names}, which cannot be inspected")
-        self._sizes = [len(vars(holder)) for holder in self._holders]
-        self._initial = [vars(holder)[name] for holder, name in self._variables]
-        self._numbers: dict[tuple[Any, ...], int] = {}
-        self._contents: list[tuple[Any, ...]] = []
-        self.current_number = 0
-        self.current_number = self.capture()
 
-    def _classify(self, holder: Any, name: str, value: Any, assigned: set[str]) -> None:
-        """Decide whether a variable is saved and restored in a search, or must never change."""
-        if name.startswith("__") and name.endswith("__"):
-            return
-        if name in assigned:
-            self._variables.append((holder, name))
+        self._variable_counts = [len(vars(owner)) for owner in self._owners]
+        self._initial_values = [vars(owner)[name] for owner, name in self._variables]
+        self._numbers: dict[tuple[Hashable, ...], int] = {}
+        self._values_by_number: list[list[Any]] = []
+        self.current_number = 0
+        """The number of the values that were last captured or restored."""
+        self.capture()
+
+    def _find_variables(self, modules: list[ModuleType]) -> None:
+        """Collect the variables that devices may assign to, and the objects they might change."""
+        assigned_names: set[str] = set()
+        for module in modules:
+            assigned_names |= _assigned_names(module)
+        for owner in self._owners:
+            for name, value in list(vars(owner).items()):
+                if name.startswith("__") and name.endswith("__"):
+                    continue
+                if name in assigned_names:
+                    self._variables.append(_Variable(owner, name))
+                self._watch_if_mutable(owner, name, value)
+
+    def _watch_if_mutable(self, owner: Any, name: str, value: Any) -> None:
+        """Take the fingerprint of a variable's mutable value, so that `capture` sees changes."""
         if isinstance(value, ModuleType) and isinstance(vars(value).get("_inst"), Random):
-            value = value._inst  # the generator behind ``random``, which has a state after `seed`
-        if (
-            type(value) in IMMUTABLE_TYPES
-            or isinstance(value, _HARMLESS)
-            or is_logging_class(type(value))
-        ):
+            value = value._inst  # the generator behind `random`, which has a state after `seed`
+        cls = type(value)
+        if cls in IMMUTABLE_TYPES or isinstance(value, _UNCHANGING_TYPES) or is_logging_class(cls):
             return
-        where = f"{holder.__name__}.{name}"
+        qualified_name = f"{owner.__name__}.{name}"
         try:
-            self._objects.append((where, value, fingerprint(value, ())))
+            initial_fingerprint = fingerprint(value, ())
         except NotComparable:
-            is_empty = type(value).__basicsize__ == object.__basicsize__  # as a sentinel is
-            if not (is_empty or hasattr(type(value), "__get__") or _is_typing(value)):
-                self.not_comparable.append(where)
+            if not _is_harmless_opaque_type(cls):
+                self.not_comparable.append(qualified_name)
+        else:
+            self._watched_objects.append(_WatchedObject(qualified_name, value, initial_fingerprint))
 
     def capture(self) -> int:
-        """Return the number that stands for the present values of all shared variables.
+        """Return the number of the values that the shared variables have now.
 
-        Raises `UnsupportedSharing` where devices have changed a value that cannot be restored.
+        Raises `UnsupportedSharing` if devices have made a change that cannot be undone.
         """
-        if [len(vars(holder)) for holder in self._holders] != self._sizes:
+        if [len(vars(owner)) for owner in self._owners] != self._variable_counts:
             raise UnsupportedSharing("a class or module gets new variables while devices run")
-        for where, value, before in self._objects:
-            if fingerprint(value, ()) != before:
-                raise UnsupportedSharing(f"{where}, which devices change")
-        content = tuple([vars(holder)[name] for holder, name in self._variables])
-        if self._contents and all(map(is_, content, self._contents[self.current_number])):
-            return self.current_number
-        return self._number_of(content)
+        for qualified_name, value, initial_fingerprint in self._watched_objects:
+            if fingerprint(value, ()) != initial_fingerprint:
+                raise UnsupportedSharing(f"{qualified_name}, which devices change")
+        values = [vars(owner)[name] for owner, name in self._variables]
+        # Most steps assign nothing, and comparing identities is the fastest way to see that.
+        is_unchanged = bool(self._values_by_number) and all(
+            map(operator.is_, values, self._values_by_number[self.current_number])
+        )
+        if not is_unchanged:
+            self.current_number = self._number_of(values)
+        return self.current_number
 
-    def _number_of(self, content: tuple[Any, ...]) -> int:
-        key = tuple(map(_key, self._variables, content, self._initial))
-        number = self._numbers.setdefault(key, len(self._contents))
-        if number == len(self._contents):
-            self._contents.append(content)
-        self.current_number = number
-        return number
+    def _number_of(self, values: list[Any]) -> int:
+        """Return the number of a combination of values, one per variable, and store it if new."""
+        key = tuple(map(_comparison_key, self._variables, values, self._initial_values))
+        if key not in self._numbers:
+            self._numbers[key] = len(self._values_by_number)
+            self._values_by_number.append(values)
+        return self._numbers[key]
 
     def restore(self, number: int) -> None:
         """Set the shared variables to the values that a number stands for."""
-        if number != self.current_number:
-            self.current_number = number
-            for (holder, name), value in zip(self._variables, self._contents[number], strict=True):
-                if vars(holder)[name] is not value:
-                    setattr(holder, name, value)
+        if number == self.current_number:
+            return
+        self.current_number = number
+        values = self._values_by_number[number]
+        for (owner, name), value in zip(self._variables, values, strict=True):
+            if vars(owner)[name] is not value:
+                setattr(owner, name, value)
 
     def variable_names(self) -> set[str]:
         """Return the names of the variables that devices may assign to."""
-        return {name for _, name in self._variables}
+        return {variable.name for variable in self._variables}
 
 
-def _key(variable: tuple[Any, str], value: Any, initial: Any) -> Hashable:
-    """Return what stands for the value of a variable in a state. Raises `UnsupportedSharing`.
+def _comparison_key(variable: _Variable, value: Any, initial_value: Any) -> Hashable:
+    """Return a key for the value of a variable, or raise `UnsupportedSharing` if it is mutable.
 
-    The initial value may be anything, because a change inside it is noticed.
+    The initial value may be anything, because `capture` notices a change inside it.
     """
-    if _can_be_kept(value):
+    if _is_immutable(value):
         return type(value), value
-    if value is initial:
+    if value is initial_value:
         return None
-    holder, name = variable
-    raise UnsupportedSharing(f"{holder.__name__}.{name}, which holds {value!r:.60}")
+    name = f"{variable.owner.__name__}.{variable.name}"
+    raise UnsupportedSharing(f"{name}, which holds {value!r:.60}")
 
 
-def _can_be_kept(value: Any) -> bool:
+def _is_immutable(value: Any) -> bool:
+    """Return whether a value can be saved without copying it. Classes and functions can."""
     if isinstance(value, (tuple, frozenset)):
-        return all(map(_can_be_kept, value))
+        return all(_is_immutable(item) for item in value)
     return type(value) in IMMUTABLE_TYPES or isinstance(value, (enum.Enum, type, FunctionType))
 
 
-def _is_typing(value: Any) -> bool:
-    kind = type(value)
-    is_sentinel = kind is getattr(builtins, "sentinel", None)  # of Python 3.15
-    return is_sentinel or kind.__module__ in ("typing", "types", "typing_extensions", "_thread")
+def _is_harmless_opaque_type(cls: type) -> bool:
+    """Return whether instances of a class may be shared although they cannot be inspected.
+
+    These are sentinels, descriptors, and the objects of modules such as `typing`.
+    """
+    has_no_fields = cls.__basicsize__ == object.__basicsize__
+    is_builtin_sentinel = cls is getattr(builtins, "sentinel", None)  # new in Python 3.15
+    is_descriptor = hasattr(cls, "__get__")
+    if has_no_fields or is_builtin_sentinel or is_descriptor:
+        return True
+    return cls.__module__ in ("typing", "types", "typing_extensions", "_thread")
 
 
-def _classes(modules: list[ModuleType]) -> Iterator[type]:
-    """Return all classes defined in the modules, including nested ones."""
-    for module in modules:
-        todo = list(vars(module).values())
-        seen: set[type] = set()
-        while todo:
-            value = todo.pop()
-            if not isinstance(value, type) or value.__module__ != module.__name__:
-                continue
-            if value not in seen:
-                seen.add(value)
-                todo += vars(value).values()
-                if not issubclass(value, enum.Enum):
-                    yield value
+def _classes_defined_in(module: ModuleType) -> Iterator[type]:
+    """Yield the classes that a module defines, including nested ones but no enums."""
+    pending = list(vars(module).values())
+    seen: set[type] = set()
+    while pending:
+        value = pending.pop()
+        is_defined_here = isinstance(value, type) and value.__module__ == module.__name__
+        if not is_defined_here or value in seen:
+            continue
+        seen.add(value)
+        pending.extend(vars(value).values())
+        if not issubclass(value, enum.Enum):
+            yield value
 
 
 def _assigned_names(module: ModuleType) -> set[str]:
-    """Return the names of the globals and attributes that functions of a module assign to."""
-    found: set[str] = set()
-    todo = [code for value in _functions(module) for code in [value.__code__]]
-    seen: set[CodeType] = set()
-    while todo:
-        code = todo.pop()
-        if code in seen:
-            continue
-        seen.add(code)
-        todo += [part for part in code.co_consts if isinstance(part, CodeType)]
-        for one in dis.get_instructions(code):
-            if one.opname in ("STORE_GLOBAL", "STORE_ATTR", "DELETE_GLOBAL", "DELETE_ATTR"):
-                found.add(one.argval)
-        if {"setattr", "globals", "vars", "__dict__", "exec", "delattr"} & set(code.co_names):
-            found |= {*vars(module), *(name for cls in _classes([module]) for name in vars(cls))}
-    return found
+    """Return the names of the globals and attributes that a module's functions may assign to.
+
+    If a function uses `setattr` or the like, that is every name in the module and its classes.
+    """
+    names: set[str] = set()
+    for code in _code_objects_in(module):
+        for instruction in dis.get_instructions(code):
+            if instruction.opname in _ASSIGNING_INSTRUCTIONS:
+                names.add(instruction.argval)
+        if not _NAMES_THAT_ASSIGN_ANYTHING.isdisjoint(code.co_names):
+            names.update(vars(module))
+            for cls in _classes_defined_in(module):
+                names.update(vars(cls))
+    return names
 
 
-def _functions(module: ModuleType) -> Iterator[FunctionType]:
-    """Return the functions and methods of a module."""
-    for holder in [module, *_classes([module])]:
-        for value in list(vars(holder).values()):
-            inner = [getattr(value, name, None) for name in _PARTS if not isinstance(value, type)]
-            yield from (part for part in (value, *inner) if isinstance(part, FunctionType))
+def _code_objects_in(module: ModuleType) -> set[CodeType]:
+    """Return the code of a module's functions and methods, and of the functions nested in them."""
+    code_objects: set[CodeType] = set()
+    pending = [function.__code__ for function in _functions_in(module)]
+    while pending:
+        code = pending.pop()
+        if code not in code_objects:
+            code_objects.add(code)
+            pending += [constant for constant in code.co_consts if isinstance(constant, CodeType)]
+    return code_objects
 
 
-_PARTS = ("__func__", "__wrapped__", "fget", "fset", "fdel", "func")
-"""Attributes in which a property, a class method or a decorated function keeps its functions."""
+def _functions_in(module: ModuleType) -> Iterator[FunctionType]:
+    """Yield the functions of a module and its classes, also from inside decorators."""
+    for owner in [module, *_classes_defined_in(module)]:
+        for value in list(vars(owner).values()):
+            if isinstance(value, type):
+                continue
+            wrapped = [getattr(value, name, None) for name in _WRAPPED_FUNCTION_ATTRIBUTES]
+            for candidate in [value, *wrapped]:
+                if isinstance(candidate, FunctionType):
+                    yield candidate

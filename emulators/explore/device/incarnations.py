@@ -1,8 +1,11 @@
-"""What a device takes over a restart in a search: its stable storage, and what is counted of it.
+"""What a device keeps across a restart: its stable storage and the search's counters.
 
-Each state of the automaton, and each send, has the number of the `IncarnationStart` that would follow a restart
-there. The history of a restarted device therefore starts at its restart. With restarts,
-`receive_all()` takes its messages in single steps, and no transition continues past a wait.
+An *incarnation* is the life of a device from one start to the next crash. Each automaton state, and
+each send, records the number of the incarnation that a restart at that point would begin. So the
+history of a restarted device can start at its restart, and earlier incarnations are never replayed.
+
+With restarts, ``receive_all()`` takes its messages one at a time, and no transition continues past
+a wait, because the device may crash at any of these points.
 """
 
 from __future__ import annotations
@@ -14,36 +17,41 @@ from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import fingerprint
 
 RESTART_POINT = "stored"
-"""Kind of the output before each send of a device that may restart: the life it would then get."""
+"""The kind of the output that precedes each send of a device that may restart. Its subject is the
+incarnation that a restart at this send would begin."""
 
 
 class IncarnationStart(NamedTuple):
-    """The beginning of a device's life after a restart.
-
-    `stable` has copies of the attributes that survive. Its entries into the critical section, the
-    numbers of its messages and its clock go on.
-    """
+    """Everything that a restarted device takes over from before its crash."""
 
     stable: dict[str, Any]
+    """Copies of the attributes that survive a crash."""
     work_count: int
+    """How often the device has had work for the critical section."""
     sent_count: int
+    """How many messages it has sent, so that their serial numbers continue."""
     time: int
+    """Its local time in ticks."""
 
 
 class IncarnationTable:
-    """Numbers the lives of one device, from 1: equal ones have the same number. 0 is the first."""
+    """Numbers the distinct ways in which one device can start. Number 0 is its very first start."""
 
     def __init__(self) -> None:
         self._numbers: dict[Hashable, int] = {}
         self.by_number: list[IncarnationStart | None] = [None]
 
     def number_of(self, life: IncarnationStart, origin: Hashable) -> int:
-        """Return the number of a life; its `origin` identifies one that cannot be compared."""
+        """Return the number of the incarnation `life`, and add it to the table if it is new.
+
+        If its stable attributes cannot be compared, it is identified by `origin`, the point in
+        the device's history at which they were saved.
+        """
         try:
             key: Hashable = fingerprint(life, ())
         except NotComparable:
             key = ("opaque", origin)
-        number = self._numbers.setdefault(key, len(self.by_number))
-        if number == len(self.by_number):
+        if key not in self._numbers:
+            self._numbers[key] = len(self.by_number)
             self.by_number.append(life)
-        return number
+        return self._numbers[key]

@@ -1,10 +1,16 @@
-"""A device that runs alone, suspended at each request, with the search in the place of the network.
+"""Runs a single device in isolation, with the search taking the place of the network.
 
-Each look for a message, wait or random draw is a request; what the device does between two of them
-are its outputs.
+Whenever the device checks for a message, waits or draws a random number, it makes a *request* and
+is suspended until the search gives it a *response*. Whatever it does between two requests, such as
+sending a message, is recorded as an *output*.
 
-The same responses in the same order always lead to the same state. So a device that is gone can be
-had again: a new one gets the responses of the past.
+The same responses in the same order always lead to the same state. A suspended function cannot be
+copied, but the search can return to a state by replaying those responses to a new device.
+
+Two rules follow from the way in which `fingerprint.program_frames` reads a device's stack. The
+methods that a device is suspended in are left out of its fingerprint, so whatever they must
+remember across a request belongs in an attribute that `IsolatedDevice.fingerprint` includes. And
+they must be called by their own names, never through an alias.
 """
 
 from __future__ import annotations
@@ -29,7 +35,7 @@ from emulators.base.source_locations import SourceLocation, location_of_frames
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.events.copies import copy_message_fields
-from emulators.events.envelopes import open_envelope
+from emulators.events.envelopes import Envelope, open_envelope
 from emulators.events.log_files import make_log_line
 from emulators.events.model import CALL
 from emulators.explore.device.batch_medium import LazyInbox
@@ -46,6 +52,7 @@ from emulators.explore.device.message_table import SentMessage
 from emulators.explore.device.program_model import ProgramModel
 from emulators.explore.device.requests import (
     BEGIN,
+    DRAW,
     ENDED,
     LISTEN,
     LISTEN_FROM,
@@ -54,6 +61,7 @@ from emulators.explore.device.requests import (
     RECEIVE,
     RECEIVE_ALL,
     RECEIVE_FROM,
+    RECEIVE_NEXT,
     SWITCH,
     WAIT,
     DeviceRequest,
@@ -81,13 +89,14 @@ from emulators.simulation.timing.untimed import (
 )
 from emulators.stand_ins.synchronization import EXPLORED_SWITCH_POINTS
 
-_MOST_CALLS_OF_DEAD = 10
-_BODY = Scheduler._body.__code__
-"""Code at the bottom of each task, below that of a thread."""
+_MAX_CALLS_AFTER_STOP = 10
+"""A stopped device that keeps catching `Killed` is suspended after about this many requests."""
+_TASK_BASE_CODE = Scheduler._body.__code__
+"""The code at the bottom of every task's stack, below the function of a thread or timer."""
 
 
 class FailureOutput(NamedTuple):
-    """Subject of a ``fail`` event: the problem and where it happened."""
+    """The subject of a ``fail`` output: what went wrong in the device, and where."""
 
     problem: str
     location: SourceLocation | None
@@ -97,8 +106,9 @@ class FailureOutput(NamedTuple):
 class IsolatedDevice(EmulatorStub):
     """Emulator of a single device, which is suspended at each request until the search responds.
 
-    With `responses` from the past it runs at once to the state that they lead to. With a
-    `life` it is a device that restarts.
+    Creating it constructs the device and runs it to its first request. If `responses` are given,
+    the device consumes them without being suspended, and so arrives at the state that they lead
+    to. If `life` is given, the device is restarting, and takes over what that has saved.
     """
 
     scheduler: IsolatedScheduler
@@ -110,48 +120,71 @@ class IsolatedDevice(EmulatorStub):
         responses: Sequence[Any] = (),
         life: IncarnationStart | None = None,
     ) -> None:
+        self.program = program
+        self.index = index
+        self.device: Any = None
+        """The student's device, or None until its constructor has returned."""
+        self.past_responses = list(reversed(responses))
+        """The responses that remain to be replayed, with the next one last."""
+        self.requests: dict[Task, DeviceRequest] = {}
+        """What each task is waiting for. A `ScheduleStep` names a task by its position here."""
+        self.outputs: list[DeviceOutput] = []
+        self.outputs_before_receive: list[DeviceOutput] = []
+        self.reporter = None if program.snapshots is None else SnapshotReporter(program.snapshots)
+
         self.work_count = 0
         self.sent_count = 0
         self.in_critical_section = False
         self.rounds_left = 0
+        """For how many more rounds a synchronous wait for a message may last."""
+        self.in_lazy_loop = False
+        self.calls_since_stop = 0
+        """0 while the device runs. `stop` sets it to 1, and each later request adds 1."""
+
+        # The search checks these after each step, because they refute its assumptions.
         self.unsupported_reason = ""
         self.has_read_clock = False
-        self.in_lazy_loop = False
-        self.program = program
-        self.past_responses = list(responses)[::-1]
-        self.index = index
-        self.device: Any = None
-        self.outputs: list[DeviceOutput] = []
-        self.outputs_before_receive: list[DeviceOutput] = []
-        self.reporter = None if program.snapshots is None else SnapshotReporter(program.snapshots)
-        self.left_lazy_loop = self._has_begun = False
-        self.calls_since_stop = 0
-        self.scheduler = IsolatedScheduler(self)
-        self.scheduler.attach()
-        self._may_restart, self._beginning = program.may_restart(index), life
-        if life is not None:
-            _, self.work_count, self.sent_count, self.scheduler.time = life
-        self.scheduler.on_task_end, self.scheduler.on_refusal = self._task_ended, self._fail
-        self.medium = program.medium_class(index, self)
-        lies, choices = program.byzantine.get(index), self.scheduler.choices
-        self.byzantine_behavior = (
-            None if lies is None else lies.create_liar(index, program.devices, choices)
-        )
+        self.left_lazy_loop = False
+
+        self._has_begun = False
+        self._may_restart = program.may_restart(index)
+        self._pending_restart = life
         self._response: Any = None
         self._timers: dict[Callable[[], Any], TimerHandle] = {}
-        self.requests: dict[Task, DeviceRequest] = {}
-        self._durations: dict[object, int] = {}
-        self.scheduler.callback_owner = self
-        self.scheduler.on_switch_point = None if program.synchronous else self._offer_switch
+        self._wait_durations: dict[object, int] = {}
+
+        self.scheduler = self._create_scheduler()
+        if life is not None:
+            self.work_count = life.work_count
+            self.sent_count = life.sent_count
+            self.scheduler.time = life.time
+        self.medium = program.medium_class(index, self)
+        self.byzantine_behavior = None
+        byzantine = program.byzantine.get(index)
+        if byzantine is not None:
+            choices = self.scheduler.choices
+            self.byzantine_behavior = byzantine.create_liar(index, program.devices, choices)
+
         self.main_task = self.scheduler.spawn(self._run_device, f"device {index}", self)
-        self.scheduler.ready.clear()
+        self.scheduler.ready.clear()  # `advance` resumes the task, not the scheduler's loop
         self.advance(ScheduleStep("go"), None)
 
-    # -- calls of the search
+    def _create_scheduler(self) -> IsolatedScheduler:
+        """Create the scheduler of the device, with callbacks that report to this emulator."""
+        scheduler = IsolatedScheduler(self)
+        scheduler.attach()
+        scheduler.on_task_end = self._handle_task_end
+        scheduler.on_refusal = self._record_failure
+        scheduler.callback_owner = self
+        if not self.program.synchronous:
+            scheduler.on_switch_point = self._offer_switch
+        return scheduler
+
+    # -- running the device
 
     @property
     def all_requests(self) -> tuple[DeviceRequest, ...]:
-        """The request of each task."""
+        """The request of each task, or just `ENDED` if the device has ended."""
         return tuple(self.requests.values()) or (ENDED,)
 
     @property
@@ -162,52 +195,65 @@ class IsolatedDevice(EmulatorStub):
     def advance(self, step: ScheduleStep, response: Any) -> None:
         """Answer the request of a suspended task, and run the device until its next request.
 
-        Afterwards `outputs` are those of this step, and `outputs_before_receive` precede its message.
+        Afterward, `outputs` holds what the device did in this step. If the step delivers a
+        message, `outputs_before_receive` holds the snapshots that precede the receive event.
         """
-        before = set_active_emulator(self)
+        previous_emulator = set_active_emulator(self)
         try:
-            self._advance(step, response)
+            self.outputs = []
+            self.outputs_before_receive = []
+            self._execute(step, response)
+            if self.scheduler.ready:
+                self._make_ready_tasks_wait()
+            if self.reporter is not None and self._is_between_steps():
+                self.outputs += self.reporter.outputs_after_step(self._unblocked_tasks())
         finally:
-            set_active_emulator(before)
+            set_active_emulator(previous_emulator)
 
-    def _advance(self, step: ScheduleStep, response: Any) -> None:
-        self.outputs, self.outputs_before_receive = [], []
-        scheduler = self.scheduler
-        before = set_active_scheduler(scheduler)
+    def _execute(self, step: ScheduleStep, response: Any) -> None:
+        """Fire the next timer if the step is an alarm; otherwise resume the task that it names."""
+        previous_scheduler = set_active_scheduler(self.scheduler)
         try:
             if step.kind == "alarm":
-                scheduler.fire_next_timer()
-                self._start_ready_tasks()
+                self.scheduler.fire_next_timer()
+                self._start_new_tasks()
             else:
-                chosen = list(self.requests)[step.task] if self.requests else self.main_task
+                # There are no requests yet when the device is about to be constructed.
+                task = list(self.requests)[step.task] if self.requests else self.main_task
                 self._response = response
                 if step.kind == "message" and self.reporter is not None:
                     self.outputs_before_receive = self.reporter.outputs_before_event(self.device)
-                self._resume(chosen)
+                self._resume(task)
         finally:
-            set_active_scheduler(before)
-        if scheduler.ready:
-            self._request_turns()
-        if self.reporter is not None and self._is_between_steps():
-            unblocked = [task for task, asked in self.requests.items() if not is_blocking(asked)]
-            self.outputs += self.reporter.outputs_after_step(unblocked)
+            set_active_scheduler(previous_scheduler)
+
+    def _unblocked_tasks(self) -> list[Task]:
+        return [task for task, request in self.requests.items() if not is_blocking(request)]
 
     def _is_between_steps(self) -> bool:
-        """Return whether the device is constructed, and a run would let others go on now."""
-        within = ("draw", "receive") if self.program.synchronous else ("draw", SWITCH[0])
-        requests = self.requests.values()
-        return self.device is not None and not any(request[0] in within for request in requests)
+        """Return whether the device is at a point where an ordinary run would inspect it.
 
-    def _start_ready_tasks(self) -> None:
-        """Run the new tasks that a timer has started; other ready tasks wait for their turn."""
+        That excludes its constructor, and the requests that an ordinary run answers in the middle
+        of a step: random draws, and either receives (in rounds) or switches between threads.
+        """
+        if self.device is None:
+            return False
+        mid_step_kinds = (DRAW, RECEIVE.kind) if self.program.synchronous else (DRAW, SWITCH.kind)
+        return not any(request.kind in mid_step_kinds for request in self.requests.values())
+
+    def _start_new_tasks(self) -> None:
+        """Run the tasks that a timer has just spawned. Other ready tasks wait for their turn."""
         ready = self.scheduler.ready
-        for task in [task for task in ready if task not in self.requests]:
+        new_tasks = [task for task in ready if task not in self.requests]
+        for task in new_tasks:
             ready.remove(task)
             assert isinstance(task, Task)
             self._resume(task)
 
     def _resume(self, task: Task) -> None:
+        """Run a task until it is suspended again or ends."""
         self.scheduler.current = task
+        # A task that blocks on a lock or the like makes no request, so this one remains.
         self.requests[task] = PARKED
         task.resume()
         self.scheduler.current = None
@@ -215,8 +261,8 @@ class IsolatedDevice(EmulatorStub):
             is_blocked = is_blocking(self.requests.get(task, PARKED))
             self.outputs += self.reporter.outputs_at_wait(self.device, task, is_blocked)
 
-    def _request_turns(self) -> None:
-        """Suspend all ready tasks until the search lets each of them continue."""
+    def _make_ready_tasks_wait(self) -> None:
+        """Turn each ready task into a `BEGIN` request, so that the search decides when it runs."""
         ready = self.scheduler.ready
         while ready:
             task = ready.popleft()
@@ -225,7 +271,11 @@ class IsolatedDevice(EmulatorStub):
 
     @calls_program
     def _run_device(self) -> None:
-        """Construct the device and call its `run`: the function of its main task."""
+        """Construct the device, restore its stable attributes after a restart, and run it.
+
+        This is the function of the main task. Fingerprints cover the frames above this one, so
+        the student's constructor is called from here and not from a helper.
+        """
         program = self.program
         self.device = program.device_factory(self.index, program.devices, self.medium)
         if not isinstance(self.device, Device):
@@ -234,176 +284,202 @@ class IsolatedDevice(EmulatorStub):
                 f"{name} made {self.device!r}, which is not a Device",
                 "make the class extend Device, or make its __new__ return a Device",
             )
-        self.device.index  # raises where __init__ of Device was not called  # noqa: B018
+        self.device.index  # raises if Device.__init__ was not called  # noqa: B018
         self.scheduler.callback_owner = None
-        if self._beginning is not None:
-            for name, value in self._beginning.stable.items():
+        if self._pending_restart is not None:
+            for name, value in self._pending_restart.stable.items():
                 setattr(self.device, name, deepcopy(value))
-            self._beginning = None
+            self._pending_restart = None
             self.record_output("restart")
         self._has_begun = True
         self.await_response(BEGIN)
         run_device(self.device)
 
     def await_response(self, request: DeviceRequest) -> Any:
-        """Suspend the running task until the search responds; return the response."""
+        """Suspend the running task until the search responds to `request`; return the response.
+
+        During a replay, return the next past response at once. If the device has been stopped,
+        raise `Killed` to unwind the task.
+        """
         if self.calls_since_stop:
             self.calls_since_stop += 1
-            if self.calls_since_stop <= _MOST_CALLS_OF_DEAD:
+            if self.calls_since_stop <= _MAX_CALLS_AFTER_STOP:
                 raise Killed
             return self.scheduler.suspend()
-        current = self.scheduler.current
-        assert isinstance(current, Task)
-        if self.in_lazy_loop and (request[0] not in ("next", "draw") or len(self.requests) > 1):
+        task = self.scheduler.current
+        assert isinstance(task, Task)
+        if self.in_lazy_loop and self._interrupts_lazy_loop(request):
             self.left_lazy_loop = True
         if self.past_responses:
             response = self.past_responses.pop()
             if not self.past_responses:
-                self.outputs.clear()
+                self.outputs.clear()  # only the outputs of the last replayed step count
             return response
-        self.requests[current] = request
+        self.requests[task] = request
         self.scheduler.suspend()
         return self._response
 
-    def _offer_switch(self, task: Task, deed: str) -> None:
-        """Let the search decide which thread goes on, if the constructed device has several."""
+    def _interrupts_lazy_loop(self, request: DeviceRequest) -> bool:
+        """Return whether a request inside a loop over a `LazyInbox` lets anybody else act.
+
+        The loop then no longer behaves as if it had received all of its messages at the start.
+        """
+        return request.kind not in (RECEIVE_NEXT.kind, DRAW) or len(self.requests) > 1
+
+    def _offer_switch(self, task: Task, next_action: str) -> None:
+        """At a thread's switch point, let the search decide which of several threads continues."""
         is_running = self._has_begun and self.main_task in self.requests
-        if is_running and len(self.scheduler.tasks) > 1 and deed in EXPLORED_SWITCH_POINTS:
+        has_threads = len(self.scheduler.tasks) > 1
+        if is_running and has_threads and next_action in EXPLORED_SWITCH_POINTS:
             self.await_response(SWITCH)
 
     def await_timed_response(self, duration: int, request: DeviceRequest) -> Any:
-        """Return the response to a request that lasts `duration` ticks, unless a message comes."""
+        """Like `await_response`, but advance the clock by `duration` unless a message arrives."""
         task = self.scheduler.current
-        self._durations[task] = duration
+        self._wait_durations[task] = duration
         response = self.await_response(request)
-        del self._durations[task]
-        if not isinstance(response, tuple):
+        del self._wait_durations[task]
+        is_message = isinstance(response, tuple)
+        if not is_message:
             self.scheduler.time += duration
         return response
 
-    def _task_ended(self, task: Task, error: BaseException | None) -> None:
+    def _handle_task_end(self, task: Task, error: BaseException | None) -> None:
+        """Record the error of a task that has ended. If it is the main task, end the device."""
         self.requests.pop(task, None)
         if self.calls_since_stop:
             return
-        if error is not None and is_framework_fault(error):
-            raise FrameworkFault(framework_failure(error))
-        if error is not None and not isinstance(error, errors.Refusal):  # told when it was raised
-            self._fail(explain_missing_init(error))
+        if error is not None:
+            if is_framework_fault(error):
+                raise FrameworkFault(framework_failure(error))
+            # A refusal has been recorded already, when it was raised.
+            if not isinstance(error, errors.Refusal):
+                self._record_failure(explain_missing_init(error))
         if task is self.main_task:
-            self.requests.clear()  # nobody asks its threads and timers any more
+            # The threads and timers of a device end with it.
+            self.requests.clear()
             self.scheduler.alarms.clear()
             if error is None:
                 self.device._finished = True
                 self.record_output("end")
 
-    def _fail(self, error: BaseException) -> None:
+    def _record_failure(self, error: BaseException) -> None:
         hint = getattr(error, "hint", "")
-        self.record_output(
-            "fail", FailureOutput(describe(error), errors.location_of_error(error), hint)
-        )
+        failure = FailureOutput(describe(error), errors.location_of_error(error), hint)
+        self.record_output("fail", failure)
 
     def record_output(self, kind: str, subject: Any = None) -> None:
-        """Record an event of the device, such as a send, for the search."""
-        if not self.calls_since_stop and not self.past_responses:
-            if self.reporter is not None and self.device is not None and kind != "todo":
-                self.outputs += self.reporter.outputs_before_event(self.device)
-            self.outputs.append(DeviceOutput(kind, subject))
+        """Record an event of the device, such as a send, unless it is stopped or replaying."""
+        if self.calls_since_stop or self.past_responses:
+            return
+        if self.reporter is not None and self.device is not None and kind != "todo":
+            self.outputs += self.reporter.outputs_before_event(self.device)
+        self.outputs.append(DeviceOutput(kind, subject))
 
     def stop(self) -> None:
-        """Stop the device; its ``finally`` blocks run, but their outputs are lost."""
+        """Stop the device. Its ``finally`` blocks run, but their outputs are discarded."""
         self.calls_since_stop = 1
-        before = set_active_emulator(self)
+        previous_emulator = set_active_emulator(self)
         try:
             with activate_scheduler(self.scheduler):
                 self.scheduler.kill_all()
         finally:
-            set_active_emulator(before)
+            set_active_emulator(previous_emulator)
 
-    # -- calls of the device
+    # -- the interface of `EmulatorStub`, which the device calls through its medium
 
     def queue(self, index: int, message: MessageStub) -> None:
-        """Send a message of the device; a byzantine device may change it."""
+        """Send a message. If the device is Byzantine, send what its behavior makes of a copy."""
         if self.calls_since_stop:
-            self.await_response(WAIT)
+            self.await_response(WAIT)  # kills a stopped device that does nothing but send
         if self.byzantine_behavior is None:
             self._send(message)
             return
         check_message(message)
-        private = (0, 0, 0, None, type(message), copy_message_fields(message), False, 0)
-        for said in self.byzantine_behavior.sends(open_envelope(private)):
-            self._send(said)
+        for replacement in self.byzantine_behavior.sends(_copy_message(message)):
+            self._send(replacement)
 
     def _send(self, message: MessageStub) -> None:
+        """Record that a message is sent, or that its destination cannot be reached."""
         self.sent_count += 1
         if self.past_responses:
             return
         check_message(message)
         fields = copy_message_fields(message)
         destination = fields.get("_destination")
-        known = isinstance(destination, int) and self._reaches(destination)
-        subject = SentMessage(destination, type(message), fields)
-        if known and (life := self.next_incarnation()):
-            self.outputs.append(DeviceOutput(RESTART_POINT, life))
-        self.record_output("send" if known else "undeliverable", subject)
+        sent = SentMessage(destination, type(message), fields)
+        if not isinstance(destination, int) or not self._reaches(destination):
+            self.record_output("undeliverable", sent)
+            return
+        incarnation = self.next_incarnation()
+        if incarnation is not None:
+            self.outputs.append(DeviceOutput(RESTART_POINT, incarnation))
+        self.record_output("send", sent)
 
     def _reaches(self, destination: int) -> bool:
+        """Return whether the device has a channel to `destination`. It can always reach itself."""
         graph = self.program.graph
         if graph is None or destination == self.index:
             return 0 <= destination < self.program.devices
         return destination in graph.neighbors[self.index]
 
     def dequeue(self, index: int) -> MessageStub | None:
-        """Receive a message, or None; the search decides which of them."""
-        return self._opened(self.await_response(RECEIVE))
+        """Return the message that the search delivers, or None if it delivers none."""
+        return _open_response(self.await_response(RECEIVE))
 
     def receive_all(self) -> Iterable[MessageStub]:
-        """Return all messages that have arrived, in the order that the search decides.
+        """Return all messages that have arrived, in the order that the search chooses.
 
-        Where a `for` loop goes over them, each one is a request of its own, made when the loop gets
-        there.
+        If the caller loops directly over the result, return a `LazyInbox`, which requests each
+        message only when the loop gets to it.
         """
-        caller = sys._getframe(2)
-        lazy = self.program.abstraction.lazy_loops
-        lazy = lazy and analysis_of(caller.f_code).is_result_iterated(caller.f_lasti)
-        if lazy and is_stack_readable() and len(self.requests) == 1:
+        caller = sys._getframe(2)  # the student's code, which has called `BatchMedium.receive_all`
+        can_be_lazy = (
+            self.program.abstraction.lazy_loops
+            and analysis_of(caller.f_code).is_result_iterated(caller.f_lasti)
+            and is_stack_readable()
+            and len(self.requests) == 1
+        )
+        if can_be_lazy:
             return LazyInbox(self)
-        return [open_envelope(envelope) for envelope in self.await_response(RECEIVE_ALL)]
+        envelopes = self.await_response(RECEIVE_ALL)
+        return [open_envelope(envelope) for envelope in envelopes]
 
     def dequeue_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
-        """Receive a message of one of these devices, or None."""
-        return self._query_from(RECEIVE_FROM, sources)
+        """Return a message from one of `sources`, or None if the search delivers none."""
+        return self._request_message_from(RECEIVE_FROM, sources)
 
     def await_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
-        """Wait for a message of one of these devices."""
-        return self._query_from(LISTEN_FROM, sources)
+        """Wait for a message from one of `sources`, and return it."""
+        return self._request_message_from(LISTEN_FROM, sources)
 
-    def _query_from(self, word: str, sources: Collection[int]) -> MessageStub | None:
+    def _request_message_from(self, kind: str, sources: Collection[int]) -> MessageStub | None:
+        """Make a `RECEIVE_FROM` or `LISTEN_FROM` request, and return the message or None."""
         if self.program.synchronous:
+            # The search gives up when it sees the reason, so it never answers this request.
             self.unsupported_reason = "chooses whose messages it takes, in rounds"
             self.await_response(PARKED)
-        return self._opened(self.await_response((word, *sources)))
+        return _open_response(self.await_response(DeviceRequest(kind, senders=tuple(sources))))
 
     def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
-        """Wait for a message and return it; return None only after a timeout."""
-        if self.program.synchronous and timeout is not None:
-            return self._await_rounds(ceil(timeout))
+        """Wait for a message and return it, or return None if the timeout expires first."""
         if timeout is None:
-            return self._opened(self.await_response(LISTEN))
-        return self._opened(self.await_timed_response(ticks(timeout), LISTEN_WITH_TIMEOUT))
+            return _open_response(self.await_response(LISTEN))
+        if self.program.synchronous:
+            return self._await_message_for_rounds(ceil(timeout))
+        return _open_response(self.await_timed_response(ticks(timeout), LISTEN_WITH_TIMEOUT))
 
-    def _await_rounds(self, rounds: int) -> MessageStub | None:
-        """Wait up to a number of rounds for a message; return it, or None."""
+    def _await_message_for_rounds(self, rounds: int) -> MessageStub | None:
+        """Check for a message now and in each of the next `rounds` rounds; return it, or None."""
+        # The counter is an attribute so that it becomes part of the fingerprint.
         self.rounds_left = rounds
-        message = self._opened(self.await_response(RECEIVE))
+        message = _open_response(self.await_response(RECEIVE))
         while message is None and self.rounds_left:
             self.rounds_left -= 1
             self.done(self.index)
-            message = self._opened(self.await_response(RECEIVE))
+            message = _open_response(self.await_response(RECEIVE))
         self.rounds_left = 0
         return message
-
-    def _opened(self, response: Any) -> MessageStub | None:
-        return open_envelope(response) if isinstance(response, tuple) else None
 
     def done(self, index: int) -> None:
         """End the turn of the device, and wait for the next round."""
@@ -411,9 +487,11 @@ class IsolatedDevice(EmulatorStub):
         self.scheduler.time += ROUND
 
     def now(self) -> float:
-        """Return the local time of the device: the sum of its own waits."""
+        """Return the local time, which is the sum of the device's waits: a round, or seconds."""
         now = self.scheduler.now
-        return now // ROUND + 1 if self.program.synchronous else seconds(now)
+        if self.program.synchronous:
+            return now // ROUND + 1  # rounds are numbered from 1
+        return seconds(now)
 
     @property
     def ids(self) -> list[int]:
@@ -421,13 +499,13 @@ class IsolatedDevice(EmulatorStub):
         return list(range(self.program.devices))
 
     def neighbors(self, index: int) -> list[int]:
-        """Return the devices to which there is a channel."""
+        """Return the devices to which device `index` has a channel."""
         if self.program.graph is not None:
             return list(self.program.graph.neighbors[index])
         return [other for other in range(self.program.devices) if other != index]
 
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
-        """Call `callback` as a task of the device when the timer ends."""
+        """Run `callback` as a task of the device after `delay` rounds (sync) or seconds (async)."""
         scheduler = self.scheduler
         duration = round(delay * ROUND) if self.program.synchronous else ticks(delay)
         self._timers[callback] = scheduler.call_at(
@@ -436,12 +514,13 @@ class IsolatedDevice(EmulatorStub):
 
     def cancel_timer(self, callback: Callable[[], Any]) -> None:
         """Cancel the timer that was last set for `callback`."""
-        timer, alarms = self._timers.pop(callback, None), self.scheduler.alarms
-        alarms[:] = [alarm for alarm in alarms if alarm[2] is not timer]
+        timer = self._timers.pop(callback, None)
+        alarms = self.scheduler.alarms
+        alarms[:] = [alarm for alarm in alarms if alarm.timer is not timer]
 
     @property
     def in_rounds(self) -> bool:
-        """Whether the search is through synchronous runs."""
+        """Whether the network is synchronous."""
         return self.program.synchronous
 
     def log(self, index: int, text: str, name: str = "") -> None:
@@ -449,7 +528,7 @@ class IsolatedDevice(EmulatorStub):
         self.record_output("log", make_log_line(text, name))
 
     def ask(self, index: int) -> None:
-        """Record that the device has work to do."""
+        """Record that the device has work to do in the critical section."""
         self.record_output("ask")
 
     def note(self, index: int, kind: str, subject: Any) -> None:
@@ -461,7 +540,7 @@ class IsolatedDevice(EmulatorStub):
         self.record_output(CALL, (name, value))
 
     def device_at(self, index: int) -> Device | None:
-        """Return the device, if it has this index: no other one runs here."""
+        """Return the device if it has this index, or else None, since no other one runs here."""
         return self.device if index == self.index else None
 
     def todo(self, text: str, file: str, line: int) -> None:
@@ -470,24 +549,35 @@ class IsolatedDevice(EmulatorStub):
         self.record_output("todo", (text, file, line))
 
     def is_byzantine(self) -> bool:
-        """Return whether the device is byzantine."""
+        """Return whether the device is Byzantine."""
         return self.byzantine_behavior is not None
 
     def draw(self, count: int) -> int:
-        """Draw for a worker whether it has work (`count` 2), or how long the work takes (4)."""
+        """Draw an integer below `count` for a `WorkerDevice`, within the bounds of the search.
+
+        `count` identifies the question: whether the worker has work, or how long the work takes.
+        """
         if count == WORK_LENGTH_CHOICES and not self.program.synchronous:
-            return 0  # as long as the schedule makes it
+            return 0  # the schedule can already make the work take any length of time
         if count != HAS_WORK_CHOICES:
             return self.decide(count)
-        drawn = self.program.bounds.draw_work(self.work_count, self.decide)
-        self.work_count += drawn if self.program.bounds.work is not None else 0
-        return drawn
+        bounds = self.program.bounds
+        outcome = bounds.draw_work(self.work_count, self.decide)
+        # Without a limit on work, counting it would only make equal states differ.
+        if outcome == 1 and bounds.work is not None:
+            self.work_count += 1
+        return outcome
 
     def decide(self, count: int) -> int:
-        """Return an integer from 0 to `count` - 1; the search tries all of them."""
-        most = self.program.bounds.most
-        response: int = self.await_response(("draw", min(count, most), count))
-        return representative_draw(response, count, most)
+        """Return an integer from 0 to `count` - 1, chosen by the search.
+
+        If there are more outcomes than its bounds allow, it tries the first few and the last one.
+        """
+        max_outcomes = self.program.bounds.most
+        tried = min(count, max_outcomes)
+        request = DeviceRequest(DRAW, tried_outcomes=tried, possible_outcomes=count)
+        choice: int = self.await_response(request)
+        return representative_draw(choice, count, max_outcomes)
 
     def enter(self, index: int) -> None:
         """Record that the device enters the critical section."""
@@ -500,11 +590,11 @@ class IsolatedDevice(EmulatorStub):
             self.in_critical_section = False
             self.record_output("leave")
 
-    # -- its state
+    # -- the state of the device
 
     def next_incarnation(self) -> IncarnationStart | None:
-        """Return how the device would begin if it restarted now; None if it cannot restart."""
-        device, program = self.device, self.program
+        """Return what the device would keep if it restarted now, or None if it cannot restart."""
+        device = self.device
         if not self._may_restart or device is None or self.main_request is ENDED:
             return None
         try:
@@ -512,64 +602,106 @@ class IsolatedDevice(EmulatorStub):
         except Exception:
             self.unsupported_reason = "has a stable attribute that cannot be saved across a crash"
             return None
-        sent = self.sent_count if program.numbers_messages else 0
-        is_timed = program.abstraction.reads_clock
-        return IncarnationStart(
-            stable, self.work_count, sent, self.scheduler.time if is_timed else 0
-        )
+        # Counters that nobody can observe are reset, so that more incarnations are equal.
+        sent_count = self.sent_count if self.program.numbers_messages else 0
+        time = self.scheduler.time if self.program.abstraction.reads_clock else 0
+        return IncarnationStart(stable, self.work_count, sent_count, time)
 
     def fingerprint(self) -> Fingerprint:
-        """Return a value that is equal for equal states of the device. Raises `NotComparable`."""
+        """Return a value that is equal only for states of the device that have the same future.
+
+        Raises `NotComparable` if part of the state cannot be inspected.
+        """
         if self.main_request is ENDED:
-            return (
-                *ENDED,
-                *(fingerprint(self.device, ()) if self.program.keeps_final_state else ()),
-            )
-        is_timed = self.program.abstraction.reads_clock or self.scheduler.alarms
-        extras = (
+            if self.program.keeps_final_state:
+                return (ENDED.kind, *fingerprint(self.device, ()))
+            return (ENDED.kind,)
+        emulator_state = self._emulator_state()
+        frames = self._frames_of(self.main_task, IsolatedDevice._run_device.__code__)
+        if not self.is_multitasking:
+            return fingerprint(self.device, frames, *emulator_state)
+        threads = [task for task in self.requests if task is not self.main_task]
+        for task in threads:
+            frames += self._frames_of(task, _TASK_BASE_CODE)
+        # Lists, because the encoder would notice whether two equal requests are one object.
+        requests = [list(request) for request in self.requests.values()]
+        timers = self._relative_timers()
+        return fingerprint(self.device, frames, *emulator_state, threads, requests, timers)
+
+    def _emulator_state(self) -> tuple[Any, ...]:
+        """Return the part of the device's state that this emulator holds, for the fingerprint.
+
+        Counters and times are left out while nothing depends on them, so more states are equal.
+        """
+        reads_clock = self.program.abstraction.reads_clock
+        wait_durations = None
+        if reads_clock or self.scheduler.alarms:
+            wait_durations = tuple(self._wait_durations.get(task) for task in self.requests)
+        return (
             *self.main_request,
             self.work_count,
             self.sent_count if self.program.numbers_messages else 0,
-            self.scheduler.time if self.program.abstraction.reads_clock else 0,
-            tuple(map(self._durations.get, self.requests)) if is_timed else None,
+            self.scheduler.time if reads_clock else 0,
+            wait_durations,
             self.in_critical_section,
             self.rounds_left,
             self.byzantine_behavior,
-            self._beginning,
+            self._pending_restart,
         )
-        frames = self._frames(self.main_task, IsolatedDevice._run_device.__code__)
-        if not self.is_multitasking:
-            return fingerprint(self.device, frames, *extras)
-        threads = [task for task in self.requests if task is not self.main_task]
-        for task in threads:
-            frames += self._frames(task, _BODY)
-        requests = [list(request) for request in self.requests.values()]
-        return fingerprint(self.device, frames, *extras, threads, requests, self._alarms())
 
-    def _frames(self, task: Task, base: CodeType) -> list[FrameType]:
-        """Return the stack frames of a suspended task."""
+    def _frames_of(self, task: Task, base: CodeType) -> list[FrameType]:
+        """Return the program's frames in a suspended task, above the frame that runs `base`.
+
+        A task that has ended, or is at a `BEGIN` request, contributes none.
+        """
         coroutine = task.coroutine
         if self.requests.get(task) is BEGIN or coroutine is None:
             return []
         return program_frames(coroutine.frames(), base)
 
-    def _alarms(self) -> list[Any]:
-        """Return the timers of the device, with the time from now until each ends."""
-        scheduler = self.scheduler
+    def _relative_timers(self) -> list[tuple[int, Callable[[], Any]]]:
+        """Return the remaining ticks and the function of each pending timer."""
+        now = self.scheduler.time
         return [
-            (max(0, time - scheduler.time), timer.resume) for time, _, timer in scheduler.alarms
+            (max(0, alarm.due_time - now), alarm.timer.resume) for alarm in self.scheduler.alarms
         ]
 
     @property
     def is_multitasking(self) -> bool:
-        """Whether the device has several tasks, or may get more by a timer."""
+        """Whether the device has several tasks, or a timer that may start another one."""
         return len(self.requests) > 1 or bool(self.scheduler.alarms)
 
     @cached_property
     def source_line(self) -> SourceLocation | None:
-        """The line of the student's code at which a device stands that will not be continued."""
+        """The line of the student's code at which the device is suspended, or None.
+
+        The value is cached, so read it only if the device will not be resumed.
+        """
         coroutine = self.main_task.coroutine
-        return location_of_frames(coroutine.frames()) if coroutine else None
+        if coroutine is None:
+            return None
+        return location_of_frames(coroutine.frames())
 
 
+def _open_response(response: Any) -> MessageStub | None:
+    """Return the message in a response, or None if the response is not an envelope."""
+    return open_envelope(response) if isinstance(response, tuple) else None
+
+
+def _copy_message(message: MessageStub) -> MessageStub:
+    """Copy a message in the way that the network does, by putting it through an envelope."""
+    envelope = Envelope(
+        arrives=0,
+        serial=0,
+        sender=0,
+        destination=None,
+        cls=type(message),
+        fields=copy_message_fields(message),
+        plain=False,
+        sent=0,
+    )
+    return open_envelope(envelope)
+
+
+# What matters about these objects is in `IsolatedDevice._emulator_state` already.
 ignore_content_of(IsolatedDevice, IsolatedScheduler, BoundedDecisions, LazyInbox)

@@ -1,21 +1,25 @@
-"""The scheduler of an isolated device."""
+"""The scheduler of an isolated device, which leaves all timing and randomness to the search."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.explore.device.requests import (
-    WAIT,
-)
+from emulators.explore.device.requests import WAIT
 from emulators.explore.transition import BoundedDecisions
-from emulators.kernel.scheduler import (
-    Scheduler,
-    TimerHandle,
-)
+from emulators.kernel.scheduler import Scheduler, TimerHandle
 
 if TYPE_CHECKING:
     from emulators.explore.device.isolated_device import IsolatedDevice
+
+
+class _PendingTimer(NamedTuple):
+    """A timer that is set. Of two timers with the same due time, the lower serial fires first."""
+
+    due_time: int
+    serial: int
+    timer: TimerHandle
 
 
 class IsolatedScheduler(Scheduler):
@@ -24,12 +28,14 @@ class IsolatedScheduler(Scheduler):
     def __init__(self, isolated: IsolatedDevice) -> None:
         self._isolated = isolated
         self.time = 0
-        self.alarms: list[tuple[int, int, TimerHandle]] = []
+        """The local time of the device in ticks: the sum of its waits."""
+        self.alarms: list[_PendingTimer] = []
+        """The pending timers, in the order in which they will fire."""
         super().__init__(BoundedDecisions(isolated.decide, isolated.program.bounds.most))
 
     @property
     def now(self) -> int:
-        """The local time of the device in ticks. Reading it makes the clock a part of the state."""
+        """The local time of the device in ticks. Reading it makes the clock part of the state."""
         self._isolated.has_read_clock = True
         return self.time
 
@@ -38,22 +44,22 @@ class IsolatedScheduler(Scheduler):
         self.time = time
 
     def time_stamp(self) -> int:
-        """Return the local time, without making it a part of the state."""
+        """Return the local time, without making the clock part of the state."""
         return self.time
 
     def pause(self, duration: int) -> None:
-        """Suspend the task for some time; the search decides when it continues."""
+        """Suspend the running task for `duration` ticks; the search decides when it continues."""
         self._isolated.await_timed_response(duration, WAIT)
 
     def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
-        """Set a timer that calls a function at a time."""
+        """Set a timer that calls `function` at a local time; the search decides when it fires."""
         timer = TimerHandle(function)
-        self.alarms.append((time, self.next_serial(), timer))
-        self.alarms.sort(key=lambda alarm: alarm[:2])
+        self.alarms.append(_PendingTimer(time, self.next_serial(), timer))
+        self.alarms.sort(key=attrgetter("due_time", "serial"))
         return timer
 
     def fire_next_timer(self) -> None:
-        """Let the first timer end, which starts its task."""
-        time, _, timer = self.alarms.pop(0)
-        self.time = max(self.time, time)
-        timer.resume()
+        """Advance the clock to the earliest pending timer, and call that timer's function."""
+        earliest = self.alarms.pop(0)
+        self.time = max(self.time, earliest.due_time)
+        earliest.timer.resume()

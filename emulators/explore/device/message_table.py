@@ -1,4 +1,4 @@
-"""Numbers the messages of a search."""
+"""Numbers the messages of a search, so that an inbox is just a tuple of integers."""
 
 from __future__ import annotations
 
@@ -7,15 +7,13 @@ from typing import Any, NamedTuple
 from emulators.events.copies import all_immutable
 from emulators.events.envelopes import RawEnvelope
 from emulators.explore.device.code_analysis import NotComparable
-from emulators.explore.device.fingerprint import (
-    fingerprint,
-)
+from emulators.explore.device.fingerprint import fingerprint
 from emulators.inspection.attributes import has_slots_or_is_frozen
 from emulators.MessageStub import MessageStub
 
 
 class SentMessage(NamedTuple):
-    """Subject of a ``send`` event: the content of a message at the moment of sending."""
+    """The subject of a ``send`` output: a copy of a message as it was when it was sent."""
 
     destination: Any
     cls: type[MessageStub]
@@ -23,7 +21,7 @@ class SentMessage(NamedTuple):
 
 
 class MessageTable:
-    """Table of all different messages that were sent in a search; each has a number."""
+    """All distinct messages that were sent in a search. Its lists are indexed by message number."""
 
     def __init__(self) -> None:
         self._numbers: dict[Any, int] = {}
@@ -31,15 +29,17 @@ class MessageTable:
         self.senders: list[int] = []
         self.destinations: list[int] = []
         self.origins: list[tuple[Any, ...]] = []
+        """Where each message was first sent (see `number_of`)."""
 
     def number_of(
         self, sender: int, sent: SentMessage, origin: tuple[Any, ...], serial: int = 0
     ) -> int:
-        """Return the number of a message; messages with equal contents have the same number.
+        """Return the number of a message, and add the message to the table if it is new.
 
-        `origin` is the step that sent the message: the device, its stimulus, the place among the
-        outputs. It identifies a message that cannot be compared. A `serial` number makes each
-        message different.
+        Messages with the same sender and content get the same number, unless their `serial`
+        numbers differ. `origin` says where the message was sent: the device, the stimulus of its
+        step, and the index among the outputs of that step. It identifies a message whose content
+        cannot be compared.
         """
         try:
             content: tuple[Any, ...] = (sent.destination, sent.cls, *fingerprint(sent.fields, ()))
@@ -52,9 +52,14 @@ class MessageTable:
             self.origins.append(origin)
             self.senders.append(sender)
             self.destinations.append(sent.destination)
-            fields, serial = sent.fields, serial or number + 1
-            plain = all_immutable(map(type, fields.values())) and not has_slots_or_is_frozen(
-                sent.cls
-            )
-            self.envelopes.append((0, serial, sender, sent.destination, sent.cls, fields, plain, 0))
+            self.envelopes.append(_make_envelope(sender, sent, serial or number + 1))
         return number
+
+
+def _make_envelope(sender: int, sent: SentMessage, serial: int) -> RawEnvelope:
+    """Wrap a message as the simulator does. A search has no clock, so both of its times are 0."""
+    send_time = arrival_time = 0
+    field_types = map(type, sent.fields.values())
+    is_plain = all_immutable(field_types) and not has_slots_or_is_frozen(sent.cls)
+    destination, cls, fields = sent
+    return (arrival_time, serial, sender, destination, cls, fields, is_plain, send_time)

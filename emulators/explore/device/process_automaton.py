@@ -1,7 +1,10 @@
-"""A single device as an automaton, whose transitions are each computed once, by running it.
+"""One device as a deterministic automaton, whose transitions are computed by running the device.
 
-When a suspended device is needed a second time, a new one repeats its history. It must then be in
-the same state; if not, the program depends on something that is no decision of the schedule.
+States are numbered by their fingerprints, and each transition is executed once and then cached.
+Executing a transition uses up the suspended device that was in its source state. To take another
+step from that state, a new device replays the history that first led there. If that device does not
+arrive in the same state, the program depends on something other than the schedule, and the search
+gives up with `Nondeterministic`.
 """
 
 from __future__ import annotations
@@ -9,7 +12,8 @@ from __future__ import annotations
 import time
 from collections import OrderedDict
 from collections.abc import Iterable, Sequence
-from typing import Any, NamedTuple
+from math import inf
+from typing import Any, NamedTuple, NoReturn
 
 from emulators.Device import serves
 from emulators.explore.device.code_analysis import NotComparable
@@ -20,11 +24,14 @@ from emulators.explore.device.isolated_device import IsolatedDevice
 from emulators.explore.device.program_model import ProgramModel
 from emulators.explore.device.requests import (
     BEGIN,
+    DRAW,
     ENDED,
     LISTEN,
     LISTEN_FROM,
     LISTEN_WITH_TIMEOUT,
     PARKED,
+    RECEIVE,
+    RECEIVE_NEXT,
     SWITCH,
     WAIT,
     DeviceRequest,
@@ -42,41 +49,46 @@ from emulators.explore.transition import (
     Unsupported,
 )
 
-_MOST_SUSPENDED = 3000
-"""Suspended devices that are kept for the next step from their state."""
-_SEVERAL_ALIKE_FROM = 100
-"""Repeated histories from which on several devices are kept in one state, to repeat fewer."""
-_MOST_STEPS = 2000
-"""Steps of a transition; with more, the device is taken not to stop by itself."""
-_ALWAYS_CHECKED, _CHECKED_EACH = 300, 16
-"""The first repeated histories are compared step by step with the past, then one out of a few."""
-_MOST_OUTPUTS = 64
-"""Outputs after which a transition may be interrupted by other devices."""
-
+_MAX_SUSPENDED_DEVICES = 3000
+"""How many suspended devices are kept for a next step, and how many more for inspection."""
+_REPLAYS_BEFORE_KEEPING_DUPLICATES = 100
+"""After this many replays, several devices are kept in the same state, to save further replays."""
+_MAX_JOINED_STEPS = 2000
+"""If a transition has more steps than this, the device is assumed not to stop by itself."""
+_MAX_JOINED_OUTPUTS = 64
+"""If a transition has more outputs than this, other devices may interrupt it."""
+_FULLY_CHECKED_REPLAYS = 300
+"""The first replays, up to this number, are compared with the past step by step."""
+_REPLAY_CHECK_INTERVAL = 16
+"""After those, one replay out of this many is."""
 
 ABSENT = -1
-"""State of a device that is not constructed yet, or has crashed."""
+"""The state of a device that is not constructed yet, or has crashed."""
 
 Stimulus = tuple[int, ScheduleStep, int]
-"""Cause of a transition: a state, a step, and the number for the values of shared variables."""
+"""All that determines a transition: a state, a step, and the number of the shared variables'
+values."""
 _CONSTRUCT = ScheduleStep("construct")
 
 
 class AutomatonState(NamedTuple):
-    """State of an automaton: the request of each task, and the stimulus that first led there.
-
-    A `has_work` worker has work that is not done; `observed` stands for what conditions read. `life`
-    is the number of that which a restart would begin, 0 if there can be none.
-    """
+    """What the search needs to know about a state of a device, without running the device."""
 
     requests: tuple[DeviceRequest, ...]
+    """The request of each task."""
     origin: Stimulus
+    """The stimulus that first led here. Following the origins back gives a history to replay."""
     fingerprint: Fingerprint | None = None
+    """None if the state cannot be inspected, so that only its history identifies it."""
     observed: int = UNOBSERVED
+    """The number of the attribute values that conditions read."""
     has_work: bool = False
+    """Whether the device is a worker with unfinished work."""
     work_count: int = 0
+    """How often the device has had work."""
     has_timer: bool = False
     next_incarnation: int = 0
+    """The incarnation that a restart here would begin, or 0 if the device cannot restart."""
 
     @property
     def has_ended(self) -> bool:
@@ -85,14 +97,16 @@ class AutomatonState(NamedTuple):
 
     @property
     def is_waiting(self) -> bool:
-        """Whether the device waits for a message, a lock or the critical section."""
-        return self.has_work or all(
-            one in (LISTEN, PARKED) or one[0] == LISTEN_FROM for one in self.requests
-        )
+        """Whether the device waits for the critical section, or for messages or locks only."""
+        endless_kinds = (LISTEN.kind, LISTEN_FROM, PARKED.kind)
+        return self.has_work or all(request.kind in endless_kinds for request in self.requests)
 
 
 class ProcessAutomaton:
-    """All states of one device, as numbers, and the transitions between them."""
+    """The numbered states of one device, and the transitions between them.
+
+    The automaton grows on demand. It knows nothing of inboxes, which `LocalStates` adds.
+    """
 
     def __init__(
         self,
@@ -101,24 +115,34 @@ class ProcessAutomaton:
         shared: SharedVariableStore,
         monitors: PropertyMonitors,
     ) -> None:
-        self.program, self.index, self.shared, self.monitors = program, index, shared, monitors
+        self.program = program
+        self.index = index
+        self.shared = shared
+        self.monitors = monitors
         self.message_table = monitors.message_table
-        self.states = {ABSENT: AutomatonState((ENDED,), (ABSENT, _CONSTRUCT, 0))}
+        self.states = {ABSENT: AutomatonState((ENDED,), origin=(ABSENT, _CONSTRUCT, 0))}
         self.state_numbers: Numbering[Any] = Numbering()
         self.step_cache: dict[Stimulus, Transition] = {}
-        """The transitions of single steps."""
+        """The transition of each single step that has been executed."""
         self.incarnations = IncarnationTable()
-        self.is_worker = self.is_server = False
+        self.deadline = inf
+
+        # What has been seen of the device so far, in any of its states.
+        self.is_worker = False
+        self.is_server = False
         self.max_work_count = 0
         self.executed_steps = 0
         self.opaque_reason = ""
+        """Why a state could not be inspected, or "" if all could."""
         self.opaque_state_count = 0
-        self.deadline = float("inf")
-        self._replayed = 0
-        self._joined: dict[Stimulus, list[Transition]] = {}
+
+        self._replay_count = 0
+        self._joined_cache: dict[Stimulus, list[Transition]] = {}
         self._suspended: OrderedDict[int, list[IsolatedDevice]] = OrderedDict()
-        self._count_suspended = 0
-        self._shown: OrderedDict[int, IsolatedDevice] = OrderedDict()
+        """Devices that can take a next step, by state, the oldest state first."""
+        self._suspended_count = 0
+        self._inspected: OrderedDict[int, IsolatedDevice] = OrderedDict()
+        """The devices that `inspect` has returned, by state, the least recently used first."""
 
     def check_deadline(self) -> None:
         """Raise `SearchStopped` if the time budget of the search is used up."""
@@ -128,39 +152,43 @@ class ProcessAutomaton:
     # -- single steps
 
     def spontaneous_steps(self, state: int) -> list[ScheduleStep]:
-        """Return the possible steps that are no message or timeout: to continue, and draws."""
-        found = []
+        """Return the steps that need no message or timeout: continuing a task, and random draws."""
+        steps = []
         for task, request in enumerate(self.states[state].requests):
             if request in (WAIT, BEGIN, SWITCH):
-                found.append(ScheduleStep("go", self.index, task))
-            elif request[0] == "draw":
-                found += [
-                    ScheduleStep("draw", self.index, task, None, (one,))
-                    for one in range(request[1])
+                steps.append(ScheduleStep("go", self.index, task))
+            elif request.kind == DRAW:
+                steps += [
+                    ScheduleStep("draw", self.index, task, draws=(outcome,))
+                    for outcome in range(request.tried_outcomes)
                 ]
-        return found
+        return steps
 
     def timeout_steps(self, state: int) -> list[ScheduleStep]:
-        """Return the possible steps in which a timer or a timeout ends."""
-        found = [
+        """Return the steps in which a wait for a message times out, or the next timer fires."""
+        steps = [
             ScheduleStep("nothing", self.index, task)
             for task, request in enumerate(self.states[state].requests)
             if request == LISTEN_WITH_TIMEOUT
         ]
-        return (
-            [*found, ScheduleStep("alarm", self.index)] if self.states[state].has_timer else found
-        )
+        if self.states[state].has_timer:
+            steps.append(ScheduleStep("alarm", self.index))
+        return steps
 
     def take_step(self, state: int, step: ScheduleStep, shared: int = 0) -> Transition:
-        """Return the transition of a single step; run the device if it is new."""
+        """Return the transition of a single step, running the device if it is not cached yet.
+
+        `shared` is the number of the values that the shared variables have before the step.
+        """
         stimulus = (state, step, shared)
-        known = self.step_cache.get(stimulus)
-        if known is None:
+        transition = self.step_cache.get(stimulus)
+        if transition is None:
             self.check_deadline()
-            isolated = self._run(None if state == ABSENT else self._device_in(state), stimulus)
-            known = self.step_cache[stimulus] = self._transition_of(isolated, stimulus)
-            self._keep(isolated, known.device_state)
-        return known
+            isolated = None if state == ABSENT else self._take_device_in(state)
+            isolated = self._execute(isolated, stimulus)
+            transition = self.step_cache[stimulus] = self._record_transition(isolated, stimulus)
+            self._keep_suspended(isolated, transition.device_state)
+        return transition
 
     def build_transition(
         self,
@@ -169,270 +197,434 @@ class ProcessAutomaton:
         steps: Iterable[ScheduleStep],
         outputs: Sequence[DeviceOutput],
     ) -> Transition:
-        """Return a transition of this device, with the effects that its outputs have on others."""
-        index, kinds, to = self.index, self.monitors.observed_kinds, self.message_table.destinations
-        messages = tuple([(to[subject], subject) for kind, subject in outputs if kind == "send"])
-        observed = tuple([(kind, index, subject) for kind, subject in outputs if kind in kinds])
-        return Transition(-1, messages, observed, shared, index, state, (*steps,), (*outputs,))
+        """Return a transition of this device that ends in `state`, with shared variables `shared`.
 
-    def _run(
-        self, isolated: IsolatedDevice | None, stimulus: Stimulus, past: Sequence[Any] = ()
+        Its messages and its events for the monitors are picked from `outputs`.
+        """
+        messages = []
+        observed = []
+        for kind, subject in outputs:
+            if kind == "send":
+                messages.append((self.message_table.destinations[subject], subject))
+            if kind in self.monitors.observed_kinds:
+                observed.append((kind, self.index, subject))
+        return Transition(
+            target=-1,  # unknown until `LocalStates` adds the inbox
+            messages=tuple(messages),
+            observed=tuple(observed),
+            shared_state=shared,
+            device=self.index,
+            device_state=state,
+            steps=tuple(steps),
+            outputs=tuple(outputs),
+        )
+
+    def _execute(
+        self,
+        isolated: IsolatedDevice | None,
+        stimulus: Stimulus,
+        past_responses: Sequence[Any] = (),
     ) -> IsolatedDevice:
-        """Let a device take one step; if `isolated` is None, construct it with `past` responses."""
+        """Run one step of a device, and return the device.
+
+        If `isolated` is None, the step constructs a new device, which then replays
+        `past_responses`.
+        """
         _, step, shared = stimulus
-        self.executed_steps += 1 + len(past)
+        self.executed_steps += 1 + len(past_responses)
         self.shared.restore(shared)
         self.shared.is_device_running = True
         if isolated is None:
-            isolated = IsolatedDevice(
-                self.program, self.index, past, self.incarnations.by_number[step.task]
-            )
+            # In a construction step, `task` holds the number of the incarnation.
+            incarnation = self.incarnations.by_number[step.task]
+            isolated = IsolatedDevice(self.program, self.index, past_responses, incarnation)
         else:
-            isolated.advance(step, self._response(step))
+            isolated.advance(step, self._response_to_give(step))
         self.shared.is_device_running = False
         return isolated
 
-    def _response(self, step: ScheduleStep) -> Any:
-        """Return the result of the device's request: messages, an alternative, or None."""
+    def _response_to_give(self, step: ScheduleStep) -> Any:
+        """Return what a step hands to the device: envelopes, the outcome of a draw, or None."""
         if step.kind == "message":
             return self.message_table.envelopes[step.message]
         if step.kind == "batch":
-            return [self.message_table.envelopes[one] for one in step.message]
+            return [self.message_table.envelopes[message] for message in step.message]
         return step.draws[0] if step.draws else None
 
-    def _transition_of(self, isolated: IsolatedDevice, stimulus: Stimulus) -> Transition:
-        """Return the transition that a device has just made."""
-        before, step, _ = stimulus
+    def _record_transition(self, isolated: IsolatedDevice, stimulus: Stimulus) -> Transition:
+        """Number the state and outputs of a device after a step, and return its transition."""
+        previous_state, step, _ = stimulus
         shared = self.shared.capture()
-        state, outputs = self._number(isolated, stimulus), self._outputs(isolated, stimulus)
+        state = self._number_state(isolated, stimulus)
+        outputs = self._number_outputs(isolated, stimulus)
         self._check_assumptions(isolated, shared)
-        if self.states[state].observed != self.states[before].observed:
-            outputs.append(DeviceOutput(OBSERVE, self.states[state].observed))
-        steps = [step]
-        if step.kind == "batch":  # a run receives them one by one, until it finds nothing
-            steps = [ScheduleStep("message", self.index, step.task, one) for one in step.message]
+        observed = self.states[state].observed
+        if observed != self.states[previous_state].observed:
+            outputs.append(DeviceOutput(OBSERVE, observed))
+        # Construction is no decision of a schedule.
+        steps = [] if previous_state == ABSENT else self._schedule_steps(step, outputs)
+        return self.build_transition(state, shared, steps, outputs)
+
+    def _schedule_steps(
+        self, step: ScheduleStep, outputs: Sequence[DeviceOutput]
+    ) -> list[ScheduleStep]:
+        """Return the steps by which an ordinary run repeats `step`, the last one with its sends."""
+        if step.kind == "batch":
+            # An ordinary run receives the messages one by one, until it finds no more.
+            steps = [
+                ScheduleStep("message", self.index, step.task, message) for message in step.message
+            ]
             steps.append(ScheduleStep("nothing", self.index, step.task))
-        if sends := sum(one.kind in SEND_OUTPUT_KINDS for one in outputs):
+        else:
+            steps = [step]
+        if sends := count_sends(outputs):
             steps[-1] = steps[-1]._replace(sends=sends)
-        return self.build_transition(state, shared, () if before == ABSENT else steps, outputs)
+        return steps
 
     def _check_assumptions(self, isolated: IsolatedDevice, shared: int) -> None:
-        """Raise `RestartSearch` or `Unsupported` if a device breaks an assumption of the search."""
-        require = self.program.abstraction.require
-        if shared:
+        """Check that the last step of a device fits the assumptions of the search.
+
+        Raises `RestartSearch` if a finer abstraction is needed, and `Unsupported` if none helps.
+        """
+        abstraction = self.program.abstraction
+        has_changed_shared_variables = shared != 0
+        if has_changed_shared_variables:
             if self.program.faults.restarts:
                 raise Unsupported("devices share variables, and restart")
-            require(shares_variables=True)
+            abstraction.require(shares_variables=True)
         if isolated.unsupported_reason:
             raise Unsupported(f"device {self.index} {isolated.unsupported_reason}")
         if isolated.is_multitasking:
             if self.program.synchronous:
                 raise Unsupported(f"device {self.index} starts a thread or sets a timer, in rounds")
-            require(has_threads=True)
+            abstraction.require(has_threads=True)
         if isolated.left_lazy_loop:
-            require(lazy_loops=False)
+            abstraction.require(lazy_loops=False)
         if isolated.has_read_clock:
-            require(reads_clock=True)
+            abstraction.require(reads_clock=True)
 
-    def _outputs(self, isolated: IsolatedDevice, stimulus: Stimulus) -> list[DeviceOutput]:
-        """Return the events of the last step of a device, with messages as numbers."""
-        step, program, index = stimulus[1], self.program, self.index
-        received = [step.message] if step.kind == "message" else step.message or ()
-        found = [
-            *isolated.outputs_before_receive,
-            *(DeviceOutput("receive", message) for message in received),
-        ]
-        sent = isolated.sent_count - sum(
-            output.kind in SEND_OUTPUT_KINDS for output in isolated.outputs
-        )
+    def _number_outputs(self, isolated: IsolatedDevice, stimulus: Stimulus) -> list[DeviceOutput]:
+        """Return the events of a device's last step, with messages and incarnations as numbers."""
+        _, step, _ = stimulus
+        outputs = list(isolated.outputs_before_receive)
+        if step.kind == "message":
+            outputs.append(DeviceOutput("receive", step.message))
+        elif step.kind == "batch":
+            outputs += [DeviceOutput("receive", message) for message in step.message]
+
+        sent_count = isolated.sent_count - count_sends(isolated.outputs)  # before the step
         for output in isolated.outputs:
             if output.kind in SEND_OUTPUT_KINDS:
-                sent += 1
-                serial = sent * program.devices + index + 1 if program.numbers_messages else 0
-                origin = (index, stimulus, len(found))
-                number = self.message_table.number_of(index, output.subject, origin, serial)
-                found.append(DeviceOutput(output.kind, number))
+                sent_count += 1
+                origin = (self.index, stimulus, len(outputs))
+                serial = self._serial_number(sent_count)
+                message = self.message_table.number_of(self.index, output.subject, origin, serial)
+                outputs.append(DeviceOutput(output.kind, message))
             elif output.kind == RESTART_POINT:
-                life = self.incarnations.number_of(output.subject, (stimulus, len(found)))
-                found.append(DeviceOutput(RESTART_POINT, life))
+                incarnation = self.incarnations.number_of(output.subject, (stimulus, len(outputs)))
+                outputs.append(DeviceOutput(RESTART_POINT, incarnation))
             else:
-                found.append(output)
-        return found
+                outputs.append(output)
+        return outputs
 
-    def _number(self, isolated: IsolatedDevice, stimulus: Stimulus) -> int:
-        """Return the number of the device's present state; equal states have the same number."""
-        key: Any
-        try:
-            key = fingerprint = isolated.fingerprint()
-        except NotComparable as reason:
-            if isolated.device is not None:  # in a constructor, the history is only a few draws
-                self.opaque_reason = self.opaque_reason or str(reason)
-            key, fingerprint = ("opaque", stimulus), None
-        observed = self._observed_by_conditions(isolated, stimulus[0], key)
-        reported = isolated.reporter and isolated.reporter.state_key(isolated.requests)
-        number = self.state_numbers[key, observed, reported]
-        if number not in self.states:
-            busy = bool(getattr(isolated.device, "_has_work", False))
-            worked, alarm = isolated.work_count, bool(isolated.scheduler.alarms)
-            next_life = isolated.next_incarnation()
-            life = 0 if next_life is None else self.incarnations.number_of(next_life, stimulus)
-            self.states[number] = AutomatonState(
-                isolated.all_requests, stimulus, fingerprint, observed, busy, worked, alarm, life
-            )
-            self.opaque_state_count += fingerprint is None
-            self.is_worker |= busy
-            self.is_server |= serves(isolated.device)
-            self.max_work_count = max(self.max_work_count, worked)
-        return number
+    def _serial_number(self, sent_count: int) -> int:
+        """Return a serial number for the device's n-th message, or 0 if messages need none.
 
-    def _observed_by_conditions(self, isolated: IsolatedDevice, before: int, key: Any) -> int:
-        """Return a number that stands for the attributes which conditions read of the device.
-
-        In the middle of a random draw or a loop over messages it stays the same.
+        It is unique among all devices, and does not depend on what the others have sent.
         """
-        observed = self.monitors.observed_states
-        if not observed.conditions or isolated.device is None:
+        if not self.program.numbers_messages:
+            return 0
+        return sent_count * self.program.devices + self.index + 1
+
+    def _number_state(self, isolated: IsolatedDevice, stimulus: Stimulus) -> int:
+        """Return the number of the state that `stimulus` has led a device to, adding it if new."""
+        previous_state, _, _ = stimulus
+        fingerprint = self._try_fingerprint(isolated)
+        # A state that cannot be inspected is identified by its history instead.
+        key = ("opaque", stimulus) if fingerprint is None else fingerprint
+        observed = self._observed_by_conditions(isolated, previous_state, key)
+        reporter = isolated.reporter
+        reporter_key = None if reporter is None else reporter.state_key(isolated.requests)
+        state = self.state_numbers[key, observed, reporter_key]
+        if state not in self.states:
+            self._add_state(state, isolated, stimulus, fingerprint, observed)
+        return state
+
+    def _try_fingerprint(self, isolated: IsolatedDevice) -> Fingerprint | None:
+        """Return the fingerprint of a device, or note why it has none and return None."""
+        try:
+            return isolated.fingerprint()
+        except NotComparable as reason:
+            # Inside a constructor it does no harm, because the history is only a few draws.
+            if isolated.device is not None and not self.opaque_reason:
+                self.opaque_reason = str(reason)
+            return None
+
+    def _add_state(
+        self,
+        state: int,
+        isolated: IsolatedDevice,
+        origin: Stimulus,
+        fingerprint: Fingerprint | None,
+        observed: int,
+    ) -> None:
+        """Store what the search needs to know about the new state that `isolated` is in."""
+        has_work = bool(getattr(isolated.device, "_has_work", False))
+        restart = isolated.next_incarnation()
+        next_incarnation = 0 if restart is None else self.incarnations.number_of(restart, origin)
+        self.states[state] = AutomatonState(
+            isolated.all_requests,
+            origin,
+            fingerprint,
+            observed,
+            has_work,
+            isolated.work_count,
+            has_timer=bool(isolated.scheduler.alarms),
+            next_incarnation=next_incarnation,
+        )
+        if fingerprint is None:
+            self.opaque_state_count += 1
+        if has_work:
+            self.is_worker = True
+        if serves(isolated.device):
+            self.is_server = True
+        self.max_work_count = max(self.max_work_count, isolated.work_count)
+
+    def _observed_by_conditions(
+        self, isolated: IsolatedDevice, previous_state: int, state_key: Any
+    ) -> int:
+        """Return the number of the values that conditions read from the device's attributes.
+
+        An ordinary run evaluates no conditions in the middle of a step: at a random draw, inside
+        a loop over messages, or at a receive in rounds. There, the previous number remains.
+        """
+        observed_states = self.monitors.observed_states
+        if not observed_states.conditions or isolated.device is None:
             return UNOBSERVED
-        within = {"draw", "next", *(["receive"] if self.program.synchronous else [])}
-        if any(request[0] in within for request in isolated.requests.values()):
-            return self.states[before].observed
-        return observed.number_of(self.index, isolated.device, len(self.state_numbers), key)
+        mid_step_kinds = {DRAW, RECEIVE_NEXT.kind}
+        if self.program.synchronous:
+            mid_step_kinds.add(RECEIVE.kind)
+        if any(request.kind in mid_step_kinds for request in isolated.requests.values()):
+            return self.states[previous_state].observed
+        # If the values are new, then so is the state, and it is about to get the next number.
+        next_state = len(self.state_numbers)
+        return observed_states.number_of(self.index, isolated.device, next_state, state_key)
 
     # -- several steps
 
     def joined_transitions(self, state: int, step: ScheduleStep, shared: int) -> list[Transition]:
-        """Return the transitions that begin with a step: one for each result of random draws.
+        """Return the transitions that begin with `step` and go on while nobody needs to interrupt.
 
-        The device continues after a wait, if nothing is shared and no monitor sees what follows:
-        another device that could interrupt it there could as well come before or after. One that
-        may restart does not: it may do so at each wait.
+        Random draws are always joined, with one transition for each distinct result. The device
+        also continues after a wait, if nothing is shared and no monitor sees what follows: another
+        device that could act during the wait could just as well act before or after. A device that
+        may restart stops at each wait, because it may crash there.
         """
-        known = self._joined.get((state, step, shared))
-        if known is not None:
-            return known
-        ended: dict[Any, Transition] = {}
+        cached = self._joined_cache.get((state, step, shared))
+        if cached is not None:
+            return cached
+        finished: dict[Any, Transition] = {}
         seen: set[Any] = set()
-        todo = [(self.take_step(state, step, shared), frozenset[Any]())]
-        while todo:
+        # A depth-first search. Each transition comes with the results of its own prefixes.
+        pending = [(self.take_step(state, step, shared), frozenset[Any]())]
+        while pending:
             self.check_deadline()
-            one, before = todo.pop()
-            place = (one.device_state, one.outputs, one.shared_state)
-            if place in seen and place not in before:
+            transition, earlier_results = pending.pop()
+            result = (transition.device_state, transition.outputs, transition.shared_state)
+            is_cycle = result in earlier_results
+            if result in seen and not is_cycle:
                 continue
-            seen.add(place)
-            onward = self._continuations(one, place in before, state == ABSENT)
-            if not onward:
-                ended.setdefault(place, one)
-            todo += [(one.then(more), before | {place}) for more in onward]
-        known = self._joined[state, step, shared] = list(ended.values())
-        return known
+            seen.add(result)
+            continuations = self._continuations(transition, is_cycle, state == ABSENT)
+            if not continuations:
+                finished.setdefault(result, transition)
+            pending += [
+                (transition.then(continuation), earlier_results | {result})
+                for continuation in continuations
+            ]
+        transitions = self._joined_cache[state, step, shared] = list(finished.values())
+        return transitions
 
     def construction_transitions(self, shared: int, life: int = 0) -> list[Transition]:
-        """Return the transitions that construct the device, up to the beginning of `run`."""
+        """Return the transitions that construct incarnation `life`, up to the start of `run`."""
         return self.joined_transitions(ABSENT, _CONSTRUCT._replace(task=life), shared)
 
-    def _continuations(self, one: Transition, is_cycle: bool, is_new: bool) -> list[Transition]:
-        """Return the transitions that may follow `one` at once, before any other device acts."""
-        steps, state = self.spontaneous_steps(one.device_state), self.states[one.device_state]
-        if not steps or len(one.steps) > _MOST_STEPS or len(one.outputs) > _MOST_OUTPUTS:
+    def _continuations(
+        self, transition: Transition, is_cycle: bool, is_construction: bool
+    ) -> list[Transition]:
+        """Return the single steps to join to `transition`, or [] if other devices may act now.
+
+        `is_cycle` says that the transition has come back to where it was before.
+        """
+        state = transition.device_state
+        shared = transition.shared_state
+        steps = self.spontaneous_steps(state)
+        if not steps:
             return []
-        if draws := [step for step in steps if step.kind == "draw"]:
-            return [self.take_step(one.device_state, step, one.shared_state) for step in draws]
-        if len(state.requests) > 1 or state.has_timer or self.program.abstraction.shares_variables:
+        if len(transition.steps) > _MAX_JOINED_STEPS:
             return []
-        if self.program.may_restart(self.index):
+        if len(transition.outputs) > _MAX_JOINED_OUTPUTS:
             return []
-        if is_cycle or (is_new and state.requests == (BEGIN,)):
+        draws = [step for step in steps if step.kind == "draw"]
+        if draws:
+            return [self.take_step(state, draw, shared) for draw in draws]
+        is_constructed = is_construction and self.states[state].requests == (BEGIN,)
+        if is_cycle or is_constructed or self._must_stop_at_wait(state):
             return []
-        more = self.take_step(one.device_state, steps[0], one.shared_state)
-        return [] if more.observed else [more]
+        after_wait = self.take_step(state, steps[0], shared)
+        return [] if after_wait.observed else [after_wait]
+
+    def _must_stop_at_wait(self, state: int) -> bool:
+        """Return whether a thread, timer, shared variable or restart could intervene in a wait."""
+        return (
+            len(self.states[state].requests) > 1
+            or self.states[state].has_timer
+            or self.program.abstraction.shares_variables
+            or self.program.may_restart(self.index)
+        )
 
     # -- suspended devices
 
-    def _keep(self, isolated: IsolatedDevice, state: int) -> None:
-        """Keep a suspended device for the next step from its state, and stop the oldest ones."""
-        alike = self._suspended.setdefault(state, [])
-        if isolated.main_request is ENDED or (alike and self._replayed < _SEVERAL_ALIKE_FROM):
+    def _keep_suspended(self, isolated: IsolatedDevice, state: int) -> None:
+        """Keep a device for the next step from its state, and stop the oldest ones if too many."""
+        devices_in_state = self._suspended.setdefault(state, [])
+        keeps_duplicates = self._replay_count >= _REPLAYS_BEFORE_KEEPING_DUPLICATES
+        if isolated.main_request is ENDED or (devices_in_state and not keeps_duplicates):
             isolated.stop()
         else:
-            alike.append(isolated)
-            self._count_suspended += 1
-        while self._count_suspended > _MOST_SUSPENDED:
-            for other in self._suspended.popitem(last=False)[1]:
-                other.stop()
-                self._count_suspended -= 1
+            devices_in_state.append(isolated)
+            self._suspended_count += 1
+        while self._suspended_count > _MAX_SUSPENDED_DEVICES:
+            _, oldest_devices = self._suspended.popitem(last=False)
+            for oldest in oldest_devices:
+                oldest.stop()
+                self._suspended_count -= 1
 
-    def _device_in(self, state: int) -> IsolatedDevice:
-        """Return a running device in the given state, ready to continue."""
-        alike = self._suspended.get(state)
-        if not alike:
+    def _take_device_in(self, state: int) -> IsolatedDevice:
+        """Return a device in `state` that the caller may resume: a kept one, or else a new one."""
+        devices_in_state = self._suspended.get(state)
+        if not devices_in_state:
             return self._rebuild(state)
-        self._count_suspended -= 1
-        return alike.pop()
+        self._suspended_count -= 1
+        return devices_in_state.pop()
 
     def inspect(self, state: int) -> IsolatedDevice:
-        """Return a device in the given state for reading only: it must not be continued."""
-        isolated = self._shown.pop(state, None) or self._rebuild(state)
-        self._shown[state] = isolated
-        if len(self._shown) > _MOST_SUSPENDED:
-            self._shown.popitem(last=False)[1].stop()
+        """Return a device in `state` for reading only. It is cached, so it must not be resumed."""
+        isolated = self._inspected.pop(state, None)
+        if isolated is None:
+            isolated = self._rebuild(state)
+        self._inspected[state] = isolated
+        if len(self._inspected) > _MAX_SUSPENDED_DEVICES:
+            _, least_recent = self._inspected.popitem(last=False)
+            least_recent.stop()
         return isolated
 
     def _rebuild(self, state: int) -> IsolatedDevice:
-        """Create a new device, and repeat the history of a state with it.
+        """Return a new device that has replayed the history of `state`.
 
-        Raises `Nondeterministic` where it does not get into that state.
+        Raises `Nondeterministic` if the device does not arrive in that state.
         """
-        wanted = self.states[state]
-        path = [wanted.origin]
-        while path[-1][0] != ABSENT:
-            path.append(self.states[path[-1][0]].origin)
-        path.reverse()
-        self._replayed += 1
-        is_trusted = self._replayed >= _ALWAYS_CHECKED and self._replayed % _CHECKED_EACH
-        is_trusted = is_trusted and self.program.snapshots is None  # each step is reported
-        if is_trusted and all(
-            not shared and step.kind != "alarm" and len(self.states[place].requests) == 1
-            for place, step, shared in path
-        ):  # a single task gets all responses at once
-            isolated = self._run(None, path[0], [self._response(one[1]) for one in path[1:]])
-            if isolated.all_requests != wanted.requests or isolated.past_responses:
-                self._raise_nondeterministic(isolated, "it continues at a different line")
-            return isolated
-        isolated = self._repeat(None, path[0])
-        for stimulus in path[1:]:
-            self._repeat(isolated, stimulus)
-        if wanted.fingerprint is not None and isolated.fingerprint() != wanted.fingerprint:
-            self._raise_nondeterministic(isolated, "its variables have different values")
-        return isolated
+        history = self._history_of(state)
+        self._replay_count += 1
+        if self._can_replay_at_once(history):
+            return self._replay_at_once(history, self.states[state])
+        return self._replay_step_by_step(history, self.states[state])
 
-    def _repeat(self, isolated: IsolatedDevice | None, stimulus: Stimulus) -> IsolatedDevice:
-        """Run a known step again; raise `Nondeterministic` unless it does the same."""
-        isolated, known = self._run(isolated, stimulus), self.step_cache[stimulus]
-        if _comparable(self._outputs(isolated, stimulus)) != _comparable(known.outputs):
-            self._raise_nondeterministic(isolated, "it does something else")
-        if isolated.all_requests != self.states[known.device_state].requests:
+    def _history_of(self, state: int) -> list[Stimulus]:
+        """Return the stimuli that first led to a state, beginning with the construction."""
+        history = []
+        while True:
+            origin = self.states[state].origin
+            history.append(origin)
+            state, _, _ = origin
+            if state == ABSENT:
+                history.reverse()
+                return history
+
+    def _can_replay_at_once(self, history: list[Stimulus]) -> bool:
+        """Return whether this replay may take the fast way, which checks only where it ends."""
+        count = self._replay_count
+        if count < _FULLY_CHECKED_REPLAYS or count % _REPLAY_CHECK_INTERVAL == 0:
+            return False
+        if self.program.snapshots is not None:  # the reporter has to see each step
+            return False
+        # A plain list of responses cannot restore shared variables, fire timers or pick tasks.
+        return all(
+            shared == 0 and step.kind != "alarm" and len(self.states[state].requests) == 1
+            for state, step, shared in history
+        )
+
+    def _replay_at_once(self, history: list[Stimulus], expected: AutomatonState) -> IsolatedDevice:
+        """Give a new device all responses of a history in advance, so that it never suspends."""
+        construction, *later_stimuli = history
+        responses = [self._response_to_give(step) for _, step, _ in later_stimuli]
+        isolated = self._execute(None, construction, responses)
+        if isolated.all_requests != expected.requests or isolated.past_responses:
             self._raise_nondeterministic(isolated, "it continues at a different line")
         return isolated
 
-    def _raise_nondeterministic(self, isolated: IsolatedDevice, how: str) -> None:
-        place = isolated.source_line
-        where = f", at {place}" if place is not None else ""
+    def _replay_step_by_step(
+        self, history: list[Stimulus], expected: AutomatonState
+    ) -> IsolatedDevice:
+        """Take a new device through a history, checking each step and the final fingerprint."""
+        construction, *later_stimuli = history
+        isolated = self._repeat_step(None, construction)
+        for stimulus in later_stimuli:
+            self._repeat_step(isolated, stimulus)
+        if expected.fingerprint is not None and isolated.fingerprint() != expected.fingerprint:
+            self._raise_nondeterministic(isolated, "its variables have different values")
+        return isolated
+
+    def _repeat_step(self, isolated: IsolatedDevice | None, stimulus: Stimulus) -> IsolatedDevice:
+        """Run a cached step again, and raise `Nondeterministic` unless it has the same result."""
+        isolated = self._execute(isolated, stimulus)
+        expected = self.step_cache[stimulus]
+        outputs = self._number_outputs(isolated, stimulus)
+        if _output_signature(outputs) != _output_signature(expected.outputs):
+            self._raise_nondeterministic(isolated, "it does something else")
+        if isolated.all_requests != self.states[expected.device_state].requests:
+            self._raise_nondeterministic(isolated, "it continues at a different line")
+        return isolated
+
+    def _raise_nondeterministic(self, isolated: IsolatedDevice, difference: str) -> NoReturn:
+        """Stop a device whose replay has gone differently, and report how and at which line."""
+        location = isolated.source_line
         isolated.stop()
-        raise Nondeterministic(
-            f"given the same inputs again, device {self.index} behaves differently: {how}{where}"
-        )
+        message = f"given the same inputs again, device {self.index} behaves differently: "
+        message += difference
+        if location is not None:
+            message += f", at {location}"
+        raise Nondeterministic(message)
 
     def close(self) -> None:
         """Stop all devices that are kept in memory."""
         while self._suspended:
-            for isolated in self._suspended.popitem()[1]:
+            _, devices_in_state = self._suspended.popitem()
+            for isolated in devices_in_state:
                 isolated.stop()
-        while self._shown:
-            self._shown.popitem()[1].stop()
+        while self._inspected:
+            _, isolated = self._inspected.popitem()
+            isolated.stop()
 
 
-def _comparable(outputs: Iterable[DeviceOutput]) -> list[Any]:
-    """Return the parts of outputs that must be the same when their step is repeated."""
-    own = (output for output in outputs if output.kind not in (OBSERVE, SNAPSHOT, IDLE))
-    return [output if output.kind in SEND_OUTPUT_KINDS else output.kind for output in own]
+def count_sends(outputs: Iterable[DeviceOutput]) -> int:
+    """Return how many of the outputs are calls of ``send``, whether deliverable or not."""
+    count = 0
+    for output in outputs:
+        if output.kind in SEND_OUTPUT_KINDS:
+            count += 1
+    return count
+
+
+def _output_signature(outputs: Iterable[DeviceOutput]) -> list[DeviceOutput | str]:
+    """Return what must be equal when a step is repeated: its messages and its kinds of events.
+
+    The outputs that the search adds for its monitors are left out.
+    """
+    signature: list[DeviceOutput | str] = []
+    for output in outputs:
+        if output.kind in SEND_OUTPUT_KINDS:
+            signature.append(output)
+        elif output.kind not in (OBSERVE, SNAPSHOT, IDLE):
+            signature.append(output.kind)
+    return signature

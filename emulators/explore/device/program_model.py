@@ -1,4 +1,4 @@
-"""What a search knows about the program and its network."""
+"""The settings that all parts of one search share: the program, its network and the reductions."""
 
 from __future__ import annotations
 
@@ -11,43 +11,48 @@ from emulators.explore.transition import Abstraction
 from emulators.Medium import Medium
 from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.topology import TopologyGraph
-from emulators.simulation.timing.untimed import (
-    Bounds,
-    FaultScope,
-)
+from emulators.simulation.timing.untimed import Bounds, FaultScope
 
 
 class ProgramModel(NamedTuple):
-    """The program and the network of a search.
-
-    Equal messages are different where they are `numbers_messages`. A device that is `keeps_final_state` keeps its
-    attributes at its end. `graph` is the topology, None a complete one; `fifo_senders` has for each
-    device the senders of its FIFO channels; `byzantine` are the byzantine devices. With `early_timeouts`,
-    timers may end at any moment. Internal steps are joined where the search is `reduced`; with
-    `keeps_all_states` no other state is left out. `reached_todos` gets what is not implemented yet.
-    There are `snapshots` where a property looks at the devices.
-    """
+    """The program to be searched, its network, and how finely the search models them."""
 
     device_factory: Callable[[int, int, Medium], Any]
+    """Creates a device from its index, the number of devices and its medium."""
     devices: int
+    """The number of devices."""
     abstraction: Abstraction
+    """What the search currently assumes about the program."""
     medium_class: type[Medium]
     bounds: Bounds
+    """The limits on work and on the outcomes of random draws."""
     synchronous: bool
     numbers_messages: bool
+    """Whether messages get serial numbers, so that even equal ones can be told apart."""
     keeps_final_state: bool
+    """Whether the attributes of a device still count as its state after it has ended."""
     snapshots: SnapshotTable | None
+    """The snapshots of the devices, if a property inspects devices."""
     graph: TopologyGraph | None
+    """The topology, or None if every device can reach every other."""
     fifo_senders: tuple[frozenset[int], ...]
+    """For each device, the senders whose messages reach it in order."""
     byzantine: Mapping[int, Byzantine]
+    """The Byzantine devices, by index."""
     faults: Faults
+    """How many faults of each kind may happen in one run."""
     fault_scope: FaultScope
+    """The channels and devices on which they may happen."""
     early_timeouts: bool
+    """Whether a timer may expire at any time, and not only when nothing else can happen."""
     reduced: bool
+    """Whether internal steps are merged into the next visible step."""
     keeps_all_states: bool
+    """Whether to keep even the transitions that another transition subsumes."""
     reached_todos: dict[str, None]
+    """An ordered set that collects the unimplemented parts that devices have reached."""
 
     def may_restart(self, index: int) -> bool:
         """Return whether a device may restart in this search."""
-        is_victim = self.fault_scope.may_crash(index) and index not in self.byzantine
-        return bool(self.faults.restarts) and is_victim
+        may_crash = self.fault_scope.may_crash(index) and index not in self.byzantine
+        return may_crash and self.faults.restarts != 0

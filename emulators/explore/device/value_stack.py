@@ -1,10 +1,18 @@
-"""Reads the value stack of a suspended frame from memory."""
+"""Reads the value stack of a suspended frame, which holds the iterators of its ``for`` loops.
+
+Python gives no access to this stack, so it is read from memory, where CPython keeps it right behind
+the local variables. The layout depends on the version, and a wrong guess would crash the process.
+`is_stack_readable` therefore first tests the layout on frames with known contents, comparing only
+addresses. If that test fails, every frame with values on its stack is `NotComparable`.
+
+docs/design/contributing.md explains how to add a new version of Python.
+"""
 
 from __future__ import annotations
 
 import ctypes
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import cache
 from types import CodeType, FrameType
@@ -13,120 +21,150 @@ from typing import Any
 from emulators.explore.device.code_analysis import NotComparable, analysis_of
 from emulators.kernel.coroutines import GreenletBackend, Killed
 
-_WORD = ctypes.sizeof(ctypes.c_void_p)
-_FRAME = 3 * _WORD
-"""Offset in a frame object of the pointer to the interpreter's frame, since 3.11."""
-_VALUE_STACK_3_10 = 8 * _WORD
-_LOCALS = {
-    **dict.fromkeys([(3, 11), (3, 12), (3, 13)], 9 * _WORD),
-    **dict.fromkeys([(3, 14), (3, 15)], 10 * _WORD),
+_WORD_SIZE = ctypes.sizeof(ctypes.c_void_p)
+_STACK_POINTER_OFFSET_3_10 = 8 * _WORD_SIZE
+"""In Python 3.10, where a frame object stores the pointer to its value stack."""
+_INTERPRETER_FRAME_OFFSET = 3 * _WORD_SIZE
+"""Since 3.11, where a frame object stores the pointer to the interpreter's frame."""
+_LOCALS_OFFSETS = {
+    (3, 11): 9 * _WORD_SIZE,
+    (3, 12): 9 * _WORD_SIZE,
+    (3, 13): 9 * _WORD_SIZE,
+    (3, 14): 10 * _WORD_SIZE,
+    (3, 15): 10 * _WORD_SIZE,
 }
-"""Offset of the locals in the interpreter's frame, by version."""
-_TAG = 3
-"""Tag bits of a reference, since 3.14; all of them mark an integer."""
+"""For each version, where the local variables begin in the interpreter's frame."""
+_TAG_BITS = 2
+_TAG_MASK = (1 << _TAG_BITS) - 1
+"""Since 3.14, the lowest bits of a stack word are a tag. If all are set, it holds an integer."""
 
 EMPTY_SLOT = ("an empty place on the stack",)
+"""Stands for a null pointer on the stack."""
 
 
 def python_version() -> tuple[int, int]:
-    """Return the version of this Python."""
+    """Return the major and minor version of this Python."""
     return sys.version_info[:2]
-
-
-def _word(address: int) -> int:
-    return ctypes.c_size_t.from_address(address).value
-
-
-def _slots(code: CodeType) -> int:
-    """Return the number of local variables of a function, including those of closures."""
-    cells = [name for name in code.co_cellvars if name not in code.co_varnames]
-    return code.co_nlocals + len(cells) + len(code.co_freevars)
-
-
-def _base(frame: FrameType) -> int:
-    """Return the memory address of the lowest value on the stack of a frame."""
-    offset = _LOCALS.get(python_version())
-    if offset is None:
-        return _word(id(frame) + _VALUE_STACK_3_10)
-    return _word(id(frame) + _FRAME) + offset + _slots(frame.f_code) * _WORD
-
-
-def _words(frame: FrameType, count: int) -> list[int]:
-    """Return the lowest `count` machine words on the stack of a frame."""
-    base = _base(frame)
-    return [_word(base + number * _WORD) for number in range(count)]
-
-
-def _addresses(frame: FrameType, count: int) -> list[int]:
-    tag = _TAG if python_version() >= (3, 14) else 0
-    return [word & ~tag for word in _words(frame, count)]
 
 
 def stack_values(frame: FrameType, count: int) -> list[Any]:
     """Return the lowest `count` values on the stack of a suspended frame.
 
-    Since 3.15 a loop has two: its iterator, and a number or an empty place. Raises `NotComparable`
-    where the stack cannot be read.
+    Since 3.15 a loop keeps two values there: its iterator, and an integer or `EMPTY_SLOT`.
+    Raises `NotComparable` if the stack cannot be read in this Python.
     """
     if not is_stack_readable():
-        raise NotComparable(f"the stack of Python {'.'.join(map(str, python_version()))}")
-    return [_value(word) for word in _words(frame, count)]
+        major, minor = python_version()
+        raise NotComparable(f"the stack of Python {major}.{minor}")
+    return [_decode_word(word) for word in _read_stack_words(frame, count)]
 
 
-def _value(word: int) -> Any:
+def _read_word(address: int) -> int:
+    return ctypes.c_size_t.from_address(address).value
+
+
+def _count_variable_slots(code: CodeType) -> int:
+    """Return how many slots a frame has for variables, including those of closures."""
+    # A variable that is both a local and a cell has only one slot.
+    extra_cells = [name for name in code.co_cellvars if name not in code.co_varnames]
+    return code.co_nlocals + len(extra_cells) + len(code.co_freevars)
+
+
+def _stack_address(frame: FrameType) -> int:
+    """Return the memory address of the lowest value on the stack of a frame."""
+    locals_offset = _LOCALS_OFFSETS.get(python_version())
+    if locals_offset is None:  # Python 3.10
+        return _read_word(id(frame) + _STACK_POINTER_OFFSET_3_10)
+    interpreter_frame = _read_word(id(frame) + _INTERPRETER_FRAME_OFFSET)
+    return interpreter_frame + locals_offset + _count_variable_slots(frame.f_code) * _WORD_SIZE
+
+
+def _read_stack_words(frame: FrameType, count: int) -> list[int]:
+    """Return the lowest `count` machine words on the stack of a frame."""
+    bottom = _stack_address(frame)
+    return [_read_word(bottom + index * _WORD_SIZE) for index in range(count)]
+
+
+def _decode_word(word: int) -> Any:
+    """Return the Python value that a word on the stack stands for."""
     if python_version() >= (3, 14):
-        if word & _TAG == _TAG:
-            return word >> 2
-        word &= ~_TAG
-    return ctypes.cast(word, ctypes.py_object).value if word else EMPTY_SLOT
+        if word & _TAG_MASK == _TAG_MASK:
+            return word >> _TAG_BITS
+        word &= ~_TAG_MASK
+    if word == 0:
+        return EMPTY_SLOT
+    return ctypes.cast(word, ctypes.py_object).value
+
+
+# -- the self-test
 
 
 def is_stack_readable() -> bool:
     """Return whether the stack of a frame has the expected layout in this Python."""
-    return _is_readable(python_version())
+    return _passes_self_test(python_version())
 
 
 @cache
-def _is_readable(version: tuple[int, int]) -> bool:
-    if sys.implementation.name != "cpython" or version not in {(3, 10), *_LOCALS}:
+def _passes_self_test(version: tuple[int, int]) -> bool:
+    """Return whether this is a known CPython, in which two sample frames read as expected."""
+    if sys.implementation.name != "cpython":
         return False
-    if _WORD != 8 and version < (3, 14):  # in a browser it is at least that
+    if version != (3, 10) and version not in _LOCALS_OFFSETS:
         return False
-    return all(_is_found(try_out) for try_out in (_in_one_loop, _in_two_loops))
+    # Before 3.14 only the 64-bit layout is known. The 32-bit Python of a browser is not that old.
+    if _WORD_SIZE != 8 and version < (3, 14):
+        return False
+    return _finds_iterators(_pause_in_one_loop, 1) and _finds_iterators(_pause_in_two_loops, 2)
 
 
-def _is_found(try_out: Callable[[Any, Any, Callable[[], Any]], object]) -> bool:
-    """Test on a suspended function whether this module finds its loop iterators on the stack."""
-    carrier = GreenletBackend()
-    outer, inner = iter([1, 2]), iter((3, 4))
+def _finds_iterators(sample: Callable[..., None], loop_count: int) -> bool:
+    """Suspend a sample function, and return whether its loop iterators are found on its stack."""
+    backend = GreenletBackend()
+    outer = iter([1, 2])
+    inner = iter((3, 4))
 
-    def body() -> None:
+    def run_sample() -> None:
         with suppress(Killed):
-            try_out(outer, inner, carrier.suspend)
+            sample(outer, inner, backend.suspend)
 
-    task = carrier.spawn(body)
-    task.resume()
+    coroutine = backend.spawn(run_sample)
+    coroutine.resume()
     try:
-        frame = task.frame()
-        while frame is not None and frame.f_code is not getattr(try_out, "__code__", None):
+        frame = coroutine.frame()
+        while frame is not None and frame.f_code is not sample.__code__:
             frame = frame.f_back
         if frame is None:
             return False
-        expected = [id(outer), id(inner)][: 1 if try_out is _in_one_loop else 2]
-        count = analysis_of(frame.f_code).depth_below_call(frame.f_lasti)
-        return [address for address in _addresses(frame, count) if address] == expected
+        expected_addresses = [id(outer), id(inner)][:loop_count]
+        return _addresses_on_stack(frame) == expected_addresses
     finally:
-        task.kill()
+        coroutine.kill()
 
 
-def _in_one_loop(outer: Any, inner: Any, pause: Callable[[], Any]) -> None:
+def _addresses_on_stack(frame: FrameType) -> list[int]:
+    """Return the non-null addresses on the stack of a calling frame, without following them."""
+    depth = analysis_of(frame.f_code).depth_below_call(frame.f_lasti)
+    addresses = _read_stack_words(frame, depth)
+    if python_version() >= (3, 14):
+        addresses = [word & ~_TAG_MASK for word in addresses]
+    return [address for address in addresses if address != 0]
+
+
+def _pause_in_one_loop(
+    outer: Iterator[int], inner: Iterator[int], pause: Callable[[], Any]
+) -> None:
+    """A sample for the self-test, which is suspended with the iterator `outer` on its stack."""
     for _ in outer:
         pause()
 
 
-def _in_two_loops(outer: Any, inner: Any, pause: Callable[[], Any]) -> None:
-    shared = 1
+def _pause_in_two_loops(
+    outer: Iterator[int], inner: Iterator[int], pause: Callable[[], Any]
+) -> None:
+    """A sample for the self-test, which is suspended with both iterators on its stack."""
+    captured = 1
     for _ in outer:
         for _ in inner:
             pause()
-    [shared for _ in ()]  # makes the variable one that is shared with another function
+    # Up to 3.11 this makes `captured` a cell variable, so that the test covers those too.
+    [captured for _ in ()]

@@ -1,20 +1,20 @@
-"""The default search strategy: a short breadth-first search, random runs, then breadth first to the
-end.
+"""The default strategy: a short breadth-first search, random runs, then a full breadth-first one.
 
-The first search finds a mistake of a small program with the shortest schedule there is. Random runs
-find mistakes deep in a large program; their schedules are shortened afterwards. All limits count
-states and moves and not seconds, so the answer is the same on every machine, unless the time budget
-ends the search.
+The first search finds a bug in a small program, with the shortest schedule there is. Random runs in
+the ordinary simulator find bugs that lie deep in a large program, and their schedules are shrunk
+afterward. All limits count states and moves rather than seconds, so the answer is the same on every
+machine, unless the time budget ends the search.
 """
 
 from __future__ import annotations
 
 import random
 import time
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
+from emulators.events.envelopes import RawEnvelope
 from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, UNKNOWN, VIOLATED, ExploreAnswer
 from emulators.explore.counterexample.schedule_replay import (
@@ -31,18 +31,23 @@ from emulators.simulation.timing.untimed import EnabledAction
 from emulators.stand_ins.loader import ProgramCode
 
 FIRST_SEARCH_STATES = 5_000
-"""States of the first search."""
-RANDOM_MOVES, FALLBACK_RANDOM_MOVES = 200_000, 10_000
-"""Moves of all random runs; fewer where they are the last resort, as a search is impossible."""
+"""The limit on states in the first search."""
+RANDOM_MOVES = 200_000
+"""The limit on moves in all random runs together."""
+FALLBACK_RANDOM_MOVES = 10_000
+"""The same limit if the program cannot be searched, so that random runs are the last resort."""
 SHORTENING_STATES = 30_000
-"""States of the search for a schedule that is shorter than that of a random run."""
-_SHARE = 0.3
-"""Part of the time budget for the first search, and for the random runs."""
+"""The limit on states in the search for a shorter schedule than that of a random run."""
 RANDOM_RUN_LENGTHS = (100, 200, 400, 800)
-"""Largest numbers of moves of one random run."""
-_START_COST, _ROUND_RUN_COST = 50, 200
-"""Moves that take as long as the start of a run, and as a whole run in rounds."""
-_NO_FAULT = 0.5
+"""The limits on moves from which each random run draws its own."""
+_PHASE_TIME_SHARE = 0.3
+"""The share of the time budget for the first search, and again for the random runs."""
+_RUN_START_COST = 50
+"""Starting a run takes about as long as this many moves."""
+_SYNCHRONOUS_RUN_COST = 200
+"""A whole synchronous run takes about as long as this many moves."""
+_NO_FAULT_PROBABILITY = 0.5
+"""How often a random run ends, instead of injecting a fault, when only faults are possible."""
 
 
 def run_default_search(
@@ -51,72 +56,113 @@ def run_default_search(
     run_config: Callable[[], RunConfig],
     progress: ProgressCallback,
 ) -> ExploreAnswer:
-    """Search short paths first, then random runs, then all states; return the answer."""
+    """Search the short paths first, then try random runs, then search all states.
+
+    `search` runs one search with the given options. `run_config` returns the configuration for
+    random runs, which is known only after the first search has loaded the program.
+    """
     options = replace(options, strategy="bfs")
     if options.goals or options.guiding_conditions():
         return search(options)
-    share = options.seconds and _SHARE * options.seconds
-    states = (
-        FIRST_SEARCH_STATES if options.states is None else min(FIRST_SEARCH_STATES, options.states)
-    )
-    first = search(replace(options, states=states, jobs=1, seconds=share))
-    unfinished = first.verdict == UNKNOWN or first.stop_reason in ("states", "time")
-    if first.interrupted or options.depth is not None or not unfinished:
+
+    first_limit = FIRST_SEARCH_STATES
+    if options.states is not None:
+        first_limit = min(first_limit, options.states)
+    first = search(replace(options, states=first_limit, jobs=1, seconds=_phase_seconds(options)))
+    is_unfinished = first.verdict == UNKNOWN or first.stop_reason in ("states", "time")
+    if first.interrupted or options.depth is not None or not is_unfinished:
         return first
-    run = _first_violating_run(options, run_config(), first, progress)
-    if run is not None:
-        name, run = run.violations[0].property, shrink_random_run(run)
-        violation = run.violation_of(name)
-        if violation is None:
-            return ExploreAnswer(UNKNOWN, ["what a random run found cannot be reproduced"])
-        answer, example = first, run.to_counterexample(violation)
-        if not options.in_rounds:
-            answer = search(
-                replace(
-                    options,
-                    states=min(SHORTENING_STATES, options.states or SHORTENING_STATES),
-                    jobs=1,
-                )
-            )
-        example = shortest_counterexample(name, answer.counterexample, example)
-        answer = replace(answer, verdict=VIOLATED, because=[], counterexample=example)
-        return replace(answer, strategy="bfs and walks", walks=first.walks)
-    if first.stop_reason == "interrupted" or first.verdict != BOUNDED or options.states == states:
+
+    violating_run = _try_random_runs(options, run_config(), first, progress)
+    if violating_run is not None:
+        return _answer_for_random_run(violating_run, first, options, search)
+
+    has_reached_state_limit = options.states == first_limit
+    if first.stop_reason == "interrupted" or first.verdict != BOUNDED or has_reached_state_limit:
         return first
-    answer = search(options)
-    if answer.stop_reason == "time" and answer.states < first.states:
-        return first
+    return _combine_answers(first, search(options))
+
+
+def _phase_seconds(options: SearchOptions) -> float | None:
+    """Return the time limit for the first search or for the random runs, or None for no limit."""
+    return None if options.seconds is None else _PHASE_TIME_SHARE * options.seconds
+
+
+def _answer_for_random_run(
+    run: ScheduledRun,
+    first: ExploreAnswer,
+    options: SearchOptions,
+    search: Callable[[SearchOptions], ExploreAnswer],
+) -> ExploreAnswer:
+    """Return the answer for a random run with a violation, with as short a schedule as possible.
+
+    The run is shrunk, and in an asynchronous network a limited search tries to beat the result.
+    `first` is the answer of the first search, in which the random runs have been counted.
+    """
+    name = run.violations[0].property
+    run = shrink_random_run(run)
+    violation = run.violation_of(name)
+    if violation is None:
+        return ExploreAnswer(UNKNOWN, ["what a random run found cannot be reproduced"])
+    counterexample = run.to_counterexample(violation)
+    answer = first
+    if not options.in_rounds:
+        state_limit = min(SHORTENING_STATES, options.states or SHORTENING_STATES)
+        answer = search(replace(options, states=state_limit, jobs=1))
     return replace(
         answer,
+        verdict=VIOLATED,
+        because=[],
+        counterexample=shortest_counterexample(name, answer.counterexample, counterexample),
+        strategy="bfs and walks",
         walks=first.walks,
-        completed_runs=answer.completed_runs + first.completed_runs,
+    )
+
+
+def _combine_answers(first: ExploreAnswer, full: ExploreAnswer) -> ExploreAnswer:
+    """Return the answer of the full search, with the counts of the earlier phases added.
+
+    If the time ran out before the full search got as far as the first, return the first answer.
+    """
+    if full.stop_reason == "time" and full.states < first.states:
+        return first
+    return replace(
+        full,
+        walks=first.walks,
+        completed_runs=full.completed_runs + first.completed_runs,
         checked_in_walks=first.checked_in_walks,
     )
 
 
-def _first_violating_run(
+def _try_random_runs(
     options: SearchOptions, config: RunConfig, answer: ExploreAnswer, progress: ProgressCallback
 ) -> ScheduledRun | None:
-    """Run random schedules, counted in `answer`; return the first violating run, or None."""
-    most = RANDOM_MOVES if options.moves is None else options.moves
+    """Run random schedules up to a limit, and return the first run with a violation, or None.
+
+    The runs are counted in `answer`, which also records an interrupt.
+    """
+    max_moves = RANDOM_MOVES if options.moves is None else options.moves
     if answer.verdict == UNKNOWN:
-        most = min(most, FALLBACK_RANDOM_MOVES)
-    until = budget.deadline(options.seconds and _SHARE * options.seconds)
-    checks, program, moves = options.random_run_checks, ProgramCode(), 0
+        max_moves = min(max_moves, FALLBACK_RANDOM_MOVES)
+    deadline = budget.deadline(_phase_seconds(options))
+    checks = options.random_run_checks
+    program = ProgramCode()
+    moves = 0
     try:
-        while moves < most and time.monotonic() < until:
+        while moves < max_moves and time.monotonic() < deadline:
             policy = RandomPolicy(config, answer.walks, options.timeouts)
             run = ScheduledRun(config, checks, policy, program=program)
-            if budget.is_exhausted() and not run.violations:  # a part of a run counts for nothing
-                break
+            if budget.is_exhausted() and not run.violations:
+                break  # the run may have been cut off, so it does not count
             answer.walks += 1
-            answer.completed_runs += run.reached_end
+            if run.reached_end:
+                answer.completed_runs += 1
             answer.checked_in_walks |= run.newly_checked_properties(answer.checked_in_walks)
-            moves += _ROUND_RUN_COST if options.in_rounds else policy.moves + _START_COST
+            moves += _SYNCHRONOUS_RUN_COST if options.in_rounds else policy.moves + _RUN_START_COST
             progress(answer.states, moves // answer.walks, answer.walks)
             if run.violations:
                 return run
-    except EndOfSchedule:  # the budget has ended while the devices were constructed
+    except EndOfSchedule:  # the budget ran out while the devices were being constructed
         pass
     except KeyboardInterrupt:
         answer.stop_reason = "interrupted"
@@ -125,83 +171,111 @@ def _first_violating_run(
 
 
 class RandomPolicy(SchedulingPolicy):
-    """Scheduling policy that decides at random; equal seed and `number` decide the same.
+    """Scheduling policy that decides at random, reproducibly for a seed and a run `number`.
 
-    Each run draws which devices, channels and messages are slow, and by how much. So one run lets a
-    device fall far behind, another one delays a few messages (swarm testing: Groce, Zhang, Eide,
-    Chen and Regehr, ISSTA 2012).
+    Each run first draws its own character: how many devices, channels and messages are slow, and
+    how slow. So one run lets a device fall far behind, while another delays a few messages. This is
+    swarm testing (Groce, Zhang, Eide, Chen and Regehr, ISSTA 2012).
+
+    Unless `timeouts` is true, timers and timeouts expire only when nothing else can happen.
     """
 
     def __init__(self, config: RunConfig, number: int, timeouts: bool) -> None:
         super().__init__(config)
         self.moves = 0
-        self._timeouts = timeouts
-        self._random = draws = random.Random(f"{config.seed or 0} {number}")
-        if self.in_rounds:  # nothing is slow there
+        self._allows_early_timeouts = timeouts
+        self._rng = rng = random.Random(f"{config.seed or 0} {number}")
+        if self.in_rounds:  # nothing is slow in a synchronous network
             return
-        self._weights: dict[Any, float] = {}
-        self._slow_share = {
-            "device": draws.choice((0.0, 0.0, 0.4)),
-            "channel": draws.choice((0.0, 0.0, 0.3)),
-            "message": draws.choice((0.0, 0.1, 0.3)),
+        self._speeds: dict[tuple[str, Any], float] = {}
+        # The order of these draws determines which run a seed stands for.
+        self._slow_probability = {
+            "device": rng.choice((0.0, 0.0, 0.4)),
+            "channel": rng.choice((0.0, 0.0, 0.3)),
+            "message": rng.choice((0.0, 0.1, 0.3)),
         }
-        self._idle = draws.choice((1.0, 0.3, 0.05))
-        self._slow_weight = draws.choice((0.03, 0.003))
-        self._redraw = draws.choice((0.0, 0.02, 0.05))
-        self._longest = draws.choice(RANDOM_RUN_LENGTHS)
-        self._fault = draws.choice((0.3, 0.1, 0.03))
+        self._non_delivery_weight = rng.choice((1.0, 0.3, 0.05))
+        self._slow_speed = rng.choice((0.03, 0.003))
+        self._redraw_probability = rng.choice((0.0, 0.02, 0.05))
+        self._max_moves = rng.choice(RANDOM_RUN_LENGTHS)
+        fault_rate = rng.choice((0.3, 0.1, 0.03))
+        self._fault_weight = fault_rate / 10
+        self._stop_at_send_probability = fault_rate / 5
 
     def decide(self, count: int) -> int:
-        """Take the next decision of the run; end it when the budget of the search is used up."""
+        """Take the next decision of the run, or end the run if the time budget is used up."""
         if budget.is_exhausted():
             raise EndOfSchedule
         return super().decide(count)
 
     def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:
-        """Draw which action of `menu` happens next, and return its index; end a long run."""
-        if self.moves >= self._longest:
+        """Draw the next action by weight and return its index, or end a run that is too long.
+
+        If `count` exceeds the length of `menu`, the index ``len(menu)`` is allowed too, and means
+        that no fault happens.
+        """
+        if self.moves >= self._max_moves:
             raise EndOfSchedule
         self.moves += 1
-        if count > len(menu) and self._random.random() < _NO_FAULT:
+        if count > len(menu) and self._rng.random() < _NO_FAULT_PROBABILITY:
             return len(menu)
-        if self._random.random() < self._redraw:
-            self._weights.clear()
-        weights = [self._weight(one) for one in menu]
-        if not self._timeouts:
-            weights = _without_timeouts(weights, menu, {*self.emulator.timing.enabled_timeouts()})
-        return self._random.choices(range(len(menu)), weights)[0]
+        if self._rng.random() < self._redraw_probability:
+            self._speeds.clear()
+        weights = [self._weight_of(action) for action in menu]
+        if not self._allows_early_timeouts:
+            timeouts = set(self.emulator.timing.enabled_timeouts())
+            weights = _without_timeouts(weights, menu, timeouts)
+        [index] = self._rng.choices(range(len(menu)), weights)
+        return index
 
-    def _weight(self, option: EnabledAction) -> float:
-        kind, device, _, serial = option
+    def _weight_of(self, action: EnabledAction) -> float:
+        """Return the relative probability of an action, from the speeds of all that it involves."""
+        kind, device, _, serial = action
         if kind in FAULT_STEP_KINDS:
-            return self._fault / 10
-        weight = self._speed("device", device)
+            return self._fault_weight
+        device_speed = self._speed_of("device", device)
         if kind != "message":
-            return weight * self._idle
-        inbox = self.emulator.ports[device].inbox
-        sender = next(one[2] for one in inbox if one[1] == serial)
-        return weight * self._speed("message", serial) * self._speed("channel", (sender, device))
+            return device_speed * self._non_delivery_weight
+        sender = _sender_of(serial, self.emulator.ports[device].inbox)
+        message_speed = self._speed_of("message", serial)
+        channel_speed = self._speed_of("channel", (sender, device))
+        return device_speed * message_speed * channel_speed
 
-    def _speed(self, what: str, which: Any) -> float:
-        """Return the random weight of a device, channel or message; a high weight makes it fast."""
-        if (what, which) not in self._weights:
-            slow = self._random.random() < self._slow_share[what]
-            self._weights[what, which] = self._slow_weight if slow else 1.0
-        return self._weights[what, which]
+    def _speed_of(self, category: str, identity: Any) -> float:
+        """Return the speed of a device, channel or message: 1, or much less if it is slow.
+
+        Whether it is slow is drawn on first use.
+        """
+        key = (category, identity)
+        if key not in self._speeds:
+            is_slow = self._rng.random() < self._slow_probability[category]
+            self._speeds[key] = self._slow_speed if is_slow else 1.0
+        return self._speeds[key]
 
     def should_stop_device(self, stop: str, sends: int) -> bool:
-        """Draw whether a device crashes or restarts at a send; return True seldom."""
-        return self._random.random() < self._fault / 5
+        """Draw whether a device crashes or restarts at this send, which it rarely does."""
+        return self._rng.random() < self._stop_at_send_probability
 
     def draw(self, count: int) -> int:
         """Return a random integer from 0 to `count` - 1, for a draw of the program."""
-        return int(self._random.random() * count)
+        return int(self._rng.random() * count)
+
+
+def _sender_of(serial: int, inbox: Iterable[RawEnvelope]) -> int:
+    """Return the sender of the message with this serial number, which must be in the inbox."""
+    for envelope in inbox:
+        _arrival_time, envelope_serial, sender = envelope[:3]
+        if envelope_serial == serial:
+            return sender
+    raise AssertionError(f"message {serial} is not in the inbox")
 
 
 def _without_timeouts(
-    weights: list[float], menu: Sequence[EnabledAction], late: Collection[EnabledAction]
+    weights: list[float], menu: Sequence[EnabledAction], timeouts: Collection[EnabledAction]
 ) -> list[float]:
-    """Set the weights of timers and timeouts to 0, unless nothing else is possible."""
-    if all(option in late or option.kind in FAULT_STEP_KINDS for option in menu):
+    """Return the weights with 0 for each of `timeouts`, unless all else enabled is a fault."""
+    if all(action in timeouts or action.kind in FAULT_STEP_KINDS for action in menu):
         return weights
-    return [0.0 if option in late else one for option, one in zip(menu, weights, strict=True)]
+    return [
+        0.0 if action in timeouts else weight for action, weight in zip(menu, weights, strict=True)
+    ]

@@ -1,14 +1,17 @@
 """The global states of a program, and the transitions between them.
 
-The search works on integers (see `TransitionTable`); the system computes the entries that the
-table lacks, by running the devices.
+A global state has two forms. As a tuple of fields, it comes with `edges` that say which steps each
+transition takes, as counterexamples need. Packed into one integer, it is what a `TransitionTable`
+works on, which is much faster but knows only the successors. `TransitionSystem` provides the first
+form, and computes the entries of the table for the second.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from functools import lru_cache, reduce
+from collections.abc import Iterator, Sequence
+from functools import lru_cache
 from itertools import product
+from typing import Any
 
 from emulators.explore.device.global_variables import SharedVariableStore
 from emulators.explore.device.process_automaton import ProcessAutomaton
@@ -32,167 +35,225 @@ from emulators.explore.search.transition_table import (
     pack_state,
     unpack_state,
 )
-from emulators.explore.transition import (
-    GlobalState,
-    Numbering,
-    Observations,
-    Transition,
-)
+from emulators.explore.transition import GlobalState, Numbering, Observations, Transition
 
 Edge = tuple[Transition, GlobalState]
 """A transition, and the global state after it."""
-_RECENT = 4096
-"""States whose edges are kept: walks and minimization come to the same ones again and again."""
+
+MONITOR_FIELD = -2
+"""The index in a global state of the state of the monitors."""
+CONTEXT_FIELD = -1
+"""The index in a global state of the context: the remaining faults and the shared variables."""
+
+_EDGE_CACHE_SIZE = 4096
+"""For how many states the edges are cached. Random walks and shrinking revisit the same states."""
 
 
 class TransitionSystem:
-    """All global states of a program in an asynchronous network, and the transitions between them.
+    """The global states of a program in an asynchronous network, and the transitions between them.
 
-    A state is a tuple of numbers: the local state of each device, the state of the monitors, and
-    the context: the faults that are left, and the values of shared variables.
+    A state is a tuple of numbers: the local state of each device, then the state of the monitors,
+    and last the context, which stands for the remaining faults and the shared variables.
     """
 
     extra_fields = 2
-    """Fields of a state behind the local states."""
+    """How many fields a state has after the local states."""
     local_states_type = LocalStates
 
     def __init__(
         self, program: ProgramModel, shared: SharedVariableStore, monitors: PropertyMonitors
     ) -> None:
-        self.program, self.shared, self.monitors = program, shared, monitors
-        self.devices, self.message_table = program.devices, monitors.message_table
+        self.program = program
+        self.shared = shared
+        self.monitors = monitors
+        self.devices = program.devices
+        self.message_table = monitors.message_table
         self.automata = [
             ProcessAutomaton(program, index, shared, monitors) for index in range(self.devices)
         ]
-        monitors.observed_states.inspect = lambda index, at: self.automata[index].inspect(at).device
-        self.local_states = [self.local_states_type(one) for one in self.automata]
+        self._check_deadline = self.automata[0].check_deadline  # all have the same deadline
+        monitors.observed_states.inspect = self._inspect_device
+        self.local_states: Sequence[LocalStates] = [
+            self.local_states_type(automaton) for automaton in self.automata
+        ]
         self.contexts = Numbering((program.faults, 0))
-        self._messages: Numbering[tuple[int, ...]] = Numbering()
-        self._events: Numbering[Observations] = Numbering(())
-        layout = StateLayout(self.devices, not program.early_timeouts, bool(program.faults))
+        """Numbers the pairs of remaining faults and shared values. 0 is the initial pair."""
+        self._message_lists: Numbering[tuple[int, ...]] = Numbering()
+        self._event_lists: Numbering[Observations] = Numbering(())  # 0 stands for no events
+        layout = StateLayout(
+            self.devices,
+            defers_timeouts=not program.early_timeouts,
+            has_faults=bool(program.faults),
+        )
         self.table = TransitionTable(layout, self.compute_entry)
-        self.edges = lru_cache(_RECENT)(self._edges)
+        self.edges = lru_cache(_EDGE_CACHE_SIZE)(self._edges)
         self.construction_paths: dict[GlobalState, list[Transition]] = {}
-        """For each initial state so far, the transitions that lead there."""
+        """For each initial state that was yielded so far, the transitions that lead there."""
 
     def close(self) -> None:
-        """Stop all devices that are kept in memory."""
-        for one in self.automata:
-            one.close()
+        """Stop all devices that are kept in memory, and reset the shared variables."""
+        for automaton in self.automata:
+            automaton.close()
         self.shared.restore(0)
 
+    def _inspect_device(self, index: int, state: int) -> Any:
+        """Return the student's device `index` in a state of its automaton, for reading only."""
+        return self.automata[index].inspect(state).device
+
     def initial_states(self) -> Iterator[GlobalState]:
-        """Return the initial states: all devices are constructed, and none has begun to run."""
-        for path in self._constructions(0, 0):
-            self.automata[0].check_deadline()
-            state = (
-                *(self.local_states[one.device].number_of(one.device_state, ()) for one in path),
-                0,
-                0,
-            )
-            for one in path:
-                state = self.state_after(state, one._replace(target=state[one.device]))
+        """Yield the states in which all devices are constructed, and none has begun to run.
+
+        There are several if a constructor draws random numbers.
+        """
+        for path in self._ways_to_construct():
+            self._check_deadline()
+            state = self._state_after_construction(path)
             if state not in self.construction_paths:
                 self.construction_paths[state] = path
                 yield state
 
-    def _constructions(self, index: int, shared: int) -> Iterator[list[Transition]]:
-        """Return all ways to construct the devices from `index` on, one after the other."""
-        if not self.program.abstraction.shares_variables:
-            yield from map(
-                list, product(*(one.construction_transitions(0) for one in self.automata))
-            )
-        elif index == self.devices:
+    def _ways_to_construct(self) -> Iterator[list[Transition]]:
+        """Yield each way to construct all devices, as a list of one transition per device."""
+        if self.program.abstraction.shares_variables:
+            yield from self._ways_to_construct_in_order(first_index=0, shared=0)
+            return
+        ways_per_device = [automaton.construction_transitions(0) for automaton in self.automata]
+        for combination in product(*ways_per_device):
+            yield list(combination)
+
+    def _ways_to_construct_in_order(
+        self, first_index: int, shared: int
+    ) -> Iterator[list[Transition]]:
+        """Yield each way to construct the devices from `first_index` on, one after the other.
+
+        Each constructor sees the shared variables as the previous one has left them.
+        """
+        if first_index == self.devices:
             yield []
-        else:
-            for one in self.automata[index].construction_transitions(shared):
-                yield from (
-                    [one, *more] for more in self._constructions(index + 1, one.shared_state)
-                )
+            return
+        for first in self.automata[first_index].construction_transitions(shared):
+            for rest in self._ways_to_construct_in_order(first_index + 1, first.shared_state):
+                yield [first, *rest]
+
+    def _state_after_construction(self, path: list[Transition]) -> GlobalState:
+        """Return the global state after one construction transition of each device."""
+        # All devices must have an inbox before the messages of any constructor can be delivered.
+        local_states = [
+            self.local_states[transition.device].number_of(transition.device_state, ())
+            for transition in path
+        ]
+        initial_monitors = initial_context = 0
+        state = (*local_states, initial_monitors, initial_context)
+        for transition in path:
+            # Keep the current local state, whose inbox may have messages by now.
+            state = self.state_after(state, transition._replace(target=state[transition.device]))
+        return state
 
     def _edges(self, state: GlobalState) -> list[Edge]:
         """Return the transitions that change a state, each with the state after it."""
-
-        def of_all(kind: int) -> list[Transition]:
-            every = enumerate(state[: self.devices])
-            return [one for at in every for one in self._transitions(kind, *at, state[-1])]
-
-        found, faults = of_all(IMMEDIATE), FAULT
-        if not found and not self.program.early_timeouts:
-            found, faults = of_all(TIMEOUT), TIMEOUT_FAULT
+        transitions = self._transitions_of_all_devices(IMMEDIATE, state)
+        fault_kind = FAULT
+        if not transitions and not self.program.early_timeouts:
+            transitions = self._transitions_of_all_devices(TIMEOUT, state)
+            fault_kind = TIMEOUT_FAULT
         if self.program.faults:
-            found += of_all(faults)
-        return [(one, after) for one in found if (after := self.state_after(state, one)) != state]
+            transitions += self._transitions_of_all_devices(fault_kind, state)
+        edges = []
+        for transition in transitions:
+            successor = self.state_after(state, transition)
+            if successor != state:
+                edges.append((transition, successor))
+        return edges
 
-    def _transitions(self, kind: int, device: int, local: int, context: int) -> list[Transition]:
-        """Return the transitions of one device that belong to a kind of entry of the table."""
-        states, (left, shared) = self.local_states[device], self.contexts.by_number[context]
-        own = (states.transitions if kind in (IMMEDIATE, FAULT) else states.timeout_transitions)(
-            local, shared
-        )
+    def _transitions_of_all_devices(self, kind: int, state: GlobalState) -> list[Transition]:
+        context = state[CONTEXT_FIELD]
+        transitions = []
+        for device in range(self.devices):
+            transitions += self._transitions_of_device(kind, device, state[device], context)
+        return transitions
+
+    def _transitions_of_device(
+        self, kind: int, device: int, local: int, context: int
+    ) -> list[Transition]:
+        """Return a device's transitions from a local state for one kind of table entry."""
+        local_states = self.local_states[device]
+        faults_left, shared = self.contexts.by_number[context]
+        if kind in (IMMEDIATE, FAULT):
+            ordinary = local_states.transitions(local, shared)
+        else:
+            ordinary = local_states.timeout_transitions(local, shared)
         if kind in (IMMEDIATE, TIMEOUT):
-            return own
-        restarts = states.restart_transitions(local, kind == TIMEOUT_FAULT) if left.restarts else ()
-        return [*states.fault_transitions(local, left, shared, own), *restarts]
+            return ordinary
+        restarts = []
+        if faults_left.restarts:
+            restarts = local_states.restart_transitions(local, kind == TIMEOUT_FAULT)
+        return [*local_states.fault_transitions(local, faults_left, shared, ordinary), *restarts]
 
     def state_after(self, state: GlobalState, transition: Transition) -> GlobalState:
-        """Return the state after a transition."""
-        self.automata[0].check_deadline()
-        new = list(state)
-        new[transition.device] = transition.target
-        for destination, message in transition.messages:
-            new[destination] = self.local_states[destination].with_message(
-                new[destination], message
-            )
+        """Return the global state after a transition."""
+        self._check_deadline()
+        fields = list(state)
+        fields[transition.device] = transition.target
+        for receiver, message in transition.messages:
+            fields[receiver] = self.local_states[receiver].with_message(fields[receiver], message)
         if transition.observed:
-            new[-2] = self.monitors.state_after(state[-2], transition.observed)
-        new[-1] = self._context_after(state[-1], transition)
-        return tuple(new)
+            monitor_state = state[MONITOR_FIELD]
+            fields[MONITOR_FIELD] = self.monitors.state_after(monitor_state, transition.observed)
+        fields[CONTEXT_FIELD] = self._context_after(state[CONTEXT_FIELD], transition)
+        return tuple(fields)
 
     def _context_after(self, context: int, transition: Transition) -> int:
-        left = self.contexts.by_number[context][0]
-        if any(left) and transition.fault:
-            left = left.after(transition.fault)
-        return self.contexts[left, transition.shared_state]
+        """Return the context after a transition, which may use up a fault or assign variables."""
+        faults_left, _ = self.contexts.by_number[context]
+        if any(faults_left) and transition.fault:
+            faults_left = faults_left.after(transition.fault)
+        return self.contexts[faults_left, transition.shared_state]
 
     # -- states as integers
 
     def unpack(self, number: int) -> GlobalState:
-        """Return the state that an integer stands for."""
-        self.automata[0].check_deadline()
+        """Return the state that a packed integer stands for."""
+        self._check_deadline()
         return unpack_state(number, self.devices + self.extra_fields)
 
     def expand(self, state: GlobalState) -> tuple[list[GlobalState], bool]:
         """Return the successors of a state, and whether it is quiescent: only faults can happen."""
         successors = self.table.successors(pack_state(state))
-        return [*map(self.unpack, successors)], self.table.was_quiescent
+        return list(map(self.unpack, successors)), self.table.was_quiescent
 
     def compute_entry(self, entry: TableKey) -> TableValue:
-        """Compute one entry of the transition table, such as the transitions of a device."""
-        kind, field, content, more = entry
+        """Compute one entry of the transition table, running devices or monitors if necessary."""
+        kind, device, field_value, argument = entry
         if kind == INBOX:
-            after = reduce(
-                self.local_states[field].with_message, self._messages.by_number[more], content
-            )
-            return _difference(field, content, after)
+            local = field_value
+            for message in self._message_lists.by_number[argument]:
+                local = self.local_states[device].with_message(local, message)
+            return _difference(device, field_value, local)
         if kind == MONITOR:
-            after = self.monitors.state_after(content, self._events.by_number[more])
-            return _difference(self.devices, content, after)
-        return tuple(self._packed(one, content, more) for one in self._transitions(*entry))
+            events = self._event_lists.by_number[argument]
+            monitor_state = self.monitors.state_after(field_value, events)
+            monitor_index = self.devices
+            return _difference(monitor_index, field_value, monitor_state)
+        transitions = self._transitions_of_device(kind, device, field_value, argument)
+        return tuple(self._pack(transition, field_value, argument) for transition in transitions)
 
-    def _packed(self, one: Transition, local: int, context: int) -> PackedTransition:
-        """Return a transition as numbers: a difference to add to the state, messages, events."""
-        difference = _difference(one.device, local, one.target)
-        difference += _difference(self.devices + 1, context, self._context_after(context, one))
-        sent: dict[int, tuple[int, ...]] = {}
-        for destination, message in one.messages:
-            sent[destination] = (*sent.get(destination, ()), message)
-        messages = tuple((to, self._messages[what]) for to, what in sent.items())
-        return difference, messages, self._events[one.observed]
+    def _pack(self, transition: Transition, local: int, context: int) -> PackedTransition:
+        """Convert a transition from the given local state and context to the table's form."""
+        context_index = self.devices + 1
+        difference = _difference(transition.device, local, transition.target)
+        difference += _difference(context_index, context, self._context_after(context, transition))
+        messages_by_receiver: dict[int, list[int]] = {}
+        for receiver, message in transition.messages:
+            messages_by_receiver.setdefault(receiver, []).append(message)
+        sent = [
+            (receiver, self._message_lists[tuple(messages)])
+            for receiver, messages in messages_by_receiver.items()
+        ]
+        return difference, tuple(sent), self._event_lists[transition.observed]
 
 
-def _difference(field: int, before: int, after: int) -> int:
-    """Return what to add to a state to change a field. Raises `MemoryError` for a large value."""
-    if after > FIELD_MASK:
+def _difference(field_index: int, old_value: int, new_value: int) -> int:
+    """Return what to add to a packed state to change a field. Raises `MemoryError` on overflow."""
+    if new_value > FIELD_MASK:
         raise MemoryError
-    return (after - before) << (field * FIELD_BITS)
+    return (new_value - old_value) << (field_index * FIELD_BITS)

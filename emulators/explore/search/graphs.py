@@ -1,4 +1,7 @@
-"""Graph algorithms of the search."""
+"""Graph algorithms for finding cycles and dead ends in a state space.
+
+None of them is recursive, because a path may be much longer than Python's recursion limit.
+"""
 
 from __future__ import annotations
 
@@ -11,59 +14,71 @@ Node = TypeVar("Node", bound=Hashable)
 def strong_components(
     nodes: Iterable[Node], successors: Callable[[Node], Iterable[Node]]
 ) -> Iterator[list[Node]]:
-    """Return the strongly connected components of a graph in reverse topological order.
+    """Yield the strongly connected components that `nodes` reach, in reverse topological order.
 
-    Tarjan, "Depth-first search and linear graph algorithms", 1972.
+    This is Tarjan's algorithm ("Depth-first search and linear graph algorithms", 1972), with an
+    explicit call stack. No node may be None.
     """
-    number: dict[Node, int] = {}
-    low: dict[Node, int] = {}
-    path: list[Node] = []
-    on_path: set[Node] = set()
+    index: dict[Node, int] = {}  # the order of discovery
+    lowlink: dict[Node, int] = {}  # the lowest index on the stack that a node is known to reach
+    stack: list[Node] = []  # the discovered nodes whose component is not complete yet
+    on_stack: set[Node] = set()
+    call_stack: list[tuple[Node, Iterator[Node]]] = []
+
+    def discover(node: Node) -> None:
+        index[node] = lowlink[node] = len(index)
+        stack.append(node)
+        on_stack.add(node)
+        call_stack.append((node, iter(successors(node))))
+
     for root in nodes:
-        if root in number:
-            continue
-        work = [(root, iter(successors(root)))]
-        number[root] = low[root] = len(number)
-        path.append(root)
-        on_path.add(root)
-        while work:
-            node, rest = work[-1]
-            child = next(rest, None)
-            if child is None:
-                work.pop()
-                if work:
-                    low[work[-1][0]] = min(low[work[-1][0]], low[node])
-                if low[node] == number[node]:
-                    component: list[Node] = []
-                    while not component or component[-1] != node:
-                        component.append(path.pop())
-                    on_path.difference_update(component)
+        if root not in index:
+            discover(root)
+        while call_stack:
+            node, children = call_stack[-1]
+            child = next(children, None)
+            if child is None:  # all children are done, so return to the parent
+                call_stack.pop()
+                if call_stack:
+                    parent, _ = call_stack[-1]
+                    lowlink[parent] = min(lowlink[parent], lowlink[node])
+                if lowlink[node] == index[node]:
+                    component = _pop_through(stack, node)
+                    on_stack.difference_update(component)
                     yield component
-            elif child not in number:
-                number[child] = low[child] = len(number)
-                path.append(child)
-                on_path.add(child)
-                work.append((child, iter(successors(child))))
-            elif child in on_path:
-                low[node] = min(low[node], number[child])
+            elif child not in index:
+                discover(child)
+            elif child in on_stack:
+                lowlink[node] = min(lowlink[node], index[child])
+
+
+def _pop_through(stack: list[Node], last: Node) -> list[Node]:
+    """Pop nodes up to and including `last`, and return them in that order."""
+    popped = [stack.pop()]
+    while popped[-1] != last:
+        popped.append(stack.pop())
+    return popped
 
 
 def bottom_components(nodes: Iterable[int], graph: dict[int, list[int]]) -> Iterator[list[int]]:
-    """Return the strongly connected components that no edge leaves."""
+    """Yield the strongly connected components that `nodes` reach and that no edge leaves."""
     for component in strong_components(nodes, graph.__getitem__):
-        if {child for node in component for child in graph[node]} <= {*component}:
+        children = {child for node in component for child in graph[node]}
+        if children.issubset(component):
             yield component
 
 
 def nodes_not_reaching(
     goals: Iterable[Node], nodes: Collection[Node], successors: Callable[[Node], Iterable[Node]]
 ) -> list[Node]:
-    """Return the nodes of a graph from which no path leads to one of the goals."""
-    before: dict[Node, list[Node]] = {node: [] for node in nodes}
+    """Return the nodes from which no path leads to one of the goals, in their given order."""
+    predecessors: dict[Node, list[Node]] = {node: [] for node in nodes}
     for node in nodes:
         for child in successors(node):
-            before[child].append(node)
-    todo = list(goals)
-    while todo:
-        todo += before.pop(todo.pop(), ())
-    return list(before)
+            predecessors[child].append(node)
+    # Walk backward from the goals, and remove each node that is reached.
+    pending = list(goals)
+    while pending:
+        node = pending.pop()
+        pending.extend(predecessors.pop(node, ()))
+    return list(predecessors)

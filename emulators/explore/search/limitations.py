@@ -1,48 +1,57 @@
-"""Describes what a search could not cover."""
+"""Describes, for the verdict of a search, which behavior of the devices it could not cover."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
+from emulators.base.phrases import devices
+from emulators.explore.device.requests import DRAW
 from emulators.explore.search.global_states import TransitionSystem
-from emulators.explore.search.local_states import (
-    MAX_COUNTING_STATES,
-)
-from emulators.properties.describe_violations import devices
+from emulators.explore.search.local_states import MAX_COUNTING_STATES
 
 
 def describe_opaque_devices(system: TransitionSystem) -> Iterator[str]:
-    """Return in words which devices have states that cannot be compared, and why."""
-    found = [one.index for one in system.automata if one.opaque_reason]
-    if found:
+    """Yield a sentence if some devices have states that cannot be inspected, with the reason."""
+    opaque = [automaton.index for automaton in system.automata if automaton.opaque_reason]
+    if opaque:
+        reason = system.automata[opaque[0]].opaque_reason
         yield (
-            f"{devices(found)} cannot be inspected ({system.automata[found[0]].opaque_reason}): "
+            f"{devices(opaque)} cannot be inspected ({reason}): "
             "different histories count as different states"
         )
 
 
 def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
-    """Return in words which behaviour of the devices was left out of the search."""
-    most = system.program.bounds.most
-    states = (state for one in system.automata for state in one.states.values())
-    if any(one[0] == "draw" and one[2] > most for state in states for one in state.requests):
+    """Yield a sentence for each kind of device behavior that the search has left out."""
+    if _has_truncated_draw(system):
+        limit = system.program.bounds.most
         yield (
-            f"for random draws with more than {most} outcomes, only {most} were tried: the first "
+            f"for random draws with more than {limit} outcomes, only {limit} were tried: the first "
             "few and the last"
         )
     if system.program.abstraction.reads_clock and not system.program.synchronous:
         yield "a device's clock shows the sum of its waits, at 0.1 s each"
-    for index, local in enumerate(system.local_states):
+    for index, local_states in enumerate(system.local_states):
         reason = system.automata[index].opaque_reason
-        if local.truncated_states and reason:
+        if local_states.truncated_states and reason:
             yield f"device {index} has a hidden part ({reason}), so the search is not complete"
-        elif local.truncated_states:
+        elif local_states.truncated_states:
             yield (
-                f"device {index} counts further than a search can follow; only {MAX_COUNTING_STATES} "
-                "internal steps in a row were explored in every order"
+                f"device {index} counts further than a search can follow; only "
+                f"{MAX_COUNTING_STATES} internal steps in a row were explored in every order"
             )
-        if local.has_skipped_batches:
+        if local_states.has_skipped_batches:
             yield (
                 f"device {index} receives many messages at once, and not all of their orders were "
                 "tried"
             )
+
+
+def _has_truncated_draw(system: TransitionSystem) -> bool:
+    """Return whether any device has made a random draw with more outcomes than were tried."""
+    for automaton in system.automata:
+        for state in automaton.states.values():
+            for request in state.requests:
+                if request.kind == DRAW and request.possible_outcomes > request.tried_outcomes:
+                    return True
+    return False

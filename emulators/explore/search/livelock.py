@@ -1,4 +1,13 @@
-"""Finds livelocks."""
+"""Finds livelocks: cycles without progress that a fair schedule can repeat forever.
+
+A device makes progress when it enters or leaves the critical section, ends, or decides. A schedule
+is fair if a device that can move again and again does move, and a message that can be received
+again and again is received. That is strong fairness ([Lynch] 8.3).
+
+The cycles are found as in Emerson and Lei, "Modalities for model checking", 1987. From each
+strongly connected component, the states that make it unfair are removed, and the rest is examined
+again.
+"""
 
 from __future__ import annotations
 
@@ -6,107 +15,190 @@ from collections import deque
 from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Any
 
+from emulators.base.phrases import devices, wait_or_waits
 from emulators.events.model import CALL
-from emulators.explore.search.global_states import Edge
+from emulators.explore.search.global_states import Edge, TransitionSystem
 from emulators.explore.search.graphs import strong_components
 from emulators.explore.search.state_checker import StateChecker
 from emulators.explore.search_options import GRAPH_CHECKS, LIVELOCK
 from emulators.explore.transition import GlobalState, Transition
 from emulators.properties import subjects
-from emulators.properties.describe_violations import devices, wait_or_waits
 from emulators.properties.violation import Violation
 
-_PROGRESS = frozenset({"enter", "leave", "end", "respond", "refuse", "cut", CALL})
-"""Kinds of events that are progress of a device."""
-
+_PROGRESS_KINDS = frozenset({"enter", "leave", "end", "respond", "refuse", "cut", CALL})
+"""The kinds of outputs that count as progress of a device."""
 
 StateGraph = dict[GlobalState, list[Edge]]
+"""For each state, the edges that leave it."""
+_Paths = dict[GlobalState, list[Transition]]
+"""Some states, each with a path that leads to it."""
 
 
 def find_livelock(
     judge: StateChecker, look: Callable[[int], object]
 ) -> tuple[list[Transition], Violation] | None:
-    """Return a path to a livelock and once around it, with its description; or None."""
+    """Return a path into a livelock and once around it, together with the violation; or None.
+
+    `judge` is the checker of a completed search. `look` is called with the number of states
+    visited so far, to show progress.
+    """
     system = judge.system
-    graph: StateGraph = {}
-    todo = list(system.construction_paths)
-    for state in todo:
-        if state not in graph:
-            graph[state] = system.edges(state)
-            todo += [after for _, after in graph[state]]
-            look(len(graph))
-    for cycle in _fair_cycles(graph):
-        waiting = [
-            device
-            for device, states in enumerate(zip(*map(judge.device_states, cycle), strict=True))
-            if all(one.has_work if judge.has_workers else not one.has_ended for one in states)
-            and not system.automata[device].is_server
-        ]
-        if waiting:
-            start = next(state for state in graph if state in cycle)
-            around = _way_around(cycle, start)
-            reason = (
-                f"{devices(waiting)} {wait_or_waits(waiting)} forever, while "
-                f"{devices({one.device for one in around})} may repeat the last {len(around)} "
-                "moves of this run indefinitely"
-            )
-            path = next(way for at, way in _paths(graph, system.construction_paths) if at == start)
-            about = tuple(map(subjects.device, waiting))
-            return path + around, Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason, about=about)
+    graph = _build_state_graph(system, look)
+    for cycle in _fair_components(graph):
+        starving = _starving_devices(judge, cycle)
+        if starving:
+            entry = next(state for state in graph if state in cycle)
+            lap = _lap_around(cycle, entry)
+            approach = _shortest_path(graph, system.construction_paths, entry)
+            return approach + lap, _describe_livelock(starving, lap)
     return None
 
 
-def _fair_cycles(graph: StateGraph) -> Iterator[StateGraph]:
-    """Return the strongly connected parts without progress in which a fair schedule can remain."""
+def _build_state_graph(
+    system: TransitionSystem, report_progress: Callable[[int], object]
+) -> StateGraph:
+    """Return all reachable states with their edges, in breadth-first order."""
+    graph: StateGraph = {}
+    queue = deque(system.construction_paths)
+    while queue:
+        state = queue.popleft()
+        if state not in graph:
+            graph[state] = system.edges(state)
+            queue.extend(successor for _, successor in graph[state])
+            report_progress(len(graph))
+    return graph
 
-    def edges_in(part: Collection[GlobalState], state: GlobalState) -> list[Edge]:
-        return [
-            (one, after)
-            for one, after in graph[state]
-            if after in part and not one.fault and _PROGRESS.isdisjoint(dict(one.outputs))
+
+def _starving_devices(checker: StateChecker, cycle: StateGraph) -> list[int]:
+    """Return the devices, other than servers, that wait for progress in all states of a cycle.
+
+    If the program has workers, those are the devices with work. Otherwise they are all devices
+    that have not ended.
+    """
+    device_states_in_cycle = [checker.device_states(state) for state in cycle]
+    starving = []
+    for device, automaton in enumerate(checker.system.automata):
+        states = [device_states[device] for device_states in device_states_in_cycle]
+        if checker.has_workers:
+            always_waits = all(state.has_work for state in states)
+        else:
+            always_waits = not any(state.has_ended for state in states)
+        if always_waits and not automaton.is_server:
+            starving.append(device)
+    return starving
+
+
+def _describe_livelock(starving: list[int], lap: list[Transition]) -> Violation:
+    """Return the violation in which the `starving` devices wait while `lap` is repeated."""
+    moving = {transition.device for transition in lap}
+    reason = (
+        f"{devices(starving)} {wait_or_waits(starving)} forever, while {devices(moving)} may "
+        f"repeat the last {len(lap)} moves of this run indefinitely"
+    )
+    about = tuple(subjects.device(device) for device in starving)
+    return Violation(LIVELOCK, GRAPH_CHECKS[LIVELOCK], reason, about=about)
+
+
+def _fair_components(graph: StateGraph) -> Iterator[StateGraph]:
+    """Yield the strongly connected subgraphs without progress that a fair schedule can stay in."""
+    pending = [set(graph)]
+    while pending:
+        for component in _components_without_progress(graph, pending.pop()):
+            subgraph = _subgraph_without_progress(graph, component)
+            taken_actions = _actions_of(edge for edges in subgraph.values() for edge in edges)
+            if not taken_actions:  # a single state without a cycle
+                continue
+            # Revisiting a state forever is unfair if it enables an action that is never taken.
+            fair_states = {
+                state for state in component if _actions_of(graph[state]) <= taken_actions
+            }
+            if fair_states == component:
+                yield subgraph
+            else:
+                pending.append(fair_states)
+
+
+def _components_without_progress(
+    graph: StateGraph, states: set[GlobalState]
+) -> Iterator[set[GlobalState]]:
+    """Yield the strongly connected components of `states`, ignoring faults and progress edges."""
+    subgraph = _subgraph_without_progress(graph, states)
+
+    def successors(state: GlobalState) -> list[GlobalState]:
+        return [successor for _, successor in subgraph[state]]
+
+    for component in strong_components(sorted(states), successors):
+        yield set(component)
+
+
+def _subgraph_without_progress(graph: StateGraph, states: Collection[GlobalState]) -> StateGraph:
+    """Return `states` with the edges between them that are neither faults nor progress."""
+    subgraph = {}
+    for state in states:
+        subgraph[state] = [
+            (transition, successor)
+            for transition, successor in graph[state]
+            if successor in states and not transition.fault and not _makes_progress(transition)
         ]
-
-    def served(edges: Iterable[Edge]) -> set[tuple[int, Any]]:
-        """Return the devices that move, and the messages that they receive."""
-        steps = [step for one, _ in edges if not one.fault for step in one.steps]
-        return {(step.device, what) for step in steps for what in (None, step.message)}
-
-    todo = [set(graph)]
-    while todo:
-        part = todo.pop()
-        successors = {state: [after for _, after in edges_in(part, state)] for state in part}
-        for found in map(set[GlobalState], strong_components(sorted(part), successors.__getitem__)):
-            cycle = {state: edges_in(found, state) for state in found}
-            if inside := served(edge for edges in cycle.values() for edge in edges):
-                fair = {state for state in found if served(graph[state]) <= inside}
-                if fair == found:
-                    yield cycle
-                else:
-                    todo.append(fair)
+    return subgraph
 
 
-def _way_around(cycle: StateGraph, start: GlobalState) -> list[Transition]:
-    """Return a way from a state of a cycle back to it, on which all devices of the cycle act."""
-    reached: dict[GlobalState, list[Transition]] = {start: []}
-    for device in sorted({one.device for edges in cycle.values() for one, _ in edges}):
-        reached = next(
-            {after: [*way, one]}
-            for state, way in _paths(cycle, reached)
-            for one, after in cycle[state]
-            if one.device == device
-        )
-    return next(way for state, way in _paths(cycle, reached) if state == start)
+def _makes_progress(transition: Transition) -> bool:
+    return any(output.kind in _PROGRESS_KINDS for output in transition.outputs)
 
 
-def _paths(
-    graph: StateGraph, starts: dict[GlobalState, list[Transition]]
+def _actions_of(edges: Iterable[Edge]) -> set[tuple[int, Any]]:
+    """Return the actions in some edges that fairness applies to. Faults are not among them.
+
+    ``(device, None)`` means that a device moves, and ``(device, message)`` that it receives.
+    """
+    actions: set[tuple[int, Any]] = set()
+    for transition, _ in edges:
+        if transition.fault:
+            continue
+        for step in transition.steps:
+            actions.add((step.device, None))
+            actions.add((step.device, step.message))
+    return actions
+
+
+def _lap_around(cycle: StateGraph, start: GlobalState) -> list[Transition]:
+    """Return a path from `start` back to it, on which every device of the cycle moves."""
+    moving_devices = {transition.device for edges in cycle.values() for transition, _ in edges}
+    state = start
+    lap: list[Transition] = []
+    for device in sorted(moving_devices):
+        state, path = _path_through_move_of(device, cycle, state)
+        lap += path
+    return _shortest_path(cycle, {state: lap}, start)
+
+
+def _path_through_move_of(
+    device: int, cycle: StateGraph, start: GlobalState
+) -> tuple[GlobalState, list[Transition]]:
+    """Return the end state and transitions of a shortest path that ends with a move of `device`."""
+    for state, path in _breadth_first_paths(cycle, {start: []}):
+        for transition, successor in cycle[state]:
+            if transition.device == device:
+                return successor, [*path, transition]
+    raise AssertionError(f"device {device} does not move in the cycle")
+
+
+def _shortest_path(graph: StateGraph, starts: _Paths, goal: GlobalState) -> list[Transition]:
+    """Return the path to one of `starts`, extended by as few edges as possible to reach `goal`."""
+    return next(path for state, path in _breadth_first_paths(graph, starts) if state == goal)
+
+
+def _breadth_first_paths(
+    graph: StateGraph, starts: _Paths
 ) -> Iterator[tuple[GlobalState, list[Transition]]]:
-    """Return each state that is reachable from `starts` with a path to it, breadth first."""
-    seen, todo = set(starts), deque(starts.items())
-    while todo:
-        state, way = todo.popleft()
-        yield state, way
-        for one, after in graph[state]:
-            if after not in seen:
-                seen.add(after)
-                todo.append((after, [*way, one]))
+    """Yield each state that `starts` can reach, with a path that extends the path of its start."""
+    seen = set(starts)
+    queue = deque(starts.items())
+    while queue:
+        state, path = queue.popleft()
+        yield state, path
+        for transition, successor in graph[state]:
+            if successor not in seen:
+                seen.add(successor)
+                queue.append((successor, [*path, transition]))

@@ -1,8 +1,28 @@
-"""Local states of a search: a device in a state, with the messages in transit to it.
+"""Local states and their transitions, with the partial-order reductions.
 
-Each local state has a number, and its transitions are computed once. Here is the partial-order
-reduction, too: steps of a device that no other device and no monitor can notice are no transitions
-of their own.
+A *local state* is a state of a device together with its inbox, the messages in transit to it. Each
+local state has a number, and its transitions are computed once.
+
+A transition is *visible* if it sends a message to another device or has an event that a monitor
+observes. Otherwise it is *internal*, as when a device polls an empty inbox, or receives a message
+and only updates its attributes. Most interleavings differ only in when such steps happen, and two
+reductions remove them:
+
+1. **Internal steps are merged into the next visible one.** No other device or monitor can tell when
+   an internal step happens, so it may as well happen at the last moment. The exception is a step
+   after which the device can never do anything visible again. It remains a transition of its own,
+   because it may complete a deadlock.
+2. **A transition that another one subsumes is dropped.** If two transitions have the same visible
+   effect, and the target of the first reaches that of the second by internal steps, then the first
+   can still do all that the second can.
+
+A global state thus stands for every state that its devices can reach by internal steps. Whatever
+depends on those steps, such as a timeout, a restart or the end of a run, has to look at that
+*internal closure*. The reductions are off if devices share variables, so the code for them passes 0
+as the number of the shared values.
+
+Throughout, `local` is the number of a local state, `state` that of an automaton state, and `shared`
+that of the values of the shared variables.
 """
 
 from __future__ import annotations
@@ -10,11 +30,16 @@ from __future__ import annotations
 from bisect import insort
 from collections.abc import Collection, Iterable, Iterator
 from functools import cache
-from operator import itemgetter
+from operator import attrgetter, itemgetter
 from typing import Any
 
 from emulators.explore.device.incarnations import RESTART_POINT
-from emulators.explore.device.process_automaton import ABSENT, AutomatonState, ProcessAutomaton
+from emulators.explore.device.process_automaton import (
+    ABSENT,
+    AutomatonState,
+    ProcessAutomaton,
+    count_sends,
+)
 from emulators.explore.device.requests import (
     LISTEN,
     LISTEN_FROM,
@@ -28,65 +53,86 @@ from emulators.explore.device.requests import (
 from emulators.explore.fault_model import Faults
 from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED
 from emulators.explore.search.graphs import bottom_components, nodes_not_reaching
-from emulators.explore.transition import (
-    SEND_OUTPUT_KINDS,
-    DeviceOutput,
-    Numbering,
-    ScheduleStep,
-    Transition,
-)
+from emulators.explore.transition import DeviceOutput, Numbering, ScheduleStep, Transition
 from emulators.simulation.timing.untimed import RESTART_AFTER
 
 Inbox = tuple[Any, ...]
 """The numbers of the messages in transit to a device."""
 PartialTransition = tuple[Transition, Inbox]
 """A transition of the automaton, and the messages that it leaves in the inbox."""
+_EnabledStep = tuple[ScheduleStep, Inbox]
+"""A step that a device can take, and the messages that it leaves in the inbox."""
+_Crash = tuple[Transition, int, Inbox]
+"""A crash that begins a restart, the number of the next incarnation, and the inbox that it gets."""
 
-MAX_INTERNAL_STATES, MAX_COUNTING_STATES = 1_000, 16
-"""Local states that a device may reach by internal steps. One that reaches more counts something,
-and is followed only to the second number of them, so that there is time for the other devices.
-"""
-MAX_COUNTING_STEPS, _ALWAYS_COUNTED = 20_000, 300
-"""New steps of a device for following all its counts to their ends, and for each further count."""
-_MOST_NOT_COMPARABLE = 100
-"""The same for a device whose states cannot be compared: each of its steps leads to a new state."""
-_MOST_BATCHES = 4000
-"""Orders in which several messages are received at once; with more than about six, some are left
-out.
-"""
-_CRASH, _GONE = DeviceOutput("crash"), DeviceOutput(OBSERVE, UNOBSERVED)
+MAX_INTERNAL_STATES = 1_000
+"""The size limit of an internal closure. A device that exceeds it is assumed to be counting."""
+MAX_COUNTING_STATES = 16
+"""The limit once some device is known to count, so that there is time left for the others."""
+_MAX_OPAQUE_INTERNAL_STATES = 100
+"""The limit for a device that cannot be inspected, each of whose steps leads to a new state."""
+MAX_COUNTING_STEPS = 20_000
+"""How many new steps a device may execute in all, to follow its counting loops to their ends."""
+_MIN_STEPS_PER_COUNT = 300
+"""Even after that, each counting loop is followed for this many steps."""
+_MAX_BATCHES = 4000
+"""How many results of one ``receive_all()`` are tried. That covers about six messages."""
+
+_POLLING_KINDS = frozenset({RECEIVE.kind, RECEIVE_FIRST.kind, RECEIVE_NEXT.kind, RECEIVE_FROM})
+"""Requests that may be answered with "no message" at any time."""
+_SINGLE_MESSAGE_KINDS = _POLLING_KINDS | {LISTEN.kind, LISTEN_WITH_TIMEOUT.kind, LISTEN_FROM}
+"""Requests that may be answered with one message."""
+
+_CRASH_OUTPUT = DeviceOutput("crash")
+_GONE_OUTPUT = DeviceOutput(OBSERVE, UNOBSERVED)
+"""Tells the conditions that a device has crashed for good."""
+
+_effect_of = attrgetter("target", "messages", "observed", "shared_state")
+"""Returns a key that is equal for transitions that lead to the same global state."""
+_visible_effect_of = attrgetter("messages", "observed", "shared_state")
+"""Returns a key that is equal for transitions that differ only in the device's own next state."""
 
 
 class LocalStates:
-    """All states of one device together with its inbox, as numbers, and their transitions."""
+    """The numbered local states of one device in an asynchronous network, and their transitions."""
 
     def __init__(self, automaton: ProcessAutomaton) -> None:
-        self.automaton, self.program, self.index = automaton, automaton.program, automaton.index
+        self.automaton = automaton
+        self.program = automaton.program
+        self.index = automaton.index
         self.message_table = automaton.message_table
         self.fifo_senders = self.program.fifo_senders[self.index]
         self._numbers: Numbering[tuple[int, Inbox]] = Numbering()
         self.contents = self._numbers.by_number
-        """For each local state, the state of the device and its inbox."""
-        self.with_message = cache(self._add)
-        self.unreduced_transitions = cache(self._direct)
-        self.transitions = cache(self._transitions)
-        self.timeout_transitions = cache(self._timeouts)
-        self.restart_transitions = cache(self._restarts)
-        self.paths_to_quiescence = cache(self._to_quiescence)
+        """For each local state, the state of the automaton and the inbox."""
         self.truncated_states: set[int] = set()
-        """Local states from which not all internal steps were followed."""
+        """The local states whose internal closure was too large to be followed completely."""
         self.has_skipped_batches = False
-        self._counted = 0
+        """Whether some ``receive_all()`` had more possible results than were tried."""
+        self._counting_steps = 0
+
+        # The caches belong to the instance, so that they are freed with the search.
+        self.with_message = cache(self._with_message)
+        self.unreduced_transitions = cache(self._unreduced_transitions)
+        self.transitions = cache(self._transitions)
+        self.timeout_transitions = cache(self._timeout_transitions)
+        self.restart_transitions = cache(self._restart_transitions)
+        self.paths_to_quiescence = cache(self._paths_to_quiescence)
 
     def number_of(self, state: int, inbox: Inbox) -> int:
-        """Return the number of a local state; a device that has ended or crashed has no inbox."""
-        return self._numbers[state, () if self.automaton.states[state].has_ended else inbox]
+        """Return the number of a local state. A device that has ended or crashed has no inbox."""
+        if self.automaton.states[state].has_ended:
+            inbox = ()
+        return self._numbers[state, inbox]
 
     def device_state(self, local: int) -> AutomatonState:
         """Return the state of the device in a local state."""
-        return self.automaton.states[self.contents[local][0]]
+        state, _ = self.contents[local]
+        return self.automaton.states[state]
 
-    def _add(self, local: int, message: int) -> int:
+    # -- inboxes
+
+    def _with_message(self, local: int, message: int) -> int:
         """Return the local state with one more message in transit."""
         state, inbox = self.contents[local]
         return self.number_of(state, self.inbox_with(inbox, message))
@@ -94,346 +140,467 @@ class LocalStates:
     def inbox_with(self, inbox: Inbox, message: int) -> Inbox:
         """Return a copy of an inbox with one more message.
 
-        The messages of a FIFO channel are in the order of sending, and all others sorted, since
-        their order makes no difference.
+        Inboxes are kept sorted, so that those with the same messages are equal. Only the messages
+        of a FIFO channel stay in the order in which they were sent.
         """
+        messages = list(inbox)
         if self.fifo_senders:
-            senders, fifo = self.message_table.senders, self.fifo_senders
-            sender = senders[message]
-            place = sum(
-                senders[one] < sender
-                or (senders[one] == sender and (sender in fifo or one <= message))
-                for one in inbox
-            )
-            return (*inbox[:place], message, *inbox[place:])
-        changed = list(inbox)
-        insort(changed, message)
-        return tuple(changed)
+            messages.insert(self._insertion_index(inbox, message), message)
+        else:
+            insort(messages, message)
+        return tuple(messages)
+
+    def _insertion_index(self, inbox: Inbox, message: int) -> int:
+        """Return where a message belongs in an inbox that is sorted by sender.
+
+        Among those of its sender, it comes last on a FIFO channel, and otherwise by its number.
+        """
+        senders = self.message_table.senders
+        sender = senders[message]
+        is_fifo = sender in self.fifo_senders
+        for index, other in enumerate(inbox):
+            if senders[other] > sender:
+                return index
+            if senders[other] == sender and not is_fifo and other > message:
+                return index
+        return len(inbox)
 
     def receivable(self, inbox: Inbox) -> Iterator[tuple[int, Inbox]]:
-        """Return the messages that may be received next, each with the rest of the inbox."""
-        seen = set()
-        for place, message in enumerate(inbox):
+        """Yield each distinct message that may be received next, with the rest of the inbox.
+
+        On a FIFO channel, that is only the oldest message.
+        """
+        seen: set[int | tuple[str, int]] = set()
+        for index, message in enumerate(inbox):
             sender = self.message_table.senders[message]
-            channel = -1 - sender if sender in self.fifo_senders else message
-            if channel not in seen:
-                seen.add(channel)
-                yield message, inbox[:place] + inbox[place + 1 :]
+            key = ("channel", sender) if sender in self.fifo_senders else message
+            if key not in seen:
+                seen.add(key)
+                yield message, inbox[:index] + inbox[index + 1 :]
 
     def with_inbox(self, one: Transition, inbox: Inbox) -> Transition:
-        """Return a transition with its target; messages to the device itself join the inbox."""
-        others = []
-        for sent in one.messages:
-            if sent[0] == self.index:
-                inbox = self.inbox_with(inbox, sent[1])
+        """Turn the automaton's transition `one` into a transition to a local state.
+
+        `inbox` is what the transition has left unread. Messages that the device sends to itself
+        are added to it, so only the messages to other devices remain in the result.
+        """
+        outgoing = []
+        for destination, message in one.messages:
+            if destination == self.index:
+                inbox = self.inbox_with(inbox, message)
             else:
-                others.append(sent)
-        return Transition(self.number_of(one.device_state, inbox), tuple(others), *one[2:])
+                outgoing.append((destination, message))
+        target = self.number_of(one.device_state, inbox)
+        # This is the hot path, and `_replace` would be slower.
+        return Transition(
+            target,
+            tuple(outgoing),
+            one.observed,
+            one.shared_state,
+            one.device,
+            one.device_state,
+            one.steps,
+            one.outputs,
+        )
+
+    def _unread_count_after(self, transition: Transition) -> int:
+        """Return how many messages are in the inbox after a transition."""
+        _, inbox = self.contents[transition.target]
+        return len(inbox)
 
     # -- transitions without reduction
 
-    def _direct(self, local: int, shared: int) -> list[Transition]:
-        """Return the next transitions of a device, internal ones too."""
-        return self._caused_by(self._steps(local), local, shared)
+    def _unreduced_transitions(self, local: int, shared: int) -> list[Transition]:
+        """Return all transitions from a local state that need no timeout, even internal ones."""
+        return self._transitions_starting_with(self._immediate_steps(local), local, shared)
 
-    def _steps(self, local: int) -> list[tuple[ScheduleStep, Inbox]]:
-        """Return the steps that a device may take at once, each with the rest of its inbox."""
+    def _immediate_steps(self, local: int) -> list[_EnabledStep]:
+        """Return the steps that the device can take at once, each with the rest of its inbox."""
         state, inbox = self.contents[local]
-        late = self.automaton.timeout_steps(state) if self.program.early_timeouts else []
-        steps = [(step, inbox) for step in (*self.automaton.spontaneous_steps(state), *late)]
-        return [*steps, *self.receive_steps(state, inbox)]
+        steps = self.automaton.spontaneous_steps(state)
+        if self.program.early_timeouts:
+            steps += self.automaton.timeout_steps(state)
+        enabled = [(step, inbox) for step in steps]
+        enabled.extend(self.receive_steps(state, inbox))
+        return enabled
 
-    def _late_steps(self, local: int, shared: int) -> list[tuple[ScheduleStep, Inbox]]:
-        """Return the ends of timers and timeouts, unless the device can receive a message."""
+    def _deferred_timeout_steps(self, local: int, shared: int) -> list[_EnabledStep]:
+        """Return the steps in which a timer or timeout expires, unless a message can come first."""
         state, inbox = self.contents[local]
-        steps = [(step, inbox) for step in self.automaton.timeout_steps(state)]
-        if steps and any(
-            self._unread(one) < len(inbox) for one in self.unreduced_transitions(local, shared)
-        ):
+        steps = self.automaton.timeout_steps(state)
+        if not steps:
             return []
-        return steps
+        for transition in self.unreduced_transitions(local, shared):
+            if self._unread_count_after(transition) < len(inbox):
+                return []
+        return [(step, inbox) for step in steps]
 
     def receive_steps(self, state: int, inbox: Inbox) -> Iterator[tuple[ScheduleStep, Inbox]]:
-        """Return the possible receive steps of a device, each with the rest of its inbox."""
-        senders, index = self.message_table.senders, self.index
+        """Yield the ways to answer the device's requests for messages, and the inbox after each."""
+        senders = self.message_table.senders
+        # In an asynchronous network, a poll may find nothing although messages are in transit.
+        may_find_nothing = not inbox or not self.program.synchronous
         for task, request in enumerate(self.automaton.states[state].requests):
-            selects = request[0] in (RECEIVE_FROM, LISTEN_FROM)
-            looks = request in (RECEIVE, RECEIVE_FIRST, RECEIVE_NEXT) or request[0] == RECEIVE_FROM
-            if looks and not (inbox and self.program.synchronous):
-                yield ScheduleStep("nothing", index, task), inbox
-            if looks or selects or request in (LISTEN, LISTEN_WITH_TIMEOUT):
+            if request.kind in _POLLING_KINDS and may_find_nothing:
+                yield ScheduleStep("nothing", self.index, task), inbox
+            if request.kind in _SINGLE_MESSAGE_KINDS:
+                accepts_any_sender = request.kind not in (RECEIVE_FROM, LISTEN_FROM)
                 for message, rest in self.receivable(inbox):
-                    if not selects or senders[message] in request[1:]:
-                        yield ScheduleStep("message", index, task, message), rest
+                    if accepts_any_sender or senders[message] in request.senders:
+                        yield ScheduleStep("message", self.index, task, message), rest
             elif request == RECEIVE_ALL:
-                for messages, rest in self._batches(inbox):
-                    yield ScheduleStep("batch", index, task, messages), rest
+                for batch, rest in self._possible_batches(inbox):
+                    yield ScheduleStep("batch", self.index, task, batch), rest
 
-    def _batches(self, inbox: Inbox) -> list[tuple[Inbox, Inbox]]:
-        """Return all message sequences that one receive may return, and the rest of the inbox."""
-        found: list[tuple[Inbox, Inbox]] = [((), inbox)]
-        for taken, left in found:
-            if len(found) > _MOST_BATCHES:
+    def _possible_batches(self, inbox: Inbox) -> list[tuple[Inbox, Inbox]]:
+        """Return each sequence that ``receive_all()`` may return, with the rest of the inbox."""
+        batches: list[tuple[Inbox, Inbox]] = [((), inbox)]
+        for batch, remaining in batches:  # the list grows during the loop, shortest batches first
+            if len(batches) > _MAX_BATCHES:
                 self.has_skipped_batches = True
                 break
-            found += [((*taken, message), rest) for message, rest in self.receivable(left)]
-        return found
+            for message, rest in self.receivable(remaining):
+                batches.append(((*batch, message), rest))
+        return batches
 
-    def _caused_by(
-        self, steps: Iterable[tuple[ScheduleStep, Inbox]], local: int, shared: int
+    def _transitions_starting_with(
+        self, steps: Iterable[_EnabledStep], local: int, shared: int
     ) -> list[Transition]:
-        """Return the distinct transitions that begin with one of `steps` and have an effect."""
-        found: dict[Any, Transition] = {}
+        """Return the distinct transitions that begin with one of `steps` and change something."""
+        state, _ = self.contents[local]
+        by_effect: dict[Any, Transition] = {}
         for step, inbox in steps:
-            for first in self.automaton.joined_transitions(self.contents[local][0], step, shared):
-                ways = [(first, inbox)]
-                for way in (
-                    ways if self.is_complete(first, inbox) else self.complete_transitions(ways)
-                ):
-                    one = self.with_inbox(*way)
-                    found.setdefault(one[:4], one)
-        return [one for one in found.values() if one.has_effect(local, shared)]
+            for start in self.automaton.joined_transitions(state, step, shared):
+                completions: Iterable[PartialTransition]
+                if self.is_complete(start, inbox):
+                    completions = [(start, inbox)]
+                else:
+                    completions = self.complete_transitions([(start, inbox)])
+                for completed, rest in completions:
+                    transition = self.with_inbox(completed, rest)
+                    by_effect.setdefault(_effect_of(transition), transition)
+        transitions = by_effect.values()
+        return [transition for transition in transitions if transition.has_effect(local, shared)]
 
     def complete_transitions(self, todo: list[PartialTransition]) -> Iterator[PartialTransition]:
-        """Return all complete transitions that extend the unfinished ones in `todo`.
+        """Extend the partial transitions in the work list `todo`, and yield all complete ones.
 
-        Of ways that differ only in the order of sending, one is enough, unless a channel keeps it.
+        Of those that differ only in the order of their sends, one is enough, unless a FIFO channel
+        would preserve the difference.
         """
-        order = itemgetter(0) if any(self.program.fifo_senders) else itemgetter(0, 1)
+        # Messages are (destination, number). Sorting by destination alone keeps a channel's order.
+        has_fifo_channels = any(self.program.fifo_senders)
+        sort_key = itemgetter(0) if has_fifo_channels else None
         seen = set()
-        for one, inbox in todo:
-            key = (
-                one.device_state,
-                inbox,
-                one.shared_state,
-                one.observed,
-                *sorted(one.messages, key=order),
-            )
-            if key not in seen:
-                seen.add(key)
-                self.automaton.check_deadline()
-                if self.is_complete(one, inbox):
-                    yield one, inbox
-                else:
-                    todo += self.continuations(one, inbox)
+        for transition, inbox in todo:  # the list grows during the loop
+            sent = sorted(transition.messages, key=sort_key)
+            state = transition.device_state
+            key = (state, inbox, transition.shared_state, transition.observed, *sent)
+            if key in seen:
+                continue
+            seen.add(key)
+            self.automaton.check_deadline()
+            if self.is_complete(transition, inbox):
+                yield transition, inbox
+            else:
+                todo.extend(self.continuations(transition, inbox))
 
     def is_complete(self, one: Transition, inbox: Inbox) -> bool:
-        """Return whether another device may act now: not inside a loop over all messages."""
+        """Return whether other devices may act after the transition `one`.
+
+        They may not while the device is inside a loop over the result of ``receive_all()``.
+        """
         return self.automaton.states[one.device_state].requests != (RECEIVE_NEXT,)
 
     def continuations(self, one: Transition, inbox: Inbox) -> Iterator[PartialTransition]:
-        """Return an incomplete transition with each possible next step."""
-        for step, rest in self.receive_steps(one.device_state, inbox):
-            for more in self.automaton.joined_transitions(one.device_state, step, one.shared_state):
-                yield one.then(more), rest
-
-    def _timeouts(self, local: int, shared: int) -> list[Transition]:
-        """Return the transitions that only time causes: the end of a timer, timeout or long count.
-
-        Messages that have arrived are received before, as far as that is internal.
-        """
-        found: dict[Any, Transition] = {}
-        for place, before in self._unnoticed(local).items():
-            for one in self._caused_by(self._late_steps(place, shared), place, shared):
-                found.setdefault(one[:4], before.then(one))
-        follows = local in self.truncated_states and self.program.abstraction.follows_counting_loops
-        return [*found.values(), *(self._to_end_of_count(local) if follows else ())]
-
-    def _unnoticed(self, local: int) -> dict[int, Transition]:
-        """Return where a device may be by steps that are no transitions, with a path to each."""
-        return self._internal_closure(local) if self.program.reduced else {local: Transition(local)}
-
-    def _unread(self, one: Transition) -> int:
-        return len(self.contents[one.target][1])
-
-    def _to_end_of_count(self, local: int) -> list[Transition]:
-        """Return transitions that skip a long count: internal steps up to output or their end."""
-        path, seen = Transition(local), {local}
-        while self._counted < MAX_COUNTING_STEPS or len(path.steps) < _ALWAYS_COUNTED:
-            self.automaton.check_deadline()
-            executed = self.automaton.executed_steps
-            onward = self.unreduced_transitions(path.target, 0)
-            self._counted += self.automaton.executed_steps - executed
-            if visible := [one for one in onward if one.messages or one.observed]:
-                return [path.then(one) for one in visible]
-            onward = [one for one in onward if one.target not in seen]
-            if not onward:
-                self._internal_closure(path.target)
-                return [] if path.target in self.truncated_states else [path]
-            path = path.then(min(onward, key=self._unread))
-            seen.add(path.target)
-        return []
+        """Yield the incomplete transition `one`, extended by each possible next receive."""
+        state = one.device_state
+        for step, rest in self.receive_steps(state, inbox):
+            for continuation in self.automaton.joined_transitions(state, step, one.shared_state):
+                yield one.then(continuation), rest
 
     # -- partial-order reduction
 
     def _transitions(self, local: int, shared: int) -> list[Transition]:
-        """Return the transitions from a local state that happen without waiting for a timeout.
+        """Return the transitions from a local state that do not wait for a timeout.
 
-        A reduced search has only visible ones, with a message to others or an event for monitors.
-        The internal steps before are a part of them. No other device can tell when these happen, so
-        they may as well happen right before the visible one. Where they can lead to states without
-        any visible transition, going there is a transition, too.
+        In a reduced search these are the visible transitions, each preceded by the internal steps
+        that lead to it, and the internal paths into states where nothing visible can happen again.
         """
         if not self.program.reduced:
             return self.unreduced_transitions(local, shared)
-        found: dict[Any, Transition] = {}
-        internal = self._internal_closure(local)
-        lively = set()
-        for place, before in internal.items():
-            for one in self.unreduced_transitions(place, 0):
-                if one.messages or one.observed:
-                    lively.add(place)
-                    if one[:4] not in found:
-                        found[one[:4]] = before.then(one)
-        ends = []
-        if found and len(lively) < len(internal):
-            graph = self._graph(internal)
-            dead = nodes_not_reaching(lively, graph, graph.__getitem__)
-            ends = [internal[cycle[0]] for cycle in bottom_components(dead, graph)]
-        return [*self._without_dominated(found.values()), *ends]
+        closure = self._internal_closure(local)
+        visible: dict[Any, Transition] = {}
+        sources = set()  # the states of the closure that have a visible transition
+        for source, internal_path in closure.items():
+            for transition in self.unreduced_transitions(source, 0):
+                if transition.messages or transition.observed:
+                    sources.add(source)
+                    effect = _effect_of(transition)
+                    if effect not in visible:
+                        visible[effect] = internal_path.then(transition)
+        dead_ends = self._paths_to_dead_ends(closure, sources)
+        return self._without_subsumed(visible.values()) + dead_ends
 
-    def _without_dominated(self, transitions: Iterable[Transition]) -> list[Transition]:
-        """Remove each transition whose future is included in that of another transition.
+    def _paths_to_dead_ends(
+        self, closure: dict[int, Transition], sources: set[int]
+    ) -> list[Transition]:
+        """Return an internal path into each final part of a closure that reaches no visible step.
 
-        Whatever can happen after these can happen after the other one: a device that counts while
-        it waits has one state for all numbers, as long as it does the same at each. But what can
-        never happen any more is lost, so with `keep_all` nothing is left out.
+        `sources` are the states of the closure that have a visible transition. If there are none,
+        the device is in a dead end already, and needs no transition to get there.
+        """
+        if not sources or len(sources) == len(closure):
+            return []
+        graph = self._graph_among(closure)
+        silent_states = nodes_not_reaching(sources, graph, graph.__getitem__)
+        return [closure[component[0]] for component in bottom_components(silent_states, graph)]
+
+    def _without_subsumed(self, transitions: Iterable[Transition]) -> list[Transition]:
+        """Drop each transition whose possible futures are among those of another transition.
+
+        For example, a device that counts while it waits needs only one transition for all values
+        of its counter, as long as it does the same at each. This preserves what can happen, but
+        not what can no longer happen, so nothing is dropped if the search `keeps_all_states`.
         """
         if self.program.keeps_all_states:
-            return [*transitions]
-        alike: dict[Any, list[Transition]] = {}
-        for one in transitions:
-            alike.setdefault(one[1:4], []).append(one)
-        return [one for group in alike.values() for one in self._undominated(group)]
+            return list(transitions)
+        groups: dict[Any, list[Transition]] = {}
+        for transition in transitions:
+            groups.setdefault(_visible_effect_of(transition), []).append(transition)
+        remaining = []
+        for group in groups.values():
+            remaining += self._covering_transitions(group)
+        return remaining
 
-    def _undominated(self, transitions: list[Transition]) -> list[Transition]:
-        if len(transitions) == 1:
-            return transitions
-        kept: dict[int, Transition] = {}
+    def _covering_transitions(self, group: list[Transition]) -> list[Transition]:
+        """Pick transitions from whose targets all targets of a group are reached internally.
+
+        All transitions of the group have the same visible effect.
+        """
+        if len(group) == 1:
+            return group
+        picked_by_target: dict[int, Transition] = {}
         covered: set[int] = set()
-        for one in transitions:
-            if one.target not in covered:
-                internal = self._internal_closure(one.target)
-                for place in [place for place in kept if place in internal]:
-                    del kept[place]
-                kept[one.target] = one
-                covered.update(internal)
-        return list(kept.values())
+        for transition in group:
+            if transition.target in covered:
+                continue
+            closure = self._internal_closure(transition.target)
+            for subsumed in picked_by_target.keys() & closure.keys():
+                del picked_by_target[subsumed]
+            picked_by_target[transition.target] = transition
+            covered.update(closure)
+        return list(picked_by_target.values())
 
     def _internal_closure(self, local: int) -> dict[int, Transition]:
-        """Return all states that a device reaches by internal steps, with a path to each."""
+        """Return the local states that internal steps can reach, each with a shortest path to it.
+
+        The result includes `local` itself. If it grows too large, it is cut off, and `local` is
+        added to `truncated_states`.
+        """
         abstraction = self.program.abstraction
-        most = MAX_COUNTING_STATES if abstraction.has_counting_loops else MAX_INTERNAL_STATES
-        found, todo = {local: Transition(local)}, [local]
-        for place in todo:
-            for one in self.unreduced_transitions(place, 0):
-                if not one.messages and not one.observed and one.target not in found:
-                    found[one.target] = found[place].then(one)
-                    todo.append(one.target)
-            if len(found) > (_MOST_NOT_COMPARABLE if self.automaton.opaque_reason else most):
+        limit = MAX_COUNTING_STATES if abstraction.has_counting_loops else MAX_INTERNAL_STATES
+        paths = {local: Transition(local)}
+        queue = [local]
+        for source in queue:  # the list grows during the loop
+            for transition in self.unreduced_transitions(source, 0):
+                if transition.messages or transition.observed or transition.target in paths:
+                    continue
+                paths[transition.target] = paths[source].then(transition)
+                queue.append(transition.target)
+            # Any of these steps may have been the first to reach a state that is opaque.
+            if self.automaton.opaque_reason:
+                limit = _MAX_OPAQUE_INTERNAL_STATES
+            if len(paths) > limit:
                 if not self.automaton.opaque_reason:
                     abstraction.require(has_counting_loops=True)
                 self.truncated_states.add(local)
                 break
             self.automaton.check_deadline()
-        return found
+        return paths
 
-    def _graph(self, places: Collection[int]) -> dict[int, list[int]]:
-        """Return for each of some local states its successors among them."""
-        return {
-            place: [
-                one.target for one in self.unreduced_transitions(place, 0) if one.target in places
-            ]
-            for place in places
-        }
+    def _implied_states(self, local: int) -> dict[int, Transition]:
+        """Return the local states that `local` stands for in this search, with a path to each."""
+        if self.program.reduced:
+            return self._internal_closure(local)
+        return {local: Transition(local)}
 
-    def _to_quiescence(self, local: int) -> list[Transition]:
-        """Return the internal paths to the states in which a device may remain for ever.
+    def _graph_among(self, local_states: Collection[int]) -> dict[int, list[int]]:
+        """Return, for each of the given local states, its successors that are also among them."""
+        graph = {}
+        for local in local_states:
+            targets = [transition.target for transition in self.unreduced_transitions(local, 0)]
+            graph[local] = [target for target in targets if target in local_states]
+        return graph
 
-        It may move in a cycle there, as one that looks for messages again and again.
+    def _paths_to_quiescence(self, local: int) -> list[Transition]:
+        """Return the internal paths to the states in which the device may remain forever.
+
+        It need not stand still there: it may go round a cycle, as when it polls for messages.
         """
         if self.program.abstraction.shares_variables or self.program.synchronous:
             return [Transition(local)]
-        internal = self._internal_closure(local)
-        final = set[int]().union(*bottom_components(internal, self._graph(internal)))
-        return [path for place, path in internal.items() if place in final]
+        closure = self._internal_closure(local)
+        final_states = set()
+        for component in bottom_components(closure, self._graph_among(closure)):
+            final_states.update(component)
+        return [path for target, path in closure.items() if target in final_states]
+
+    # -- timeouts
+
+    def _timeout_transitions(self, local: int, shared: int) -> list[Transition]:
+        """Return the transitions that only time causes: a timer, a timeout or a long count ends.
+
+        The device first receives the messages that have arrived, as far as that is internal.
+        """
+        by_effect: dict[Any, Transition] = {}
+        for source, internal_path in self._implied_states(local).items():
+            steps = self._deferred_timeout_steps(source, shared)
+            for transition in self._transitions_starting_with(steps, source, shared):
+                by_effect.setdefault(_effect_of(transition), internal_path.then(transition))
+        transitions = list(by_effect.values())
+        if local in self.truncated_states and self.program.abstraction.follows_counting_loops:
+            transitions += self._follow_counting_loop(local)
+        return transitions
+
+    def _follow_counting_loop(self, local: int) -> list[Transition]:
+        """Follow a single path of internal steps through a long count, and return how it ends.
+
+        That is the path with each visible transition at its end, or the path alone if the device
+        comes to rest. The result is empty if the count is too long for the remaining budget.
+        """
+        path = Transition(local)
+        visited = {local}
+        while self._counting_steps < MAX_COUNTING_STEPS or len(path.steps) < _MIN_STEPS_PER_COUNT:
+            self.automaton.check_deadline()
+            executed_before = self.automaton.executed_steps
+            options = self.unreduced_transitions(path.target, 0)
+            self._counting_steps += self.automaton.executed_steps - executed_before
+
+            visible = [option for option in options if option.messages or option.observed]
+            if visible:
+                return [path.then(option) for option in visible]
+            unvisited = [option for option in options if option.target not in visited]
+            if not unvisited:
+                self._internal_closure(path.target)  # updates `truncated_states`
+                return [] if path.target in self.truncated_states else [path]
+            # Prefer to receive, so that waiting messages are handled before the count runs out.
+            path = path.then(min(unvisited, key=self._unread_count_after))
+            visited.add(path.target)
+        return []
 
     # -- faults
 
     def fault_transitions(
         self, local: int, left: Faults, shared: int, own: Iterable[Transition]
     ) -> Iterator[Transition]:
-        """Return a device's transitions for faults: lost or duplicated messages, and crashes.
+        """Yield the transitions in which a message is lost or duplicated, or the device crashes.
 
-        The device may also crash between two sends of one of its `own` transitions.
+        `left` says which faults may still happen. `own` are the device's ordinary transitions from
+        this state, because it may also crash in the middle of one of them.
         """
-        where, senders, index = self.program.fault_scope, self.message_table.senders, self.index
-        state, inbox = self.contents[local]
-
-        def fault(kind: str, message: int | None, state: int, inbox: Inbox) -> Transition:
-            steps = [ScheduleStep(kind, index, 0, message)]
-            outputs = [_CRASH, _GONE] if kind == "crash" else [DeviceOutput(kind, message)]
-            return self.with_inbox(
-                self.automaton.build_transition(state, shared, steps, outputs), inbox
-            )
-
         if self.device_state(local).has_ended:
             return
-        for message in dict.fromkeys(inbox):
-            if left.losses and where.allows_on_channel("lose", senders[message], index):
-                place = inbox.index(message)
-                yield fault("lose", message, state, inbox[:place] + inbox[place + 1 :])
-            if left.duplicates and where.allows_on_channel("duplicate", senders[message], index):
-                yield fault("duplicate", message, state, self.inbox_with(inbox, message))
-        if left.crashes and where.may_crash(index):
-            yield fault("crash", None, ABSENT, ())
-            first = self.program.snapshots is None  # what it did before its first send is unseen
-            for one in own:
-                sends = [place for place, output in enumerate(one.outputs) if output.kind == "send"]
-                for place in sends[first:]:
-                    yield self.with_inbox(self._stopped(one, place, "crash", shared), ())
+        yield from self._channel_faults(local, left, shared)
+        if left.crashes and self.program.fault_scope.may_crash(self.index):
+            yield from self._permanent_crashes(own, shared)
 
-    def _stopped(self, one: Transition, place: int, stop: str, shared: int) -> Transition:
-        """Return a transition up to the send at a `place` of its outputs, followed by a crash."""
-        sends, last = sum(output.kind in SEND_OUTPUT_KINDS for output in one.outputs[:place]), 0
-        while sends >= one.steps[last].sends:
-            sends -= one.steps[last].sends
-            last += 1
-        steps = (*one.steps[:last], one.steps[last]._replace(sends=sends, stop_kind=stop))
-        done = one.outputs[: place + (stop == RESTART_AFTER)]
-        outputs = (*done, _CRASH, _GONE) if stop == "crash" else (*done, _CRASH)
+    def _channel_faults(self, local: int, faults_left: Faults, shared: int) -> Iterator[Transition]:
+        """Yield a transition for each message in the inbox that may be lost or duplicated."""
+        scope = self.program.fault_scope
+        state, inbox = self.contents[local]
+
+        def build_fault(kind: str, message: int, inbox_after: Inbox) -> Transition:
+            step = ScheduleStep(kind, self.index, message=message)
+            output = DeviceOutput(kind, message)
+            transition = self.automaton.build_transition(state, shared, [step], [output])
+            return self.with_inbox(transition, inbox_after)
+
+        for message in dict.fromkeys(inbox):
+            sender = self.message_table.senders[message]
+            if faults_left.losses and scope.allows_on_channel("lose", sender, self.index):
+                index = inbox.index(message)
+                yield build_fault("lose", message, inbox[:index] + inbox[index + 1 :])
+            if faults_left.duplicates and scope.allows_on_channel("duplicate", sender, self.index):
+                yield build_fault("duplicate", message, self.inbox_with(inbox, message))
+
+    def _permanent_crashes(
+        self, transitions: Iterable[Transition], shared: int
+    ) -> Iterator[Transition]:
+        """Yield the ways to crash for good: right now, or at a send in one of `transitions`."""
+        step = ScheduleStep("crash", self.index)
+        outputs = [_CRASH_OUTPUT, _GONE_OUTPUT]
+        yield self.with_inbox(self.automaton.build_transition(ABSENT, shared, [step], outputs), ())
+        for transition in transitions:
+            send_indices = [
+                index for index, output in enumerate(transition.outputs) if output.kind == "send"
+            ]
+            # Without snapshots, a crash before the first send looks like a crash right now.
+            if self.program.snapshots is None:
+                send_indices = send_indices[1:]
+            for index in send_indices:
+                yield self.with_inbox(self._cut_at_send(transition, index, "crash", shared), ())
+
+    def _cut_at_send(
+        self, transition: Transition, output_index: int, stop_kind: str, shared: int
+    ) -> Transition:
+        """Return a transition cut short by a crash at the send ``outputs[output_index]``.
+
+        `stop_kind` is ``crash`` or ``restart`` if that message is no longer sent, and
+        `RESTART_AFTER` if it is.
+        """
+        outputs = list(transition.outputs[:output_index])
+        # Find the step that has this send, and how many of that step's sends come before it.
+        earlier_sends = count_sends(outputs)
+        steps = []
+        for step in transition.steps:
+            if earlier_sends < step.sends:
+                steps.append(step._replace(sends=earlier_sends, stop_kind=stop_kind))
+                break
+            steps.append(step)
+            earlier_sends -= step.sends
+
+        if stop_kind == RESTART_AFTER:
+            outputs.append(transition.outputs[output_index])
+        outputs.append(_CRASH_OUTPUT)
+        if stop_kind == "crash":
+            outputs.append(_GONE_OUTPUT)
         return self.automaton.build_transition(ABSENT, shared, steps, outputs)
 
-    def _restarts(self, local: int, late: bool) -> list[Transition]:
-        """Return the transitions that end with a restart; if it is `late`, after a timeout too.
+    def _restart_transitions(self, local: int, with_timeouts: bool) -> list[Transition]:
+        """Return the transitions in which the device crashes and is constructed again.
 
-        Internal steps matter here: they use up messages, and change what is stored.
+        Internal steps before the crash matter here, because they use up messages and change the
+        stable attributes. With `with_timeouts`, the crash may also follow a timeout.
         """
-        found: dict[Any, Transition] = {}
-        for place, before in self._unnoticed(local).items():
-            for crash, life, inbox in self._crashes(place, late):
-                for begun in self.automaton.construction_transitions(0, life):
-                    restart = self.with_inbox(crash.then(begun), inbox)
-                    found.setdefault(restart[:4], before.then(restart))
-        return [*found.values()]
+        by_effect: dict[Any, Transition] = {}
+        for source, internal_path in self._implied_states(local).items():
+            for crash, incarnation, inbox in self._crashes_before_restart(source, with_timeouts):
+                for construction in self.automaton.construction_transitions(0, incarnation):
+                    restart = self.with_inbox(crash.then(construction), inbox)
+                    by_effect.setdefault(_effect_of(restart), internal_path.then(restart))
+        return list(by_effect.values())
 
-    def _crashes(self, local: int, late: bool) -> Iterator[tuple[Transition, int, Inbox]]:
-        """Return the crashes with which a restart begins: where the device waits, and at each send.
-
-        Each comes with the number of the next life, and the messages that wait for it.
-        """
-        automaton, (state, inbox) = self.automaton, self.contents[local]
-        if not (life := automaton.states[state].next_incarnation):
+    def _crashes_before_restart(self, local: int, with_timeouts: bool) -> Iterator[_Crash]:
+        """Yield the crashes that can begin a restart: right now, or at a send of the next step."""
+        automaton = self.automaton
+        state, inbox = self.contents[local]
+        incarnation = automaton.states[state].next_incarnation
+        if not incarnation:  # the device cannot restart
             return
-        yield (
-            automaton.build_transition(ABSENT, 0, [ScheduleStep("restart", self.index)], [_CRASH]),
-            life,
-            inbox,
-        )
-        for step, rest in (*self._steps(local), *(self._late_steps(local, 0) if late else ())):
+        restart_step = ScheduleStep("restart", self.index)
+        crash_now = automaton.build_transition(ABSENT, 0, [restart_step], [_CRASH_OUTPUT])
+        yield crash_now, incarnation, inbox
+
+        steps = self._immediate_steps(local)
+        if with_timeouts:
+            steps += self._deferred_timeout_steps(local, 0)
+        for step, rest in steps:
             for transition in automaton.joined_transitions(state, step, 0):
-                for place, (kind, subject) in enumerate(transition.outputs):
-                    if kind == RESTART_POINT:
-                        life = subject
-                    for stop in ("restart", RESTART_AFTER) if kind == "send" else ():
-                        yield self._stopped(transition, place, stop, 0), life, rest
+                for index, (kind, subject) in enumerate(transition.outputs):
+                    if kind == RESTART_POINT:  # it precedes each send
+                        incarnation = subject
+                    elif kind == "send":
+                        for stop_kind in ("restart", RESTART_AFTER):
+                            crash = self._cut_at_send(transition, index, stop_kind, 0)
+                            yield crash, incarnation, rest

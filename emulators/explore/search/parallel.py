@@ -1,15 +1,23 @@
-"""Parallel breadth-first search: each worker process has the states that a hash assigns to it.
+"""Parallel breadth-first search, in which each worker process owns the states that hash to it.
 
-The devices stay in the main process. A worker knows states as integers only; it asks for entries
-that its transition table lacks, and all workers get the same entries, so a state is the same
-integer everywhere. Nothing depends on the speed of a worker: requests are served in the order of
-workers, and all finish a level before the next one begins. A worker obeys one order after the
-other:
+The devices stay in the main process, and a worker knows states only as packed integers. It asks the
+main process for the entries that its transition table lacks. All workers get the same entries, so a
+state is the same integer everywhere.
 
-    EXPAND     add entries to the table, visit some states, and reply which entries are missing
-    EXCHANGE   reply with the quiescent states, and with new states that belong to other workers
-    ACCEPT     take new states from other workers, and reply how many there are in the next level
-    PARENT     reply from where a state was reached
+The result does not depend on the speed of any worker: requests are served in the order of the
+workers, and all of them finish a level before the next one begins. A worker answers one command at
+a time:
+
+``EXPAND``
+    Add entries to the table, expand some states, and reply which entries are missing.
+``EXCHANGE``
+    Reply with the quiescent states, and with a *parcel* of new states for each worker.
+``ACCEPT``
+    Take the parcels from the other workers, begin the next level, and reply how large it is.
+``PARENT``
+    Reply from which state a given state was reached.
+
+Commands and replies are plain tuples and lists, because they are serialized with `marshal`.
 """
 
 from __future__ import annotations
@@ -18,16 +26,18 @@ import marshal
 import os
 import subprocess
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
 from emulators.bootstrap.dependencies import child_main_code
-from emulators.explore.search.strategies import SearchStrategy
+from emulators.explore.search.strategies import NO_PARENT, SearchStrategy
 from emulators.explore.search.transition_table import (
     FIELD_MASK,
     INBOX,
+    MONITOR,
     StateLayout,
     TableKey,
     TableValue,
@@ -36,52 +46,74 @@ from emulators.explore.search.transition_table import (
 )
 from emulators.explore.transition import SearchStopped
 
-_HOME = Path(__file__).resolve().parents[3]
-_START = child_main_code("emulators.explore.search.parallel")
+_PROJECT_ROOT = Path(__file__).resolve().parents[3]
+_WORKER_CODE = child_main_code("emulators.explore.search.parallel")
 
 EXPAND, EXCHANGE, ACCEPT, PARENT = range(4)
 CHUNK_STATES = 20_000
-"""States that a worker visits before it replies: a number and no time, so that nothing depends on
-speed.
-"""
+"""How many states a worker expands before it replies. A time limit would make results vary."""
 PARTITION_MASK = (1 << 10) - 1
-"""Bits of a state that decide which worker has it: a part of the first field. So most transitions
-stay within a worker, those of other devices that send nothing to the first one: Lerda and Sisto,
+"""The bits of a state that decide which worker owns it: a part of the first device's field.
+
+So a transition stays within its worker unless it involves the first device. See Lerda and Sisto,
 "Distributed-memory model checking with SPIN", 1999.
 """
+_HASH_RANGE = 1 << 16
+_HASH_MULTIPLIER = 40_503
+"""`_HASH_RANGE` divided by the golden ratio, which spreads consecutive numbers evenly."""
 
 
 def assign_partitions(workers: int) -> list[int]:
-    """Return the worker that each state belongs to, in an array by the hash of the state."""
-    return [part * 40_503 % 65_536 * workers // 65_536 for part in range(PARTITION_MASK + 1)]
+    """Return the owning worker for each partition, to be indexed by ``state & PARTITION_MASK``."""
+    owners = []
+    for partition in range(PARTITION_MASK + 1):
+        hashed = (partition * _HASH_MULTIPLIER) % _HASH_RANGE
+        owners.append(hashed * workers // _HASH_RANGE)
+    return owners
+
+
+def _pack_parcel(parents: dict[int, int]) -> bytes:
+    """Serialize states with their parents. The main process forwards the bytes without reading."""
+    return marshal.dumps((list(parents), list(parents.values())))
+
+
+def _unpack_parcel(parcel: bytes) -> Iterator[tuple[int, int]]:
+    """Return the states in a parcel, each paired with its parent."""
+    states, parents = marshal.loads(parcel)
+    return zip(states, parents, strict=True)
 
 
 # -- the main process
 
 
-class _WorkerProcess:
-    """Connection to a worker process; raises `SearchStopped` when that has ended."""
+class _WorkerConnection:
+    """The pipes to a worker process. Its methods raise `SearchStopped` if the process is gone."""
 
     def __init__(self, process: subprocess.Popen[bytes]) -> None:
-        self.process = process
         assert process.stdin is not None
         assert process.stdout is not None
-        self.orders, self._replies = process.stdin, process.stdout
+        self._commands = process.stdin
+        self._replies = process.stdout
 
-    def send(self, order: Any) -> None:
-        """Send an order to the worker process."""
-        with _stop_if_gone():
-            marshal.dump(order, self.orders)
-            self.orders.flush()
+    def send(self, command: Any) -> None:
+        """Send a command to the worker."""
+        with _stop_search_if_worker_is_gone():
+            marshal.dump(command, self._commands)
+            self._commands.flush()
 
-    def reply(self) -> Any:
-        """Wait for the reply of the worker process, and return it."""
-        with _stop_if_gone():
+    def receive(self) -> Any:
+        """Wait for the worker's next reply, and return it."""
+        with _stop_search_if_worker_is_gone():
             return marshal.load(self._replies)
+
+    def close(self) -> None:
+        """Close the pipe for commands, discarding any that a dead worker can no longer read."""
+        with suppress(OSError):
+            self._commands.close()
 
 
 @contextmanager
-def _stop_if_gone() -> Iterator[None]:
+def _stop_search_if_worker_is_gone() -> Iterator[None]:
     try:
         yield
     except (EOFError, OSError):
@@ -89,115 +121,135 @@ def _stop_if_gone() -> Iterator[None]:
 
 
 @contextmanager
-def _started(index: int, workers: int, layout: StateLayout) -> Iterator[_WorkerProcess]:
-    """Context manager: start a worker process, and end it."""
+def _run_worker(index: int, worker_count: int, layout: StateLayout) -> Iterator[_WorkerConnection]:
+    """Start a worker process and provide the connection to it; kill the process afterward."""
     process = subprocess.Popen(
-        [sys.executable, "-c", _START, str(_HOME)],
+        [sys.executable, "-c", _WORKER_CODE, str(_PROJECT_ROOT)],
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
-        start_new_session=True,  # Ctrl-C is for the main process alone
+        # Ctrl-C must reach only the main process, on POSIX and on Windows.
+        start_new_session=True,
         creationflags=getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0),
     )
     with process:
-        worker = _WorkerProcess(process)
+        connection = _WorkerConnection(process)
         try:
-            worker.send((index, workers, tuple(layout)))
-            yield worker
+            connection.send((index, worker_count, tuple(layout)))
+            yield connection
         finally:
             process.kill()
-            with suppress(OSError):  # orders that were not sent are lost
-                worker.orders.close()
+            connection.close()
 
 
 class ParallelSearch(SearchStrategy):
-    """Breadth-first search in which several processes share the states."""
+    """Breadth-first search in which several processes divide the states among them."""
 
     def search(self) -> None:
-        """Visit all states, up to the first that violates a property."""
-        self.jobs, self.owners = self.options.jobs, assign_partitions(self.options.jobs)
-        self.workers: list[_WorkerProcess] = []
+        """Start the workers, and visit all states up to the first that violates a property."""
+        self.jobs = self.options.jobs
+        self.owners = assign_partitions(self.jobs)
+        layout = self.system.table.layout
         with ExitStack() as stack:
-            for index in range(self.jobs):
-                worker = _started(index, self.jobs, self.system.table.layout)
-                self.workers.append(stack.enter_context(worker))
-            found = self._distribute_initial_states()
-            if found is None:
-                found = self._visit_levels()
-            if found is not None:
-                self._keep_path(found)
+            self.workers = [
+                stack.enter_context(_run_worker(index, self.jobs, layout))
+                for index in range(self.jobs)
+            ]
+            violating_state = self._distribute_initial_states()
+            if violating_state is None:
+                violating_state = self._visit_levels()
+            if violating_state is not None:
+                self._store_path_to(violating_state)
 
     def _distribute_initial_states(self) -> int | None:
-        """Send the initial states to their workers; return the first that violates a property."""
-        parcels: list[tuple[list[int], list[int]]] = [([], []) for _ in self.workers]
-        found = None
+        """Send the initial states to their owners. Stop at a violating one, and return it."""
+        parents_by_worker: list[dict[int, int]] = [{} for _ in self.workers]
+        violating_state = None
         for state in self.system.initial_states():
-            number = pack_state(state)
-            states, parents = parcels[self.owners[number & PARTITION_MASK]]
-            states.append(number)
-            parents.append(-1)
-            if self.violates(state, False):
-                found = number
+            packed = pack_state(state)
+            owner = self.owners[packed & PARTITION_MASK]
+            parents_by_worker[owner][packed] = NO_PARENT
+            if self.violates(state, quiescent=False):
+                violating_state = packed
                 break
-        self._accept([[marshal.dumps(parcel)] for parcel in parcels])
-        return found
+        self._begin_level([[_pack_parcel(parents)] for parents in parents_by_worker])
+        return violating_state
 
     def _visit_levels(self) -> int | None:
-        """Visit the states by distance; return the first that violates a property."""
+        """Visit the states level by level. Return the first that violates a property, or None."""
         while True:
-            if self.options.depth is not None and self.result.depth >= self.options.depth:
-                raise SearchStopped("depth")
-            self._expand()
-            quiescent, parcels = zip(*self._all([(EXCHANGE,)] * self.jobs), strict=True)
-            found = self._first_violation([one for part in quiescent for one in part], True)
-            if found is not None:
-                return found
-            following, violating = self._accept([list(part) for part in zip(*parcels, strict=True)])
-            self.result.depth += bool(following)
-            if violating or not following:
-                return self._first_violation(violating, False)
+            self._raise_if_at_max_depth()
+            self._expand_level()
+            quiescent_states, parcels_by_receiver = self._collect_level()
+            violating_state = self._first_violating(quiescent_states, quiescent=True)
+            if violating_state is not None:
+                return violating_state
+            level_size, violating_states = self._begin_level(parcels_by_receiver)
+            if level_size == 0:
+                return None
+            self.result.depth += 1
+            if violating_states:
+                return self._first_violating(violating_states, quiescent=False)
 
-    def _expand(self) -> None:
-        """Let the worker processes compute the successors of all states of the current level.
+    def _expand_level(self) -> None:
+        """Let the workers compute the successors of all states of the current level.
 
-        Only this process runs devices, so it computes the transitions that the workers ask for.
+        Only this process can run devices, so it computes the table entries that they ask for.
         """
-        entries: list[tuple[TableKey, TableValue]] = []
+        new_entries: list[tuple[TableKey, TableValue]] = []
         while True:
-            order = (EXPAND, entries, sorted(self.system.monitors.violations))
-            missing, left, transitions, states = zip(*self._all([order] * self.jobs), strict=True)
-            self.result.transitions, self.result.states = sum(transitions), sum(states)
-            self.check_limits(self.result.states, sum(left), at_once=True)
-            wanted = dict.fromkeys(tuple(entry) for part in missing for entry in part)
-            entries = [(entry, self.system.compute_entry(entry)) for entry in wanted]
-            if not entries and not any(left):
+            violating_monitor_states = sorted(self.system.monitors.violations)
+            replies = self._broadcast((EXPAND, new_entries, violating_monitor_states))
+            # Each of these has one item per worker.
+            missing_keys, unexpanded, transitions, states = zip(*replies, strict=True)
+            self.result.transitions = sum(transitions)
+            self.result.states = sum(states)
+            self.check_limits(self.result.states, sum(unexpanded), at_once=True)
+            distinct_keys = dict.fromkeys(chain.from_iterable(missing_keys))
+            new_entries = [(key, self.system.compute_entry(key)) for key in distinct_keys]
+            if not new_entries and not any(unexpanded):
                 return
 
-    def _accept(self, parcels: Sequence[list[bytes]]) -> tuple[int, list[int]]:
-        """Send new states to their workers; return how many there are, and which violate."""
-        replies = self._all([(ACCEPT, part) for part in parcels])
-        following, states, violating = zip(*replies, strict=True)
-        self.result.states = sum(states)
-        return sum(following), [one for part in violating for one in part]
+    def _collect_level(self) -> tuple[list[int], list[list[bytes]]]:
+        """Return the quiescent states of this level, and the parcels addressed to each worker."""
+        quiescent_states = []
+        parcels_by_receiver: list[list[bytes]] = [[] for _ in self.workers]
+        for states, parcels in self._broadcast((EXCHANGE,)):
+            quiescent_states += states
+            for receiver, parcel in enumerate(parcels):
+                parcels_by_receiver[receiver].append(parcel)
+        return quiescent_states, parcels_by_receiver
 
-    def _first_violation(self, states: list[int], quiescent: bool) -> int | None:
-        """Return the first state that violates a property, which is put into the result."""
-        return next(
-            (one for one in states if self.violates(self.system.unpack(one), quiescent)), None
-        )
+    def _begin_level(self, parcels_by_receiver: Sequence[list[bytes]]) -> tuple[int, list[int]]:
+        """Deliver the parcels. Return the size of the new level, and its violating states."""
+        replies = self._ask_each([(ACCEPT, parcels) for parcels in parcels_by_receiver])
+        level_sizes, state_counts, violating_states = zip(*replies, strict=True)
+        self.result.states = sum(state_counts)
+        return sum(level_sizes), list(chain.from_iterable(violating_states))
 
-    def _all(self, orders: Sequence[tuple[Any, ...]]) -> list[Any]:
-        """Send an order to every worker; return the list of replies."""
-        for worker, order in zip(self.workers, orders, strict=True):
-            worker.send(order)
-        return [worker.reply() for worker in self.workers]
+    def _first_violating(self, states: Iterable[int], quiescent: bool) -> int | None:
+        """Return the first packed state that violates a property, or None."""
+        for state in states:
+            if self.violates(self.system.unpack(state), quiescent):
+                return state
+        return None
 
-    def _keep_path(self, number: int) -> None:
-        """Write the path to a state into the result of the search."""
-        while number >= 0:
-            self.result.path.append(self.system.unpack(number))
-            worker = self.workers[self.owners[number & PARTITION_MASK]]
-            worker.send((PARENT, number))
-            number = worker.reply()
+    def _broadcast(self, command: tuple[Any, ...]) -> list[Any]:
+        """Send the same command to all workers, and return their replies in order."""
+        return self._ask_each([command] * self.jobs)
+
+    def _ask_each(self, commands: Sequence[tuple[Any, ...]]) -> list[Any]:
+        """Send each worker its command, so that all work at once, and return their replies."""
+        for worker, command in zip(self.workers, commands, strict=True):
+            worker.send(command)
+        return [worker.receive() for worker in self.workers]
+
+    def _store_path_to(self, state: int) -> None:
+        """Store the path to a packed state in the result, asking each owner for the parent."""
+        while state != NO_PARENT:
+            self.result.path.append(self.system.unpack(state))
+            owner = self.workers[self.owners[state & PARTITION_MASK]]
+            owner.send((PARENT, state))
+            state = owner.receive()
         self.result.path.reverse()
 
 
@@ -205,113 +257,146 @@ class ParallelSearch(SearchStrategy):
 
 
 class _IncompleteTable(TransitionTable):
-    """Transition table of a worker: collects missing entries, and treats them as empty."""
+    """The transition table of a worker, which collects missing entries instead of computing."""
 
     def __init__(self, layout: StateLayout) -> None:
-        super().__init__(layout, lambda entry: 0)
-        self.missing: dict[TableKey, None] = {}
-        self.is_missing = False
+        super().__init__(layout, compute=lambda entry: 0)  # never called
+        self.missing_keys: dict[TableKey, None] = {}
+        """An ordered set of the entries that the main process has to compute."""
+        self.lacked_entry = False
+        """Set when an entry is missing. The successors computed meanwhile are wrong."""
 
     def fill_entry(self, entry: TableKey) -> Any:
-        """Note that an entry is missing, so that the main process computes it."""
-        self.missing[entry] = None
-        self.is_missing = True
-        return 0 if entry[0] >= INBOX else ((), (), ())
+        """Note that an entry is missing, and return an empty one so that the caller can go on."""
+        self.missing_keys[entry] = None
+        self.lacked_entry = True
+        kind, _, _, _ = entry
+        if kind in (INBOX, MONITOR):
+            return 0  # no difference
+        return (), (), ()  # a row without transitions
 
 
 class SearchWorker:
-    """Part of the search in one worker process: its states, and from where each was reached."""
+    """The share of the search that belongs to worker number `index`, out of `workers`."""
 
     def __init__(self, index: int, workers: int, layout: StateLayout) -> None:
-        self.index, self.worker_count, self.owners = index, workers, assign_partitions(workers)
+        self.index = index
+        self.worker_count = workers
+        self.owners = assign_partitions(workers)
         self.table = _IncompleteTable(layout)
         self.parents: dict[int, int] = {}
+        """Every state that this worker owns, with the state from which it was reached first."""
         self.frontier: list[int] = []
+        """The states of the current level that are not expanded yet."""
         self.next_frontier: list[int] = []
         self.outgoing_states: list[dict[int, int]] = [{} for _ in range(workers)]
+        """For each other worker, the successors that it owns, with their parents."""
         self.violating: set[int] = set()
+        """The states of the monitors in which a property is violated."""
         self.quiescent: list[int] = []
+        """The quiescent states of the current level, which the main process has to check."""
         self.transitions = 0
 
-    def expand(self, entries: list[tuple[TableKey, TableValue]], violating: list[int]) -> Any:
-        """Cache the transitions in `entries`, then expand the next chunk of the frontier.
+    def expand(
+        self, entries: list[tuple[TableKey, TableValue]], violating: list[int]
+    ) -> tuple[list[TableKey], int, int, int]:
+        """Learn new table entries and `violating` monitor states, then expand a chunk of states.
 
-        Returns the missing entries, and how many states are left, with those that need the entries.
+        Returns the keys of the missing entries, the number of states left in this level, and this
+        worker's total numbers of transitions and states.
         """
-        for entry, value in entries:
-            self.table.add(entry, value)
+        for key, value in entries:
+            self.table.add(key, value)
         self.violating.update(violating)
-        self.table.missing = {}
-        chunk, left = self.frontier[:CHUNK_STATES], self.frontier[CHUNK_STATES:]
-        self.frontier = self._visit(chunk) + left
-        return list(self.table.missing), len(self.frontier), self.transitions, len(self.parents)
+        self.table.missing_keys = {}
+        postponed = self._expand_states(self.frontier[:CHUNK_STATES])
+        self.frontier = postponed + self.frontier[CHUNK_STATES:]
+        missing_keys = list(self.table.missing_keys)
+        return missing_keys, len(self.frontier), self.transitions, len(self.parents)
 
-    def _visit(self, chunk: list[int]) -> list[int]:
-        """Compute the successors of states; return the states whose transitions are not cached."""
-        table, parents, index, foreign = self.table, self.parents, self.index, self.outgoing_states
-        owners, following = self.owners, self.next_frontier
-        incomplete: list[int] = []
-        for state in chunk:
-            table.is_missing = False
+    def _expand_states(self, states: list[int]) -> list[int]:
+        """Record the successors of `states`. Return the states that must wait for table entries."""
+        # This is the hot path, so attributes are looked up once.
+        table = self.table
+        parents = self.parents
+        owners = self.owners
+        own_index = self.index
+        next_frontier = self.next_frontier
+        outgoing_states = self.outgoing_states
+
+        postponed: list[int] = []
+        for state in states:
+            table.lacked_entry = False
             successors = table.successors(state)
-            if table.is_missing:
-                incomplete.append(state)
+            if table.lacked_entry:
+                postponed.append(state)
                 continue
             if table.was_quiescent:
                 self.quiescent.append(state)
             self.transitions += len(successors)
-            for new in successors:
-                if new not in parents:
-                    owner = owners[new & PARTITION_MASK]
-                    if owner == index:
-                        parents[new] = state
-                        following.append(new)
-                    elif new not in foreign[owner]:
-                        foreign[owner][new] = state
-        return incomplete
+            for successor in successors:
+                if successor in parents:
+                    continue
+                owner = owners[successor & PARTITION_MASK]
+                if owner == own_index:
+                    parents[successor] = state
+                    next_frontier.append(successor)
+                elif successor not in outgoing_states[owner]:
+                    outgoing_states[owner][successor] = state
+        return postponed
 
-    def exchange(self) -> Any:
-        """Return the quiescent states, and the new states for each worker with their parents."""
-        quiescent, self.quiescent = self.quiescent, []
-        foreign, self.outgoing_states = self.outgoing_states, [{} for _ in range(self.worker_count)]
-        return quiescent, [marshal.dumps((list(one), list(one.values()))) for one in foreign]
+    def exchange(self) -> tuple[list[int], list[bytes]]:
+        """Hand over the quiescent states of this level, and a parcel of states for each worker."""
+        quiescent = self.quiescent
+        parcels = [_pack_parcel(parents) for parents in self.outgoing_states]
+        self.quiescent = []
+        self.outgoing_states = [{} for _ in range(self.worker_count)]
+        return quiescent, parcels
 
-    def accept(self, parcels: list[bytes]) -> Any:
+    def accept(self, parcels: list[bytes]) -> tuple[int, int, list[int]]:
         """Add the states that other workers have found, and begin the next level of the search.
 
-        Returns the size of that level, the number of all states, and the states with a violation.
+        Returns the size of that level, the total number of states, and the level's states in
+        which a monitor reports a violation.
         """
         parents = self.parents
         for parcel in parcels:
-            for new, parent in zip(*marshal.loads(parcel), strict=True):
-                if new not in parents:
-                    parents[new] = parent
-                    self.next_frontier.append(new)
-        self.frontier, self.next_frontier = self.next_frontier, []
-        shift, violating = self.table.monitor_shift, self.violating
-        found = (
-            [one for one in self.frontier if one >> shift & FIELD_MASK in violating]
-            if violating
-            else []
-        )
-        return len(self.frontier), len(parents), found
+            for state, parent in _unpack_parcel(parcel):
+                if state not in parents:
+                    parents[state] = parent
+                    self.next_frontier.append(state)
+        self.frontier = self.next_frontier
+        self.next_frontier = []
+        return len(self.frontier), len(parents), self._violating_frontier_states()
+
+    def _violating_frontier_states(self) -> list[int]:
+        if not self.violating:
+            return []
+        shift = self.table.monitor_shift
+        return [state for state in self.frontier if (state >> shift) & FIELD_MASK in self.violating]
 
     def handle_command(self, order: int, *content: Any) -> Any:
-        """Carry out one order of the main process, and return the reply."""
+        """Carry out the command `order` with the arguments `content`, and return the reply."""
         if order == EXPAND:
             return self.expand(*content)
         if order == EXCHANGE:
             return self.exchange()
-        return self.accept(*content) if order == ACCEPT else self.parents[content[0]]
+        if order == ACCEPT:
+            return self.accept(*content)
+        [state] = content  # the command is PARENT
+        return self.parents[state]
 
 
 def main() -> None:
-    """Run a worker process: carry out orders until the main process closes the connection."""
-    orders, replies = sys.stdin.buffer, sys.stdout.buffer
+    """Run a worker process: answer commands until the main process closes the connection."""
+    commands = sys.stdin.buffer
+    replies = sys.stdout.buffer
     with suppress(EOFError, BrokenPipeError):
-        index, workers, layout = marshal.load(orders)
-        worker = SearchWorker(index, workers, StateLayout(*layout))
+        index, worker_count, layout = marshal.load(commands)
+        worker = SearchWorker(index, worker_count, StateLayout(*layout))
         while True:
-            marshal.dump(worker.handle_command(*marshal.load(orders)), replies)
+            command = marshal.load(commands)
+            marshal.dump(worker.handle_command(*command), replies)
             replies.flush()
-    os._exit(0)  # without a word about what nobody has read
+    # A normal exit would try to flush replies that nobody reads, and print an error about that.
+    os._exit(0)

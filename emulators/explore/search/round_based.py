@@ -1,22 +1,27 @@
-"""The state space of a synchronous network."""
+"""The state space of a program in a synchronous network.
+
+A message arrives only with the next round, so no device can affect another one within a round. The
+search therefore need not interleave them: they take whole turns, in a fixed order. What remains to
+explore is the order in which a device receives its messages, and its random draws.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from functools import cache, reduce
-from itertools import product
+from collections.abc import Iterable, Iterator, Sequence
+from functools import cache
 from typing import Any
 
 from emulators.Device import Device
 from emulators.explore.device.process_automaton import ProcessAutomaton
-from emulators.explore.device.requests import BEGIN, ENDED, LISTEN, WAIT
-from emulators.explore.search.global_states import Edge, TransitionSystem
-from emulators.explore.search.local_states import Inbox, LocalStates, PartialTransition
-from emulators.explore.search.transition_table import (
-    FIELD_BITS,
-    TransitionTable,
-    pack_state,
+from emulators.explore.device.requests import BEGIN, ENDED, LISTEN, WAIT, DeviceRequest
+from emulators.explore.search.global_states import (
+    CONTEXT_FIELD,
+    MONITOR_FIELD,
+    Edge,
+    TransitionSystem,
 )
+from emulators.explore.search.local_states import Inbox, LocalStates, PartialTransition
+from emulators.explore.search.transition_table import FIELD_BITS, TransitionTable, pack_state
 from emulators.explore.transition import (
     GlobalState,
     Observations,
@@ -25,167 +30,224 @@ from emulators.explore.transition import (
     Unsupported,
 )
 
-_LONGEST_TURN = 2000
-"""Steps in one round; with more, the device is taken never to wait for the next round."""
+_MAX_STEPS_PER_TURN = 2000
+"""A device that takes more steps in one round is assumed never to wait for the next round."""
+_NO_MESSAGES: tuple[Inbox, Inbox] = ((), ())
+_ROUND_STEP = ScheduleStep("round")
+_ROUND_EVENTS: Observations = (("round", -1, 0),)
+"""What the monitors see when a round begins. It belongs to no device, and is always the same."""
 
 
 class RoundLocalStates(LocalStates):
     """Local states in a synchronous network, where a transition is the device's turn in a round.
 
-    An inbox is empty, or a pair: the messages that have arrived, and those for the next round.
+    The inbox of a local state is a pair: the messages that have arrived, and those that arrive with
+    the next round. If there are none at all, it is the empty tuple. Within a turn, the `inbox` of a
+    partial transition is only the first half.
     """
 
     def __init__(self, automaton: ProcessAutomaton) -> None:
         super().__init__(automaton)
-        self.next_round, self.has_turn = cache(self._next_round), cache(self._has_turn)
+        self.next_round = cache(self._next_round)
+        self.has_turn = cache(self._has_turn)
 
     def number_of(self, state: int, inbox: Inbox) -> int:
-        """Return the number of a local state."""
-        return super().number_of(state, inbox if any(inbox) else ())
+        """Return the number of a local state. Both forms of an empty inbox get the same one."""
+        if inbox == _NO_MESSAGES:
+            inbox = ()
+        return super().number_of(state, inbox)
 
     def inbox_with(self, inbox: Inbox, message: int) -> Inbox:
         """Return a copy of an inbox with one more message, which arrives with the next round."""
-        arrived, later = inbox or ((), ())
-        return arrived, super().inbox_with(later, message)
+        arrived, in_transit = inbox or _NO_MESSAGES
+        return arrived, super().inbox_with(in_transit, message)
+
+    def _request_in(self, state: int) -> DeviceRequest:
+        """Return the request of the device's main task. In rounds it may have no other tasks."""
+        return self.automaton.states[state].requests[0]
 
     def _next_round(self, local: int) -> int:
-        """Return the local state when the next round begins, and sent messages arrive."""
+        """Return the local state at the start of the next round, when all messages have arrived."""
         state, inbox = self.contents[local]
-        arrived, later = inbox or ((), ())
-        return self.number_of(state, (reduce(super().inbox_with, later, arrived), ()))
+        arrived, in_transit = inbox or _NO_MESSAGES
+        for message in in_transit:
+            arrived = super().inbox_with(arrived, message)
+        return self.number_of(state, (arrived, ()))
 
-    def _has_turn(self, local: int, listening: bool) -> bool:
-        """Return whether the device waits for the round; if `listening`, for an arrived message."""
+    def _has_turn(self, local: int, is_listener_phase: bool) -> bool:
+        """Return whether the device takes a turn in one of the two phases of a round.
+
+        The first phase is for devices that wait for the round. The second is for those that wait
+        for a message and have one.
+        """
         state, inbox = self.contents[local]
-        request = self.automaton.states[state].requests[0]
-        return request == LISTEN and any(inbox[:1]) if listening else request in (WAIT, BEGIN)
+        request = self._request_in(state)
+        if is_listener_phase:
+            arrived, _ = inbox or _NO_MESSAGES
+            return request == LISTEN and bool(arrived)
+        return request in (WAIT, BEGIN)
 
     def _transitions(self, local: int, shared: int) -> list[Transition]:
         """Return one transition for each possible outcome of the device's turn."""
         state, inbox = self.contents[local]
-        arrived, later = inbox or ((), ())
-        begun = self.continuations(
-            Transition(local, shared_state=shared, device_state=state), arrived
-        )
+        arrived, in_transit = inbox or _NO_MESSAGES
+        empty_turn = Transition(local, shared_state=shared, device_state=state)
+        first_steps = list(self.continuations(empty_turn, arrived))
         turns = [
-            self.with_inbox(one, (rest, later)) for one, rest in self.complete_transitions([*begun])
+            self.with_inbox(turn, (unread, in_transit))
+            for turn, unread in self.complete_transitions(first_steps)
         ]
-        if not turns:
-            raise self._endless()
+        if not turns:  # every path has run into a cycle
+            raise self._endless_turn_error()
         return turns
 
     def is_complete(self, one: Transition, inbox: Inbox) -> bool:
-        """Return whether the turn is over: the device can do nothing before the next round."""
-        request = self.automaton.states[one.device_state].requests[0]
-        if request == LISTEN and self.program.abstraction.reads_clock:
+        """Return whether the turn `one` is over: the device can do no more in this round."""
+        request = self._request_in(one.device_state)
+        if request != LISTEN:
+            return request in (WAIT, ENDED)
+        if self.program.abstraction.reads_clock:
+            # Its clock is the sum of its own waits, and would miss the rounds spent listening.
             raise Unsupported(f"device {self.index} looks at the clock and waits for messages")
-        return request in (WAIT, ENDED) or (request == LISTEN and not inbox)
+        return not inbox
 
     def continuations(self, one: Transition, inbox: Inbox) -> Iterator[PartialTransition]:
-        """Return an incomplete turn with each possible next step."""
-        if len(one.steps) > _LONGEST_TURN:
-            raise self._endless()
-        steps = [(step, inbox) for step in self.automaton.spontaneous_steps(one.device_state)]
-        for step, rest in steps or self.receive_steps(one.device_state, inbox):
-            yield one.then(self.automaton.take_step(one.device_state, step, one.shared_state)), rest
+        """Yield the incomplete turn `one`, extended by each possible next step."""
+        if len(one.steps) > _MAX_STEPS_PER_TURN:
+            raise self._endless_turn_error()
+        state = one.device_state
+        options: Iterable[tuple[ScheduleStep, Inbox]]
+        if spontaneous_steps := self.automaton.spontaneous_steps(state):
+            options = [(step, inbox) for step in spontaneous_steps]
+        else:
+            options = self.receive_steps(state, inbox)
+        for step, rest in options:
+            continuation = self.automaton.take_step(state, step, one.shared_state)
+            yield one.then(continuation), rest
 
-    def _endless(self) -> Unsupported:
+    def _endless_turn_error(self) -> Unsupported:
         return Unsupported(f"device {self.index} runs forever without waiting for a round")
 
 
-_ROUND = ScheduleStep("round")
-_NEW_ROUND: Observations = (("round", -1, 0),)
-
-
 class RoundBasedSystem(TransitionSystem):
-    """All global states of a program in a synchronous network.
+    """The global states of a program in a synchronous network, where devices take turns.
 
-    A message arrives with the next round, so within a round no device can interfere with another
-    one, and they take turns. A state has one more field, behind the local states: how many devices
-    had their chance in this round. First come those that wait for the round, then those that wait
-    for a message.
+    A round of n devices has 2n *slots*. In the first n, each device that waits for the round takes
+    its turn. In the others, each device that waits for a message does. A state has one more field,
+    right after the local states: the first slot that is not over yet, so 0 when a round begins.
     """
 
     extra_fields = 3
     local_states_type = RoundLocalStates
-    local_states: list[Any]
+    local_states: Sequence[RoundLocalStates]
 
     def __init__(self, *parts: Any) -> None:
+        """Take the same arguments as `TransitionSystem`."""
         super().__init__(*parts)
+        self._slot_field = self.devices
         self.table = _RoundTable(self)
 
     def initial_states(self) -> Iterator[GlobalState]:
-        """Return the states in which the first round begins."""
-        for state in list(super().initial_states()):
-            self.automata[0].check_deadline()
-            path, begun = self.construction_paths.pop(state), self._next_round(state)
-            self.construction_paths[begun] = [*path, Transition(-1, steps=(_ROUND,))]
-            for one, name in product(path, ("before_round", "after_round")):
-                device = self.automata[one.device].inspect(one.device_state).device
-                if getattr(type(device), name, None) is not getattr(Device, name):
-                    raise Unsupported(f"device {one.device} has a hook {name}")
-            yield begun
+        """Yield the states in which the first round begins."""
+        # The base class must finish first, because this loop changes its `construction_paths`.
+        for constructed in list(super().initial_states()):
+            self._check_deadline()
+            path = self.construction_paths.pop(constructed)
+            state = self._begin_round(constructed)
+            self.construction_paths[state] = [*path, Transition(-1, steps=(_ROUND_STEP,))]
+            for construction in path:
+                self._reject_round_hooks(construction)
+            yield state
+
+    def _reject_round_hooks(self, construction: Transition) -> None:
+        """Raise `Unsupported` if the constructed device overrides a hook that no search calls."""
+        device = self._inspect_device(construction.device, construction.device_state)
+        for hook in ("before_round", "after_round"):
+            if getattr(type(device), hook, None) is not getattr(Device, hook):
+                raise Unsupported(f"device {construction.device} has a hook {hook}")
 
     def _edges(self, state: GlobalState) -> list[Edge]:
-        """Return the possible turns; the last one of a round ends with a step ``round``."""
-        return [
-            (one if after[self.devices] else one._replace(steps=(*one.steps, _ROUND)), after)
-            for one, after in self._turns(state)
-        ]
+        """Return the possible turns. The last turn of a round ends with a ``round`` step."""
+        edges = []
+        for turn, successor in self._turns(state):
+            begins_round = successor[self._slot_field] == 0
+            steps = (*turn.steps, _ROUND_STEP) if begins_round else turn.steps
+            edges.append((turn._replace(steps=steps), successor))
+        return edges
 
     def expand(self, state: GlobalState) -> tuple[list[GlobalState], bool]:
         """Return the successors of a state, and whether it is quiescent."""
-        found = [after for _, after in self._turns(state)]
-        return found, not found
+        successors = [successor for _, successor in self._turns(state)]
+        return successors, not successors
 
     def _turns(self, state: GlobalState) -> Iterator[Edge]:
-        """Return the transitions of the device whose turn it is, and the state after each."""
-        place, shared = self._next_turn(state), self.contexts.by_number[state[-1]][1]
-        if place is None or self._changes_nothing(state, shared):
+        """Yield the possible turns of the next device, each with the state after it."""
+        slot = self._next_slot(state)
+        _, shared = self.contexts.by_number[state[CONTEXT_FIELD]]
+        if slot is None or self._is_fixed_point(state, shared):
             return
-        device = place % self.devices
-        for one in self.local_states[device].transitions(state[device], shared):
-            after = self.state_after((*state[:-3], place + 1, *state[-2:]), one)
-            yield one, self._next_round(after) if self._next_turn(after) is None else after
+        device = slot % self.devices
+        advanced = list(state)
+        advanced[self._slot_field] = slot + 1
+        for turn in self.local_states[device].transitions(state[device], shared):
+            successor = self.state_after(tuple(advanced), turn)
+            if self._next_slot(successor) is None:
+                successor = self._begin_round(successor)
+            yield turn, successor
 
-    def _next_round(self, state: GlobalState) -> GlobalState:
-        new = [one.next_round(state[one.index]) for one in self.local_states]
-        if self.monitors.may_count_rounds and self._next_turn((*new, 0)) is None:
-            return (*new, 0, *state[-2:])  # a run ends without another round
-        return (*new, 0, self.monitors.state_after(state[-2], _NEW_ROUND), state[-1])
+    def _begin_round(self, state: GlobalState) -> GlobalState:
+        """Return the state at the start of the next round, with all messages delivered."""
+        fields = [
+            local_states.next_round(state[local_states.index]) for local_states in self.local_states
+        ]
+        fields.append(0)  # the slot
+        monitor_state = state[MONITOR_FIELD]
+        # If no device can act, an ordinary run ends without another round for monitors to count.
+        skips_round = self.monitors.may_count_rounds and self._next_slot(fields) is None
+        if not skips_round:
+            monitor_state = self.monitors.state_after(monitor_state, _ROUND_EVENTS)
+        return (*fields, monitor_state, state[CONTEXT_FIELD])
 
-    def _next_turn(self, state: GlobalState) -> int | None:
-        """Return the position in the round at which the next device can act, or None."""
-        for place in range(state[self.devices], 2 * self.devices):
-            listening, device = divmod(place, self.devices)
-            if self.local_states[device].has_turn(state[device], listening):
-                return place
+    def _next_slot(self, state: Sequence[int]) -> int | None:
+        """Return the next slot of this round in which a device has a turn, or None."""
+        for slot in range(state[self._slot_field], 2 * self.devices):
+            device = slot % self.devices
+            is_listener_phase = slot >= self.devices
+            if self.local_states[device].has_turn(state[device], is_listener_phase):
+                return slot
         return None
 
-    def _changes_nothing(self, state: GlobalState, shared: int) -> bool:
-        """Return whether the next round, and so every later one, leaves the state as it is."""
-        if state[self.devices]:
+    def _is_fixed_point(self, state: GlobalState, shared: int) -> bool:
+        """Return whether a round begins in this state and changes nothing, so none ever will."""
+        if state[self._slot_field] != 0:
             return False
-        for states, local in zip(self.local_states, state, strict=False):
-            turns = states.transitions(local, shared) if states.has_turn(local, False) else ()
-            if states.has_turn(local, True) or any(one.has_effect(local, shared) for one in turns):
+        for device in range(self.devices):
+            if self._may_change_something(device, state[device], shared):
                 return False
-        monitors = self.monitors
-        return (
-            not monitors.may_count_rounds
-            or monitors.state_after(state[-2], _NEW_ROUND) == state[-2]
-        )
+        if not self.monitors.may_count_rounds:
+            return True
+        monitor_state = state[MONITOR_FIELD]
+        return self.monitors.state_after(monitor_state, _ROUND_EVENTS) == monitor_state
+
+    def _may_change_something(self, device: int, local: int, shared: int) -> bool:
+        """Return whether a device in a local state can have any effect in the coming round."""
+        local_states = self.local_states[device]
+        if local_states.has_turn(local, is_listener_phase=False):
+            turns = local_states.transitions(local, shared)
+            return any(turn.has_effect(local, shared) for turn in turns)
+        # A listener's turn always has an effect, because it takes a message.
+        return local_states.has_turn(local, is_listener_phase=True)
 
 
 class _RoundTable(TransitionTable):
-    """Transition table of a synchronous network, where one device at a time has its turn."""
+    """Offers a `RoundBasedSystem` as a table of packed states, without caching anything."""
 
     def __init__(self, system: RoundBasedSystem) -> None:
         super().__init__(system.table.layout, system.compute_entry)
         self._system = system
-        self.monitor_shift += FIELD_BITS
+        self.monitor_shift += FIELD_BITS  # the slot comes before the monitors
 
     def successors(self, state: int) -> list[int]:
-        """Return the states that the next turn may lead to."""
-        found, self.was_quiescent = self._system.expand(self._system.unpack(state))
-        return [*map(pack_state, found)]
+        """Return the states that the next turn may lead to, and set `was_quiescent`."""
+        successors, self.was_quiescent = self._system.expand(self._system.unpack(state))
+        return list(map(pack_state, successors))

@@ -1,10 +1,8 @@
-"""Violations of liveness: deadlocks, states without a way to completion, and livelocks.
+"""Decides which property a global state violates, and describes the violation.
 
-A livelock is a cycle in which no device makes progress (enters, leaves, ends, decides), and which a
-fair schedule can repeat for ever: a device that can move again and again does so, and a message
-that can be received again and again is received. That is strong fairness ([Lynch] 8.3). The cycles
-are found as in Emerson and Lei, "Modalities for model checking", 1987: from a strongly connected
-component, the states that make it unfair are removed, and the rest is examined again.
+The monitors check events as they happen, so most violations can simply be read from their state.
+A deadlock, a failure to terminate and the properties of a finished run show only in a *quiescent*
+state, where nothing but faults can happen any more. ``can_finish`` needs the whole state graph.
 """
 
 from __future__ import annotations
@@ -13,197 +11,277 @@ from collections.abc import Collection
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
+from emulators.base.phrases import devices, wait_or_waits
 from emulators.Device import Device, serves
 from emulators.explore.device.process_automaton import ABSENT, AutomatonState
-from emulators.explore.search.global_states import TransitionSystem
+from emulators.explore.search.global_states import MONITOR_FIELD, TransitionSystem
 from emulators.explore.search.graphs import nodes_not_reaching
 from emulators.explore.search_options import CAN_FINISH, GRAPH_CHECKS, QUIESCENT_CHECKS
 from emulators.explore.transition import GlobalState, Transition
 from emulators.properties import subjects
-from emulators.properties.describe_violations import devices, wait_or_waits
 from emulators.properties.violation import Violation
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
 
+_FinalPaths = dict[int, Transition]
+"""For some devices, a path of internal steps to a state in which the device remains forever."""
+
 
 class StateChecker:
-    """Decides which property a global state violates, and describes the violation.
-
-    `completed_runs` counts the ends of runs. `doubt` says in words why a state could not be judged.
-    """
+    """Checks the states of a transition system. Call it with a state to get a violated property."""
 
     def __init__(self, system: TransitionSystem, quiescent_checks: Collection[str]) -> None:
         self.system = system
-        self._checks = [name for name in QUIESCENT_CHECKS if name in quiescent_checks]
-        self.completed_runs, self.doubt = 0, ""
+        self._quiescent_checks = [name for name in QUIESCENT_CHECKS if name in quiescent_checks]
+        self.completed_runs = 0
+        """How often a state was checked that is certainly the end of a run."""
+        self.doubt = ""
+        """Why some state could not be checked, as a sentence for the user; or ""."""
 
     def __call__(self, state: GlobalState, quiescent: bool) -> str:
-        """Return the name of the property that a state violates, or an empty text."""
-        system = self.system
-        if state[-2] in system.monitors.violations:
-            return system.monitors.violations[state[-2]].property
-        if not quiescent:
-            return ""
-        ways = self._last_transitions(state)
-        counting = [
-            one.index for one in system.local_states if state[one.index] in one.truncated_states
-        ]
-        self.completed_runs += not counting
-        name = next((name for name in self._checks if self._stuck(name, state)), "")
-        if not name and (violation := self._final_violation(state, ways)):
-            name = violation.property
-        if name and counting:
-            system.program.abstraction.require(follows_counting_loops=True)
-            # As in a run, a long silence while a worker waits to enter is a deadlock.
-            last = tuple(one.target for one in (ways | self._stuck(name, state)).values())
-            if name != "deadlock" or not any(one.has_work for one in self.device_states(last)):
-                self._cannot_tell(name, counting)
-                return ""
-        return name
+        """Return the name of a property that the state violates, or "" if there is none."""
+        violation = self.system.monitors.violations.get(state[MONITOR_FIELD])
+        if violation is not None:
+            return violation.property
+        return self._check_quiescent_state(state) if quiescent else ""
 
-    def _cannot_tell(self, name: str, counting: list[int]) -> None:
-        found = "there is a deadlock" if name == "deadlock" else f"{name} is violated"
-        self.doubt = self.doubt or (
-            f"the search could not follow a loop of {devices(counting)} to its end; if it never "
-            f"ends, {found}. Make the loop count to a smaller number, or not count at all"
+    def _check_quiescent_state(self, state: GlobalState) -> str:
+        """Return the name of a property that is violated if the run ends in this state, or ""."""
+        final_paths = self._final_paths(state)
+        # A device in the middle of a long count only seems to be quiescent: it may act at its end.
+        counting_devices = [
+            device
+            for device, local_states in enumerate(self.system.local_states)
+            if state[device] in local_states.truncated_states
+        ]
+        if not counting_devices:
+            self.completed_runs += 1
+        name = self._property_violated_at_end(state, final_paths)
+        if not name or not counting_devices:
+            return name
+        self.system.program.abstraction.require(follows_counting_loops=True)
+        # As in an ordinary run, a long silence while a worker waits to enter is a deadlock.
+        if name == "deadlock" and self._has_waiting_worker(state, final_paths):
+            return name
+        self._note_endless_count(name, counting_devices)
+        return ""
+
+    def _property_violated_at_end(self, state: GlobalState, final_paths: _FinalPaths) -> str:
+        """Return the name of the first property that a finished run violates, or ""."""
+        for name in self._quiescent_checks:
+            if self._stuck_devices(name, state):
+                return name
+        violation = self._violation_at_end(state, final_paths)
+        return "" if violation is None else violation.property
+
+    def _has_waiting_worker(self, state: GlobalState, final_paths: _FinalPaths) -> bool:
+        """Return whether a device still has work at the end of a deadlock."""
+        paths = final_paths | self._stuck_devices("deadlock", state)
+        return any(
+            self.system.local_states[device].device_state(path.target).has_work
+            for device, path in paths.items()
+        )
+
+    def _note_endless_count(self, name: str, counting_devices: list[int]) -> None:
+        """Record as the first `doubt` that a violation depends on a loop whose end is unknown."""
+        if self.doubt:
+            return
+        outcome = "there is a deadlock" if name == "deadlock" else f"{name} is violated"
+        self.doubt = (
+            f"the search could not follow a loop of {devices(counting_devices)} to its end; if it "
+            f"never ends, {outcome}. Make the loop count to a smaller number, or not count at all"
         )
 
     def device_states(self, state: GlobalState) -> list[AutomatonState]:
         """Return the state of each device in a global state."""
-        return [one.device_state(state[one.index]) for one in self.system.local_states]
+        return [
+            local_states.device_state(state[device])
+            for device, local_states in enumerate(self.system.local_states)
+        ]
 
-    def _last_transitions(self, state: GlobalState) -> dict[int, Transition]:
-        """Return for each device a path to where it remains when nothing else can happen."""
-        every = enumerate(self.system.local_states)
-        return {device: one.paths_to_quiescence(state[device])[-1] for device, one in every}
+    def _final_paths(self, state: GlobalState) -> _FinalPaths:
+        """Return, for every device, one internal path to where it remains in a quiescent state."""
+        return {
+            device: local_states.paths_to_quiescence(state[device])[-1]
+            for device, local_states in enumerate(self.system.local_states)
+        }
 
     @property
     def _is_silent(self) -> bool:
-        """Whether no device has sent a message so far, in any schedule."""
+        """Whether there are several devices, and none has sent a message in any schedule so far."""
         return self.system.devices > 1 and not self.system.message_table.envelopes
 
     @property
     def has_workers(self) -> bool:
-        """Whether any device has had work for a critical section, in any schedule."""
-        return any(one.is_worker for one in self.system.automata)
+        """Whether any device has had work for a critical section, in any schedule so far."""
+        return any(automaton.is_worker for automaton in self.system.automata)
 
-    def _stuck(self, name: str, state: GlobalState) -> dict[int, Transition]:
-        """Return the devices that violate ``deadlock`` or ``termination``, with their last paths.
+    def _stuck_devices(self, name: str, state: GlobalState) -> _FinalPaths:
+        """Return the devices that violate the check `name`, ``deadlock`` or ``termination``.
 
-        A device that looks for messages again and again may be a server, and so is in no deadlock,
-        unless no message was sent at all.
+        A device that keeps polling for messages may be acting as a server. So it does not count
+        as deadlocked, unless no message was sent at all. Declared servers are never stuck.
         """
-        found: dict[int, Transition] = {}
         must_end = name == "termination" or self._is_silent
-        for device, states in enumerate(self.system.local_states):
-            is_server = self.system.automata[device].is_server
-            for one in () if is_server else states.paths_to_quiescence(state[device]):
-                last = states.device_state(one.target)
-                if (must_end and not last.has_ended) or (name == "deadlock" and last.is_waiting):
-                    found.setdefault(device, one)
-        return found
+        stuck: _FinalPaths = {}
+        for device, local_states in enumerate(self.system.local_states):
+            if self.system.automata[device].is_server:
+                continue
+            for path in local_states.paths_to_quiescence(state[device]):
+                final_state = local_states.device_state(path.target)
+                fails_to_end = must_end and not final_state.has_ended
+                if fails_to_end or (name == "deadlock" and final_state.is_waiting):
+                    stuck[device] = path
+                    break
+        return stuck
 
-    def _final_violation(self, state: GlobalState, ways: dict[int, Transition]) -> Violation | None:
-        """Return the violation of a property that is checked at the end of a run, or None."""
-        if not self.system.monitors.has_end_checks:
+    def _violation_at_end(self, state: GlobalState, final_paths: _FinalPaths) -> Violation | None:
+        """Call the `end` methods of the properties, and return the violation they find, or None."""
+        monitors = self.system.monitors
+        if not monitors.has_end_checks:
             return None
-        return self.system.monitors.violation_at_end(state[-2], _FinalRun(self.system, ways))
+        return monitors.violation_at_end(state[MONITOR_FIELD], _FinalRun(self.system, final_paths))
 
-    def _wanting_to_work(self, state: GlobalState) -> list[int]:
-        """Return the devices that have work to do now, or may still get some."""
-        return [
-            automaton.index
-            for automaton, one in zip(self.system.automata, self.device_states(state), strict=True)
-            if not one.has_ended and (one.has_work or one.work_count < automaton.max_work_count)
-        ]
+    # -- can_finish
 
-    def _is_complete(self, state: GlobalState) -> bool:
-        """Return whether all work is done; without any work, whether all devices have ended."""
+    def _unfinished_workers(self, state: GlobalState) -> list[int]:
+        """Return the running devices that have work to do now, or may still get some."""
+        workers = []
+        for device, device_state in enumerate(self.device_states(state)):
+            may_get_work = device_state.work_count < self.system.automata[device].max_work_count
+            if not device_state.has_ended and (device_state.has_work or may_get_work):
+                workers.append(device)
+        return workers
+
+    def _is_finished(self, state: GlobalState) -> bool:
+        """Return whether all work is done or, without workers, all devices have terminated."""
         if self.has_workers:
-            return not self._wanting_to_work(state)
-        return not self.system.expand(state)[0] and not self._stuck("termination", state)
+            return not self._unfinished_workers(state)
+        successors, _ = self.system.expand(state)
+        return not successors and not self._stuck_devices("termination", state)
 
     def first_state_unable_to_finish(self, states: Collection[int]) -> int | None:
-        """Return the first of all states that violates ``can_finish``, or None."""
+        """Return the first state from which no finished state can be reached, or None.
+
+        `states` are all reachable states, packed.
+        """
         system = self.system
-        complete = [one for one in states if self._is_complete(system.unpack(one))]
-        stuck = nodes_not_reaching(complete, states, system.table.successors)
-        if stuck and (
-            counting := [one.index for one in system.local_states if one.truncated_states]
-        ):
-            system.program.abstraction.require(follows_counting_loops=True)
-            self._cannot_tell(CAN_FINISH, counting)
+        finished = [state for state in states if self._is_finished(system.unpack(state))]
+        unable_to_finish = nodes_not_reaching(finished, states, system.table.successors)
+        if not unable_to_finish:
             return None
-        return stuck[0] if stuck else None
+        counting_devices = [
+            device
+            for device, local_states in enumerate(system.local_states)
+            if local_states.truncated_states
+        ]
+        if counting_devices:
+            system.program.abstraction.require(follows_counting_loops=True)
+            self._note_endless_count(CAN_FINISH, counting_devices)
+            return None
+        return unable_to_finish[0]
+
+    # -- describing a violation
 
     def build_violation(
         self, name: str, state: GlobalState
     ) -> tuple[Violation | None, list[Transition]]:
-        """Return the violation in a state, and the internal transitions that complete its run.
+        """Return how a state violates property `name`, and the internal paths that end its run.
 
-        It is None for a property of events, which the run itself describes better.
+        The violation is None if a monitor has found it, because the replay describes it better.
         """
         if name == CAN_FINISH:
-            busy = self._wanting_to_work(state)
-            pairs = zip(self.system.automata, self.device_states(state), strict=True)
-            lasting = [own.index for own, last in pairs if not (last.has_ended or own.is_server)]
-            what = "enter the critical section" if busy else "terminate"
-            reason = f"{devices(busy or lasting)} can never {what}, whatever happens"
-            about = tuple(map(subjects.device, busy or lasting))
-            return Violation(name, GRAPH_CHECKS[name], reason, about=about), []
-        if state[-2] in self.system.monitors.violations:
+            return self._describe_inability_to_finish(state), []
+        if state[MONITOR_FIELD] in self.system.monitors.violations:
             return None, []
-        ways = self._last_transitions(state)
-        if name not in self._checks:
-            return self._final_violation(state, ways), [*ways.values()]
-        guilty = self._stuck(name, state)
+        final_paths = self._final_paths(state)
+        if name not in self._quiescent_checks:
+            return self._violation_at_end(state, final_paths), list(final_paths.values())
+        stuck = self._stuck_devices(name, state)
+        final_paths.update(stuck)
+        return self._describe_stuck_devices(name, list(stuck)), list(final_paths.values())
+
+    def _describe_inability_to_finish(self, state: GlobalState) -> Violation:
+        """Return the violation of ``can_finish``, naming the devices that cannot finish."""
+        culprits = self._unfinished_workers(state)
+        goal = "enter the critical section"
+        if not culprits:
+            culprits = [
+                device
+                for device, device_state in enumerate(self.device_states(state))
+                if not device_state.has_ended and not self.system.automata[device].is_server
+            ]
+            goal = "terminate"
+        reason = f"{devices(culprits)} can never {goal}, whatever happens"
+        about = tuple(subjects.device(device) for device in culprits)
+        return Violation(CAN_FINISH, GRAPH_CHECKS[CAN_FINISH], reason, about=about)
+
+    def _describe_stuck_devices(self, name: str, stuck: list[int]) -> Violation:
+        """Return the violation of ``deadlock`` or ``termination`` by the `stuck` devices."""
+        about = []
         if name == "deadlock":
-            whom = "each other" if len(guilty) > 1 else "a message that never comes"
-            reason = f"{devices(guilty)} {wait_or_waits(guilty)} for {whom}"
+            awaited = "each other" if len(stuck) > 1 else "a message that never comes"
+            reason = f"{devices(stuck)} {wait_or_waits(stuck)} for {awaited}"
         else:
-            ends = "ends" if len(guilty) == 1 else "end"
-            reason = f"{devices(guilty)} never {ends}, and nothing more can happen"
-        hint = "find the device that should have sent or released what the others are waiting for"
+            verb = "ends" if len(stuck) == 1 else "end"
+            reason = f"{devices(stuck)} never {verb}, and nothing more can happen"
+            about = [subjects.device(device) for device in stuck]
         if self._is_silent:
             reason += ": no message was sent at all"
-            hint = "did you forget self.medium.send(...)?"
-        if open_parts := self.system.program.reached_todos:
-            hint = f"write what is not implemented yet: {next(iter(open_parts))}"
-        hint = (
-            hint_for_swallowed_error(one.inspect(0).device for one in self.system.automata) or hint
-        )
-        about = () if name == "deadlock" else tuple(map(subjects.device, guilty))
-        violation = Violation(name, QUIESCENT_CHECKS[name], reason, (), hint, about=about)
-        return violation, [*(ways | guilty).values()]
+        hint = self._hint_for_stuck_devices()
+        return Violation(name, QUIESCENT_CHECKS[name], reason, hint=hint, about=tuple(about))
+
+    def _hint_for_stuck_devices(self) -> str:
+        """Return the most specific advice on why devices may be stuck."""
+        sample_devices = (automaton.inspect(0).device for automaton in self.system.automata)
+        if hint := hint_for_swallowed_error(sample_devices):
+            return hint
+        if todos := self.system.program.reached_todos:
+            return f"write what is not implemented yet: {next(iter(todos))}"
+        if self._is_silent:
+            return "did you forget self.medium.send(...)?"
+        return "find the device that should have sent or released what the others are waiting for"
 
 
-_LATE = 10**15
-"""Time of the end of a run, in ticks: later than any timeout."""
-_OF_END = ("devices", "ids", "standing", "deadlocked")
+_END_TIME = 10**15
+"""The time at the end of a run, in ticks. It is later than any timeout."""
+_ADVERTISED_MEMBERS = ("devices", "ids", "standing", "deadlocked")
+"""The members of `_FinalRun` that are suggested to a property that asks for a missing one."""
 
 
 class _FinalRun:
-    """Stands for a finished simulation, for properties that are checked at the end of a run."""
+    """Stands in for a finished simulation, as the `RunView` that `Property.end` receives."""
 
-    def __init__(self, system: TransitionSystem, ways: dict[int, Transition]) -> None:
-        states = {at: system.local_states[at].contents[one.target][0] for at, one in ways.items()}
-        alive = [system.automata[at].inspect(one) for at, one in states.items() if one != ABSENT]
-        self.devices: list[Device] = [one.device for one in alive if one.device is not None]
+    def __init__(self, system: TransitionSystem, final_paths: _FinalPaths) -> None:
+        survivors = []  # the devices that have not crashed
+        self.deadlocked = False
+        for index, path in final_paths.items():
+            automaton = system.automata[index]
+            state, _ = system.local_states[index].contents[path.target]
+            if state != ABSENT:
+                survivors.append(automaton.inspect(state))
+            if automaton.states[state].is_waiting and not automaton.is_server:
+                self.deadlocked = True
+
+        self.devices: list[Device] = [
+            isolated.device for isolated in survivors if isolated.device is not None
+        ]
         self.ids = list(range(system.devices))
-        waiting = (device for device in alive if device.requests and not serves(device.device))
-        self.standing = {device.index: device.source_line for device in waiting}
-        self.deadlocked = any(
-            automaton.states[states[automaton.index]].is_waiting and not automaton.is_server
-            for automaton in system.automata
-        )
+        self.standing = {
+            isolated.index: isolated.source_line
+            for isolated in survivors
+            if isolated.requests and not serves(isolated.device)
+        }
         self.standstill = False
-        self.time, self.stopped_by = _LATE, ""
-        self.scheduler = SimpleNamespace(now=_LATE)
+        self.time = _END_TIME
+        self.stopped_by = ""
+        self.scheduler = SimpleNamespace(now=_END_TIME)
         self.failures: list[Any] = []
         self.closed = True
 
     def __getattr__(self, name: str) -> NoReturn:
-        raise AttributeError(f"in a search the run has no {name}; it has {', '.join(_OF_END)}")
+        available = ", ".join(_ADVERTISED_MEMBERS)
+        raise AttributeError(f"in a search the run has no {name}; it has {available}")
 
     def in_transit(self) -> list[Any]:
-        """Return the messages in transit: always none at the end of a run."""
+        """Return the messages in transit, of which there are none at the end of a run."""
         return []

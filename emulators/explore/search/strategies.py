@@ -1,20 +1,25 @@
 """Search strategies: the orders in which the global states of a program are visited.
 
-bfs      breadth first: the first violation found has a shortest schedule; complete
-dfs      depth first: reaches deep states soon; complete within its depth
-random   random walks from the beginning: often find a mistake at once, and prove nothing
-pct      random walks by priorities that change a few times: Burckhardt, Kothari, Musuvathi and
-         Nagarakatte, "A randomized scheduler with probabilistic guarantees of finding bugs",
-         ASPLOS 2010: each walk finds a bug of depth d among n devices and k moves with a
-         probability of at least 1 / (n k^(d-1))
+``bfs``
+    Breadth first. It is complete, and the first violation that it finds has a shortest schedule.
+``dfs``
+    Depth first. It reaches deep states early, and is complete up to its depth limit.
+``random``
+    Random walks from the start. They often find a bug at once, but prove nothing.
+``pct``
+    Random walks by priorities that change a few times. Each walk finds a bug of depth d among n
+    devices and k moves with a probability of at least 1 / (n k^(d-1)). See Burckhardt, Kothari,
+    Musuvathi and Nagarakatte, "A randomized scheduler with probabilistic guarantees of finding
+    bugs", ASPLOS 2010.
 """
 
 from __future__ import annotations
 
 import random
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field
+from math import inf
 
 from emulators.explore import budget
 from emulators.explore.search.state_checker import StateChecker
@@ -25,56 +30,63 @@ from emulators.explore.transition import GlobalState, SearchStopped
 from emulators.simulation.memory import is_memory_low
 
 ProgressCallback = Callable[[int, int, int], object]
-"""Receives now and then the number of states, the depth and the size of the frontier."""
+"""Is called now and then with the number of states, the depth and the size of the frontier."""
+
+NO_PARENT = -1
+"""The parent of an initial state, among packed states."""
+MAX_OPAQUE_STATES = 100_000
+"""The limit on device states that cannot be inspected, of which there may be endlessly many. If
+there are any, the global states are limited to ten times this number."""
+
+# The limits of a search are checked after this many states or seconds, whichever comes first.
+_STATES_BETWEEN_CHECKS = 4096
+_SECONDS_BETWEEN_CHECKS = 0.2
+_CALLS_BETWEEN_CLOCK_READS = 16
+
+_DEFAULT_MAX_WALK_LENGTH = 2000
+_MAX_COUNTED_WALK_STATES = 2_000_000
+"""Random walks remember their states only to count them, and stop doing so at this number."""
 
 
 @dataclass
 class SearchResult:
-    """Result of a search. `path` leads from an initial state to one that violates `violated_property`.
-
-    `stop_reason` says why the search stopped before it had visited all states. `depth` is the longest
-    shortest path (bfs), the deepest stack (dfs) or the longest walk. `stage` is the last one that
-    was reached.
-    """
+    """What a search has found, and how far it got."""
 
     violated_property: str = ""
     path: list[GlobalState] = field(default_factory=list)
+    """The states from an initial state to the violation."""
     stop_reason: str = ""
+    """Why the search stopped before it had visited all states, or ""."""
     states: int = 0
     transitions: int = 0
     depth: int = 0
+    """The longest shortest path (bfs), the deepest stack (dfs) or the longest walk."""
     walks: int = 0
     stage: int = 0
-
-
-_STATES_BETWEEN, _CALLS_BETWEEN, _SECONDS_BETWEEN = 4096, 16, 0.2
-"""States or seconds between two checks of limits, and calls between two readings of the clock."""
-MAX_OPAQUE_STATES = 100_000
-"""Device states that cannot be compared, of which there may be new ones without end. Of all global
-states there may be ten times as many.
-"""
+    """How many of the ``--stage`` conditions were reached."""
 
 
 class SearchStrategy:
-    """Base class of all search strategies: checks limits and collects the result."""
+    """Base class of the search strategies, which enforces the limits and collects the result."""
 
     symmetry: SymmetryReduction | None = None
 
     def __init__(
         self, judge: StateChecker, options: SearchOptions, progress: ProgressCallback
     ) -> None:
-        self.system, self.checker, self.options = judge.system, judge, options
+        self.checker = judge
+        self.system = judge.system
+        self.options = options
         self.result = SearchResult()
-        self._progress = progress
-        self._end = budget.deadline(options.seconds)
-        self._next_states = self._states_of_next_check(0)
-        self._next_time = time.monotonic() + _SECONDS_BETWEEN
-        self._calls = 0
+        self._report_progress = progress
+        self._deadline = budget.deadline(options.seconds)
+        self._check_calls = 0
+        self._schedule_next_check(0)
 
     def run(self) -> SearchResult:
-        """Run the search to its end, the first violation or a limit, and return the result."""
-        for one in self.system.automata:
-            one.deadline = self._end
+        """Search until the end, the first violation or a limit, and return the result."""
+        for automaton in self.system.automata:
+            automaton.deadline = self._deadline
         try:
             self.search()
         except SearchStopped as stopped:
@@ -83,8 +95,9 @@ class SearchStrategy:
             self.result.stop_reason = "interrupted"
         except MemoryError:
             self.result.stop_reason = "memory"
-        for one in self.system.automata:  # a counterexample is shortened afterwards
-            one.deadline = float("inf")
+        # The automata are still needed after the deadline, to shrink a counterexample.
+        for automaton in self.system.automata:
+            automaton.deadline = inf
         return self.result
 
     def search(self) -> None:
@@ -92,233 +105,285 @@ class SearchStrategy:
         raise NotImplementedError
 
     def violates(self, state: GlobalState, quiescent: bool) -> bool:
-        """Return whether a state violates a property, and write its name into the result."""
+        """Return whether a state violates a property, and store that property in the result."""
         self.result.violated_property = self.checker(state, quiescent)
         return bool(self.result.violated_property)
 
-    def _states_of_next_check(self, states: int) -> int:
-        """Return the number of states at which `check_limits` has to look at the limits again."""
-        later = states + _STATES_BETWEEN
-        return min(later, max(states + 1, self.options.states or later))
-
     def check_limits(self, steps: int, frontier: int, at_once: bool = False) -> None:
-        """Raise `SearchStopped` if a limit is reached; look only now and then, or `at_once`."""
-        self._calls += 1
-        due = at_once or steps >= self._next_states
-        if not due and (self._calls % _CALLS_BETWEEN or time.monotonic() < self._next_time):
-            return
-        self._next_states = self._states_of_next_check(steps)
-        self._next_time = time.monotonic() + _SECONDS_BETWEEN
-        limits, states = self.options, self.result.states
-        self._progress(states, self.result.depth, frontier)
-        if time.monotonic() > self._end:
+        """Now and then, or `at_once`, report progress and raise `SearchStopped` at a limit.
+
+        `steps` counts the work so far, such as the visited states, and decides when a check is
+        due. `frontier` is only passed on to the progress callback.
+        """
+        # This is the hot path, so even the clock is read only in some of the calls.
+        self._check_calls += 1
+        if not at_once and steps < self._next_check_steps:
+            if self._check_calls % _CALLS_BETWEEN_CLOCK_READS != 0:
+                return
+            if time.monotonic() < self._next_check_time:
+                return
+        self._schedule_next_check(steps)
+        self._report_progress(self.result.states, self.result.depth, frontier)
+        self._raise_if_limit_reached()
+
+    def _schedule_next_check(self, steps: int) -> None:
+        """Set the number of steps and the time at which `check_limits` next does its work."""
+        next_steps = steps + _STATES_BETWEEN_CHECKS
+        if self.options.states:
+            # Check exactly at the limit on states, and at every step beyond it.
+            next_steps = min(next_steps, max(steps + 1, self.options.states))
+        self._next_check_steps = next_steps
+        self._next_check_time = time.monotonic() + _SECONDS_BETWEEN_CHECKS
+
+    def _raise_if_limit_reached(self) -> None:
+        """Raise `SearchStopped` if the search has run out of time, states or memory."""
+        states = self.result.states
+        if time.monotonic() > self._deadline:
             raise SearchStopped("time")
-        if limits.states is not None and states >= limits.states:
+        if self.options.states is not None and states >= self.options.states:
             raise SearchStopped("states")
-        histories = sum(one.opaque_state_count for one in self.system.automata)
-        is_opaque = any(one.opaque_reason for one in self.system.automata)
-        if histories > MAX_OPAQUE_STATES or (is_opaque and states > 10 * MAX_OPAQUE_STATES):
+        automata = self.system.automata
+        opaque_states = sum(automaton.opaque_state_count for automaton in automata)
+        is_opaque = any(automaton.opaque_reason for automaton in automata)
+        if opaque_states > MAX_OPAQUE_STATES or (is_opaque and states > 10 * MAX_OPAQUE_STATES):
             raise SearchStopped("history")
         if is_memory_low():
             raise SearchStopped("memory")
 
+    def _raise_if_at_max_depth(self) -> None:
+        """Raise `SearchStopped` if a breadth-first search may not begin another level."""
+        if self.options.depth is not None and self.result.depth >= self.options.depth:
+            raise SearchStopped("depth")
+
 
 class BreadthFirst(SearchStrategy):
-    """Breadth-first search, on states as integers.
+    """Breadth-first search on packed states.
 
-    With symmetric devices, one state is visited for all that differ only in their order.
+    With symmetric devices, it visits one representative of all states that differ only in the
+    order of those devices.
     """
 
+    parents: dict[int, int]
+    """Every state that was reached, with the state from which it was reached first."""
+
     def search(self) -> None:
-        """Visit all states, those at one distance before those at the next."""
+        """Visit all states level by level, and store the path to the first violation."""
         if self.options.symmetric and self.system.program.abstraction.symmetric:
             self.symmetry = SymmetryReduction(self.system, self.options.symmetric)
-        self.parents: dict[int, int] = {}
-        frontier: list[int] = []
-        for state in self.system.initial_states():
-            number = pack_state(state)
-            self.parents[number] = -1
-            frontier.append(number)
-            if self.violates(state, False):
-                return self._keep_path(number)
-        frontier = self._without_pruned(frontier)
-        while frontier:
-            if self.options.depth is not None and self.result.depth >= self.options.depth:
-                raise SearchStopped("depth")
-            found, frontier = self._next_level(frontier)
-            if found is not None:
-                return self._keep_path(found)
-            self.result.depth += bool(frontier)
-            frontier = self._without_pruned(frontier)
-        if CAN_FINISH in self.options.checks:
-            stuck = self.checker.first_state_unable_to_finish(self.parents)
-            if stuck is not None:
+        self.parents = {}
+        violating_state = self._visit_reachable_states()
+        if violating_state is None and CAN_FINISH in self.options.checks:
+            violating_state = self.checker.first_state_unable_to_finish(self.parents)
+            if violating_state is not None:
                 self.result.violated_property = CAN_FINISH
-                self._keep_path(stuck)
+        if violating_state is not None:
+            self._store_path_to(violating_state)
+
+    def _visit_reachable_states(self) -> int | None:
+        """Fill `parents`, up to the first state that violates a property. Return it, or None."""
+        frontier = []
+        for state in self.system.initial_states():
+            packed = pack_state(state)
+            self.parents[packed] = NO_PARENT
+            frontier.append(packed)
+            if self.violates(state, quiescent=False):
+                return packed
+        frontier = self._narrow_frontier(frontier)
+        while frontier:
+            self._raise_if_at_max_depth()
+            violating_state, frontier = self._expand_level(frontier)
+            if violating_state is not None:
+                return violating_state
+            if frontier:
+                self.result.depth += 1
+            frontier = self._narrow_frontier(frontier)
         return None
 
-    def _without_pruned(self, frontier: list[int]) -> list[int]:
-        """Return the frontier without pruned states and without those behind a new stage."""
-        shift, monitors = self.system.table.monitor_shift, self.system.monitors
+    def _narrow_frontier(self, frontier: list[int]) -> list[int]:
+        """Apply ``--prune`` and ``--stage`` to a level of the search.
+
+        Pruned states are dropped. If some states have reached a new stage, only those are kept.
+        """
+        monitors = self.system.monitors
+        shift = self.system.table.monitor_shift
         if monitors.pruned:
-            frontier = [one for one in frontier if one >> shift & FIELD_MASK not in monitors.pruned]
+            frontier = [
+                state for state in frontier if (state >> shift) & FIELD_MASK not in monitors.pruned
+            ]
         if not any(monitors.stages):
             return frontier
-        reached = [monitors.stages[one >> shift & FIELD_MASK] for one in frontier]
-        highest = max(reached, default=self.result.stage)
-        if highest > self.result.stage:
-            self.result.stage = highest
-            frontier = [one for one, at in zip(frontier, reached, strict=True) if at == highest]
-        return frontier
+        stages = [monitors.stages[(state >> shift) & FIELD_MASK] for state in frontier]
+        highest = max(stages, default=self.result.stage)
+        if highest <= self.result.stage:
+            return frontier
+        self.result.stage = highest
+        return [state for state, stage in zip(frontier, stages, strict=True) if stage == highest]
 
-    def _next_level(self, frontier: list[int]) -> tuple[int | None, list[int]]:
-        """Return the first state with a violation or None, and the states of the next level."""
-        parents, result, table = self.parents, self.result, self.system.table
-        shift, violating = table.monitor_shift, self.system.monitors.violations
-        representative = self.symmetry and self.symmetry.representative
-        following: list[int] = []
+    def _expand_level(self, frontier: list[int]) -> tuple[int | None, list[int]]:
+        """Return the first state with a violation, or None, and the states of the next level."""
+        # This is the hot path, so attributes are looked up once.
+        parents = self.parents
+        result = self.result
+        table = self.system.table
+        symmetry = self.symmetry
+        monitor_shift = table.monitor_shift
+        violations = self.system.monitors.violations  # by monitor state; grows during the loop
+
+        next_frontier: list[int] = []
         for state in frontier:
             successors = table.successors(state)
-            if table.was_quiescent and self.violates(self.system.unpack(state), True):
-                return state, following
+            if table.was_quiescent and self.violates(self.system.unpack(state), quiescent=True):
+                return state, next_frontier
             result.transitions += len(successors)
-            for new in successors:
-                if new not in parents:
-                    if representative and (new := representative(new)) in parents:
+            for successor in successors:
+                if successor in parents:
+                    continue
+                if symmetry is not None:
+                    successor = symmetry.representative(successor)  # noqa: PLW2901
+                    if successor in parents:
                         continue
-                    parents[new] = state
-                    following.append(new)
-                    if violating and new >> shift & FIELD_MASK in violating:
-                        self.violates(self.system.unpack(new), False)
-                        return new, following
+                parents[successor] = state
+                next_frontier.append(successor)
+                if violations and (successor >> monitor_shift) & FIELD_MASK in violations:
+                    self.violates(self.system.unpack(successor), quiescent=False)  # stores the name
+                    return successor, next_frontier
             result.states = len(parents)
-            self.check_limits(result.states, len(following))
-        return None, following
+            self.check_limits(result.states, len(next_frontier))
+        return None, next_frontier
 
-    def _keep_path(self, number: int) -> None:
-        """Write the path to a state into the result of the search."""
+    def _store_path_to(self, state: int) -> None:
+        """Store the path from an initial state to a packed state in the result."""
         self.result.states = len(self.parents)
         path: list[GlobalState] = []
-        while number >= 0:
-            path.append(self.system.unpack(number))
-            number = self.parents[number]
+        while state != NO_PARENT:
+            path.append(self.system.unpack(state))
+            state = self.parents[state]
         path.reverse()
-        self.result.path = self.symmetry.concrete_path(path) if self.symmetry else path
+        if self.symmetry is not None:
+            path = self.symmetry.concrete_path(path)
+        self.result.path = path
+
+
+_DepthFirstStack = list[tuple[GlobalState, Iterator[GlobalState]]]
+"""The states of the current path, each with the successors that remain to be tried."""
 
 
 class DepthFirst(SearchStrategy):
-    """Depth-first search.
+    """Depth-first search."""
 
-    `min_depths` has the least depth of each state: within a limit of depth, a state has to be visited
-    again when it is reached on a shorter path.
-    """
+    min_depths: dict[GlobalState, int]
+    """Every state that was visited, with the least depth at which it was."""
 
     def search(self) -> None:
-        """Visit all states, following one path as far as it goes before the next."""
-        self.min_depths: dict[GlobalState, int] = {}
+        """Visit all states, following one path as far as it goes before trying the next."""
+        self.min_depths = {}
         for state in self.system.initial_states():
-            if self._is_new(state, 0) and self._search_from(state):
+            if self._mark_visited(state, depth=0) and self._search_from(state):
                 return
 
-    def _is_new(self, state: GlobalState, depth: int) -> bool:
-        known = self.min_depths.get(state)
-        new = known is None or (self.options.depth is not None and depth < known)
-        if new:
-            self.min_depths[state] = depth
-            self.result.states = len(self.min_depths)
-        return new
+    def _mark_visited(self, state: GlobalState, depth: int) -> bool:
+        """Record that a state was reached at some depth, and return whether to expand it.
+
+        Under a depth limit, a state must be expanded again if a shorter path reaches it, because
+        more of what follows it is then within the limit.
+        """
+        previous_depth = self.min_depths.get(state)
+        if previous_depth is not None and (self.options.depth is None or depth >= previous_depth):
+            return False
+        self.min_depths[state] = depth
+        self.result.states = len(self.min_depths)
+        return True
 
     def _search_from(self, initial: GlobalState) -> bool:
-        """Search depth-first from an initial state; return whether a property is violated."""
-        stack: list[tuple[GlobalState, Iterator[GlobalState]]] = []
-        if self._push(stack, initial):
+        """Search depth first from an initial state, and return whether a property is violated."""
+        stack: _DepthFirstStack = []
+        if self._push_and_check(stack, initial):
             return True
         while stack:
-            new = next(stack[-1][1], None)
-            if new is None:
+            _, untried = stack[-1]
+            successor = next(untried, None)
+            if successor is None:
                 stack.pop()
                 continue
             self.result.transitions += 1
-            if self._is_new(new, len(stack)):
-                self.result.depth = max(self.result.depth, len(stack))
-                if self._push(stack, new):
-                    return True
-                if self.options.depth is not None and len(stack) > self.options.depth:
-                    self.result.stop_reason = "depth"
-                    stack.pop()
-                self.check_limits(len(self.min_depths), len(stack))
+            if not self._mark_visited(successor, depth=len(stack)):
+                continue
+            self.result.depth = max(self.result.depth, len(stack))
+            if self._push_and_check(stack, successor):
+                return True
+            if self.options.depth is not None and len(stack) > self.options.depth:
+                self.result.stop_reason = "depth"
+                stack.pop()
+            self.check_limits(len(self.min_depths), len(stack))
         return False
 
-    def _push(
-        self, stack: list[tuple[GlobalState, Iterator[GlobalState]]], state: GlobalState
-    ) -> bool:
-        """Push a state on the stack of the search; return whether it violates a property."""
+    def _push_and_check(self, stack: _DepthFirstStack, state: GlobalState) -> bool:
+        """Push a state. If it violates a property, store the path to it and return True."""
         successors, quiescent = self.system.expand(state)
         stack.append((state, iter(successors)))
         if self.violates(state, quiescent):
-            self.result.path = [one for one, _ in stack]
+            self.result.path = [visited for visited, _ in stack]
             return True
         return False
 
 
-_LONGEST_WALK = 2000
-_MOST_COUNTED = 2_000_000
-"""Different states of random walks that are counted."""
-
-
 class RandomWalks(SearchStrategy):
-    """Random walks from the initial states; each transition is equally likely."""
+    """Random walks from the initial states, in which each transition is equally likely."""
 
     def search(self) -> None:
         """Repeat random walks until a property is violated or a limit is reached."""
         self.rng = random.Random(self.options.config.seed or 0)
         self._seen: set[GlobalState] = set()
-        self._steps = 0
-        initial = list(self.system.initial_states())
+        self._total_steps = 0
+        initial_states = list(self.system.initial_states())
         while True:
             self.result.walks += 1
             self.begin_walk()
-            if self._walk(self.rng.choice(initial)):
+            if self._walk_from(self.rng.choice(initial_states)):
                 return
 
-    def _walk(self, state: GlobalState) -> bool:
-        """Follow one random path from a state; return whether it violates a property."""
+    def _walk_from(self, state: GlobalState) -> bool:
+        """Follow one random path from a state, and return whether it violates a property."""
+        max_length = self.options.depth or _DEFAULT_MAX_WALK_LENGTH
         path = [state]
         while True:
             successors, quiescent = self.system.expand(state)
             if self.violates(state, quiescent):
                 self.result.path = path
                 return True
-            if len(self._seen) < _MOST_COUNTED:
+            if len(self._seen) < _MAX_COUNTED_WALK_STATES:
                 self._seen.add(state)
             self.result.states = len(self._seen)
             self.result.depth = max(self.result.depth, len(path) - 1)
-            self._steps += 1
-            self.check_limits(self._steps, self.result.walks)
-            if not successors or len(path) > (self.options.depth or _LONGEST_WALK):
+            self._total_steps += 1
+            # Walks have no frontier, so their number is reported in its place.
+            self.check_limits(self._total_steps, self.result.walks)
+            if not successors or len(path) > max_length:
                 return False
             state = self.choose_successor(state, successors, len(path))
             self.result.transitions += 1
             path.append(state)
 
     def begin_walk(self) -> None:
-        """Prepare the next walk; subclasses draw their priorities here."""
+        """Prepare the next walk. Subclasses draw their priorities here."""
 
     def choose_successor(
         self, state: GlobalState, successors: list[GlobalState], step: int
     ) -> GlobalState:
-        """Choose one of the successors at random, and return it."""
+        """Return the successor to visit in step number `step` of the walk: here, a random one."""
+        # Not `choice`, which would give other walks for the same seed.
         return successors[int(self.rng.random() * len(successors))]
 
 
 class PriorityWalks(RandomWalks):
-    """Random walks by priorities (pct): the first device that can move does.
+    """Random walks by priorities (PCT): of the devices that can move, the first in order does.
 
-    At a few random steps of a walk, the device with the highest priority gets the lowest one.
+    At a few random steps of each walk, that device is moved to the end of the order instead.
     """
 
     priority_changes = 2
     longest_walk = 20
+    """The length of the longest walk so far, or at first a guess. Changes are spread over it."""
 
     def begin_walk(self) -> None:
         """Draw random priorities for the devices, and the steps at which they change."""
@@ -331,15 +396,17 @@ class PriorityWalks(RandomWalks):
     def choose_successor(
         self, state: GlobalState, successors: list[GlobalState], step: int
     ) -> GlobalState:
-        """Return the successor that the device with the highest priority causes."""
-        by_device: dict[int, list[GlobalState]] = {}
-        for one, after in self.system.edges(state):
-            by_device.setdefault(one.device, []).append(after)
+        """Return a random successor among those of the enabled device with the highest priority."""
+        successors_by_device: dict[int, list[GlobalState]] = {}
+        for transition, successor in self.system.edges(state):
+            successors_by_device.setdefault(transition.device, []).append(successor)
         if step in self.change_points:
-            first = next(device for device in self.priority_order if device in by_device)
-            self.priority_order.remove(first)
-            self.priority_order.append(first)
+            demoted = self._highest_priority(successors_by_device)
+            self.priority_order.remove(demoted)
+            self.priority_order.append(demoted)
         self.longest_walk = max(self.longest_walk, step)
-        return self.rng.choice(
-            by_device[next(device for device in self.priority_order if device in by_device)]
-        )
+        device = self._highest_priority(successors_by_device)
+        return self.rng.choice(successors_by_device[device])
+
+    def _highest_priority(self, enabled_devices: Collection[int]) -> int:
+        return next(device for device in self.priority_order if device in enabled_devices)

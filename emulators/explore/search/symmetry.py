@@ -1,22 +1,26 @@
 """Symmetry reduction: one state stands for all that differ only in the order of symmetric devices.
 
-Ip and Dill, "Better verification through symmetry", Formal Methods in System Design 9, 1996. There,
-types say which values are indices of devices. Python has no such types, so the effect of a
-permutation is found by running the devices: the permuted state of a device is the one in which
-another device arrives by the permuted history. `describe_asymmetry` checks afterwards that this is right for
-every step of the search. If it is not, the devices are not symmetric, and the search has shown
+The idea is from Ip and Dill, "Better verification through symmetry", Formal Methods in System
+Design 9, 1996. There, types say which values are device indices, so a permutation can simply
+rewrite them. Python has no such types, so here the effect of a permutation is found by running the
+devices. If device i reached a state by some history, the permuted state is the one that device
+p(i) reaches by the permuted history. Messages and monitor states are permuted in the same way, by
+repeating the step that first produced them.
+
+That is valid only if the devices really are symmetric, so `describe_asymmetry` checks afterward
+that every step of the search commutes with the permutations. If one does not, the search has shown
 nothing.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from functools import reduce
+from collections.abc import Sequence
 from itertools import pairwise, permutations
 from typing import Any
 
 from emulators.events.model import MESSAGE_KINDS
 from emulators.explore.device.process_automaton import ABSENT, Stimulus
+from emulators.explore.device.program_model import ProgramModel
 from emulators.explore.search.global_states import TransitionSystem
 from emulators.explore.search.local_states import Inbox
 from emulators.explore.search.transition_table import FIELD_BITS, FIELD_MASK, pack_state
@@ -32,221 +36,265 @@ from emulators.simulation.timing.untimed import ANYWHERE
 
 
 class DevicePermutation:
-    """Permutation of devices, applied to states and messages: device i becomes `places[i]`."""
+    """A permutation of the devices, in which device i becomes device ``places[i]``.
+
+    Its methods map states, messages and events to their *images* under the permutation.
+    """
 
     def __init__(self, system: TransitionSystem, places: Sequence[int]) -> None:
-        self.system, self.mapping = system, tuple(places)
-        self._device_states: list[dict[int, int]] = [{ABSENT: ABSENT} for _ in places]
-        self._messages: dict[int, int] = {}
-        self._local_states: list[dict[int, int]] = [{} for _ in places]
-        self._monitors = {0: 0}
+        self.system = system
+        self.mapping = tuple(places)
+        # The images that are known so far. The lists are indexed by the original device.
+        self._device_state_images: list[dict[int, int]] = [{ABSENT: ABSENT} for _ in places]
+        self._local_state_images: list[dict[int, int]] = [{} for _ in places]
+        self._message_images: dict[int, int] = {}
+        self._monitor_images = {0: 0}
 
     def permute_device_state(self, device: int, state: int) -> int:
-        """Return the state of the permuted device that corresponds to a state of this device."""
-        known, automaton = self._device_states[device], self.system.automata[device]
-        todo = []
-        while state not in known:
-            todo.append(state)
-            state = automaton.states[state].origin[0]
-        for after in reversed(todo):
-            known[after] = self.permute_transition(
-                device, automaton.states[after].origin
-            ).device_state
-        return known[todo[0]] if todo else known[state]
+        """Return the image of a state of `device`, which is a state of ``mapping[device]``."""
+        images = self._device_state_images[device]
+        states = self.system.automata[device].states
+        # Go back through the history to a state whose image is known, and then forward again.
+        # Recursion would be simpler, but a history can be too long for it.
+        unmapped = []
+        ancestor = state
+        while ancestor not in images:
+            unmapped.append(ancestor)
+            ancestor, _, _ = states[ancestor].origin
+        for descendant in reversed(unmapped):
+            transition = self.permute_transition(device, states[descendant].origin)
+            images[descendant] = transition.device_state
+        return images[state]
 
     def permute_transition(self, device: int, stimulus: Stimulus) -> Transition:
-        """Return the transition that corresponds to a device's step after permuting the devices."""
+        """Return the transition in which ``mapping[device]`` takes the image of a step."""
         state, step, _ = stimulus
         state = self.permute_device_state(device, state)
         if step.kind == "message":
             step = step._replace(message=self.permute_message(step.message))
         elif step.kind == "batch":
             step = step._replace(message=tuple(map(self.permute_message, step.message)))
-        if state != ABSENT:
+        if state != ABSENT:  # a construction step names no device
             step = step._replace(device=self.mapping[device])
         return self.system.automata[self.mapping[device]].take_step(state, step)
 
     def permute_message(self, message: int) -> int:
-        """Return the message that corresponds to this one after the permutation."""
-        known = self._messages.get(message)
-        if known is None:
-            table = self.system.message_table
-            device, stimulus, place = table.origins[message]
-            before = self.system.automata[device].step_cache[stimulus].outputs[: place + 1]
-            destination = table.destinations[message]
-            number = len(self._messages_to(destination, before)) - 1
-            if destination in range(len(self.mapping)):
-                destination = self.mapping[destination]
-            there = self._messages_to(
-                destination, self.permute_transition(device, stimulus).outputs
-            )
-            known = there[number] if number < len(there) else message
-            self._messages[message] = known
-        return known
+        """Return the number of the message that corresponds to this one."""
+        image = self._message_images.get(message)
+        if image is None:
+            image = self._message_images[message] = self._find_message_image(message)
+        return image
+
+    def _find_message_image(self, message: int) -> int:
+        """Find the image of a message by permuting the step that first sent it.
+
+        If it was that step's n-th message to some device, its image is the permuted step's n-th
+        message to the permuted device.
+        """
+        table = self.system.message_table
+        sender, stimulus, output_index = table.origins[message]
+        destination = table.destinations[message]
+        outputs = self.system.automata[sender].step_cache[stimulus].outputs
+        position = len(self._messages_to(destination, outputs[:output_index]))
+
+        if destination in range(len(self.mapping)):  # it may be undeliverable
+            destination = self.mapping[destination]
+        permuted_outputs = self.permute_transition(sender, stimulus).outputs
+        candidates = self._messages_to(destination, permuted_outputs)
+        if position < len(candidates):
+            return candidates[position]
+        return message  # the devices are not symmetric, which `describe_asymmetry` will report
 
     def _messages_to(self, destination: Any, outputs: Sequence[DeviceOutput]) -> list[int]:
+        """Return the numbers of the messages in `outputs` that are addressed to `destination`."""
         destinations = self.system.message_table.destinations
-        messages = [one.subject for one in outputs if one.kind in MESSAGE_KINDS]
-        return [one for one in messages if destinations[one] == destination]
+        messages = [output.subject for output in outputs if output.kind in MESSAGE_KINDS]
+        return [message for message in messages if destinations[message] == destination]
+
+    def _permute_subject(self, kind: str, subject: Any) -> Any:
+        """Return the image of the subject of an event. Only messages are affected."""
+        return self.permute_message(subject) if kind in MESSAGE_KINDS else subject
 
     def permute_outputs(self, outputs: Sequence[DeviceOutput]) -> list[DeviceOutput]:
-        """Return the outputs of a device with all devices in them permuted."""
+        """Return the outputs of a device, with each message replaced by its image."""
         return [
-            DeviceOutput(one.kind, self.permute_message(one.subject))
-            if one.kind in MESSAGE_KINDS
-            else one
-            for one in outputs
+            DeviceOutput(kind, self._permute_subject(kind, subject)) for kind, subject in outputs
         ]
 
-    def _local_state(self, device: int, local: int) -> int:
-        """Return the permuted state of a device, shifted to its place in a global state."""
-        known = self._local_states[device].get(local)
-        if known is None:
-            states = self.system.local_states[self.mapping[device]]
-            state, inbox = self.system.local_states[device].contents[local]
-            empty: Inbox = ()
-            permuted = reduce(states.inbox_with, map(self.permute_message, inbox), empty)
-            number = states.number_of(self.permute_device_state(device, state), permuted)
-            known = self._local_states[device][local] = number << self.mapping[device] * FIELD_BITS
-        return known
-
     def permute_events(self, events: Observations) -> Observations:
-        """Return events for the monitors with their devices permuted."""
+        """Return events for the monitors, with their devices and messages permuted."""
         return tuple(
-            (
-                kind,
-                self.mapping[device],
-                self.permute_message(one) if kind in MESSAGE_KINDS else one,
-            )
-            for kind, device, one in events
+            (kind, self.mapping[device], self._permute_subject(kind, subject))
+            for kind, device, subject in events
         )
 
     def permute_monitor_state(self, monitor: int) -> int:
-        """Return the state of the monitors that corresponds to this one after the permutation."""
-        if monitor not in self._monitors:
+        """Return the state that the monitors reach by the permuted events of state `monitor`."""
+        if monitor not in self._monitor_images:
             monitors = self.system.monitors
-            before, events = monitors.origins[monitor]
-            self._monitors[monitor] = monitors.state_after(
-                self.permute_monitor_state(before), self.permute_events(events)
+            previous, events = monitors.origins[monitor]
+            self._monitor_images[monitor] = monitors.state_after(
+                self.permute_monitor_state(previous), self.permute_events(events)
             )
-        return self._monitors[monitor]
+        return self._monitor_images[monitor]
+
+    def _permuted_local_field(self, device: int, local: int) -> int:
+        """Return the image of a local state, shifted to the permuted device's field."""
+        field = self._local_state_images[device].get(local)
+        if field is None:
+            state, inbox = self.system.local_states[device].contents[local]
+            new_device = self.mapping[device]
+            new_local_states = self.system.local_states[new_device]
+            new_inbox: Inbox = ()
+            for message in inbox:
+                new_inbox = new_local_states.inbox_with(new_inbox, self.permute_message(message))
+            new_state = self.permute_device_state(device, state)
+            new_local = new_local_states.number_of(new_state, new_inbox)
+            field = self._local_state_images[device][local] = new_local << (new_device * FIELD_BITS)
+        return field
 
     def permute_state(self, number: int) -> int:
-        """Return the global state with its devices permuted."""
+        """Return the image of a packed global state. Its context stays as it is."""
+        # This is the hot path of a search with symmetry.
         devices = self.system.devices
-        permuted = number >> (devices + 1) * FIELD_BITS << FIELD_BITS
-        permuted = (
-            permuted | self.permute_monitor_state(number >> devices * FIELD_BITS & FIELD_MASK)
-        ) << devices * FIELD_BITS
+        monitor_shift = devices * FIELD_BITS
+        context_shift = monitor_shift + FIELD_BITS
+        context = number >> context_shift
+        monitor = self.permute_monitor_state((number >> monitor_shift) & FIELD_MASK)
+        image = (context << context_shift) | (monitor << monitor_shift)
         for device in range(devices):
-            permuted += self._local_state(device, number >> device * FIELD_BITS & FIELD_MASK)
-        return permuted
+            local = (number >> (device * FIELD_BITS)) & FIELD_MASK
+            image += self._permuted_local_field(device, local)
+        return image
 
 
 class SymmetryReduction:
-    """Maps each state to one representative of all that differ only in the order of devices."""
+    """Maps all states that differ only in the order of the `symmetric` devices to one of them."""
 
     def __init__(self, system: TransitionSystem, symmetric: Sequence[int]) -> None:
-        self.system, self.symmetric = system, sorted(symmetric)
-        program = system.program
-        uneven = program.graph is not None or program.byzantine or program.fault_scope != ANYWHERE
-        if uneven or sum(map(len, program.fifo_senders)) not in (0, program.devices**2):
+        if not _treats_devices_alike(system.program):
             raise Unsupported("symmetric devices in a network that treats them differently")
-        orders = list(permutations(self.symmetric))[1:]
-        self._permutations = [self._permutation(order) for order in orders]
+        self.system = system
+        self.symmetric = sorted(symmetric)
+        _identity, *other_orders = permutations(self.symmetric)
+        self._permutations = [
+            self._create_permutation(dict(zip(self.symmetric, order, strict=True)))
+            for order in other_orders
+        ]
 
-    def _permutation(self, order: Sequence[int]) -> DevicePermutation:
-        places = list(range(self.system.devices))
-        for device, place in zip(self.symmetric, order, strict=True):
-            places[device] = place
-        return DevicePermutation(self.system, places)
+    def _create_permutation(self, moved: dict[int, int]) -> DevicePermutation:
+        """Return the permutation that maps devices as in `moved`, and leaves the others alone."""
+        mapping = [moved.get(device, device) for device in range(self.system.devices)]
+        return DevicePermutation(self.system, mapping)
 
     def representative(self, state: int) -> int:
-        """Return the smallest of all states that are symmetric to this one."""
-        return min(state, *(one.permute_state(state) for one in self._permutations))
+        """Return the smallest of all packed states that are symmetric to this one."""
+        images = [permutation.permute_state(state) for permutation in self._permutations]
+        return min(state, *images)
 
     def concrete_path(self, path: Sequence[GlobalState]) -> list[GlobalState]:
-        """Return a path of real states for a path of representatives.
+        """Turn a path of representatives into a path that the program can really take.
 
-        Raises `RestartSearch` where there is none, because the devices are not symmetric, or
-        because states are only equal in their effects.
+        If there is none, raise `RestartSearch` to search without symmetry. That happens if the
+        devices are not symmetric, or if states are equal only in their effects.
         """
-        real = [path[0]]
-        for wanted in map(pack_state, path[1:]):
-            after, _ = self.system.expand(real[-1])
-            found = next(
-                (one for one in after if self.representative(pack_state(one)) == wanted), None
-            )
-            if found is None:
-                raise RestartSearch(self.system.program.abstraction._replace(symmetric=False))
-            real.append(found)
-        return real
+        concrete = [path[0]]
+        for representative in path[1:]:
+            concrete.append(self._successor_in_class(concrete[-1], pack_state(representative)))
+        return concrete
+
+    def _successor_in_class(self, state: GlobalState, representative: int) -> GlobalState:
+        """Return a successor of `state` that has this representative, or raise `RestartSearch`."""
+        successors, _ = self.system.expand(state)
+        for successor in successors:
+            if self.representative(pack_state(successor)) == representative:
+                return successor
+        raise RestartSearch(self.system.program.abstraction._replace(symmetric=False))
 
     def describe_asymmetry(self) -> str:
-        """Return in words why the devices are not symmetric; an empty text if they are.
+        """Return a sentence on why the devices are not symmetric, or "" if they are.
 
-        It is enough to exchange neighbors. The check may run new steps, which have to agree, too,
-        so it is repeated until there are none.
+        Swaps of neighbors generate all permutations, so it is enough to check those. The check may
+        execute new steps, which have to be checked too, so it is repeated until there are none.
         """
-        neighbors = []
-        for one, other in pairwise(self.symmetric):
-            places = list(range(self.system.devices))
-            places[one], places[other] = other, one
-            neighbors.append(DevicePermutation(self.system, places))
-        steps = -1
-        while steps != self._known_steps():
-            steps = self._known_steps()
-            for permutation in neighbors:
-                found = next(_differences(permutation), "")
-                if found:
-                    return found
-        return ""
+        swaps = {
+            (first, second): self._create_permutation({first: second, second: first})
+            for first, second in pairwise(self.symmetric)
+        }
+        while True:
+            steps_before = self._count_known_steps()
+            for (first, second), swap in swaps.items():
+                if (device := _first_asymmetric_device(swap)) is not None:
+                    return (
+                        f"devices {first} and {second} are not symmetric: with the two exchanged, "
+                        f"device {swap.mapping[device]} does not do what device {device} does"
+                    )
+                if not _are_monitors_symmetric(swap):
+                    return (
+                        f"devices {first} and {second} are not interchangeable for the properties "
+                        "being checked"
+                    )
+            if self._count_known_steps() == steps_before:
+                return ""
 
-    def _known_steps(self) -> int:
-        devices = sum(len(one.step_cache) for one in self.system.automata)
-        return devices + len(self.system.monitors.successors)
-
-
-def _differences(permutation: DevicePermutation) -> Iterator[str]:
-    """Return in words the steps in which two exchanged devices behave differently."""
-    system, places = permutation.system, permutation.mapping
-    one, other = (device for device, place in enumerate(places) if device != place)
-    for automaton in system.automata:
-        device = automaton.index
-        for stimulus, own in list(automaton.step_cache.items()):
-            its = permutation.permute_transition(device, stimulus)
-            same = its.device_state == permutation.permute_device_state(device, own.device_state)
-            if not same or not _are_alike(
-                system, permutation.permute_outputs(own.outputs), its.outputs
-            ):
-                yield (
-                    f"devices {one} and {other} are not symmetric: with the two exchanged, device "
-                    f"{places[device]} does not do what device {device} does"
-                )
-    monitors = system.monitors
-    for (before, events), after in list(monitors.successors.items()):
-        permuted = monitors.state_after(
-            permutation.permute_monitor_state(before), permutation.permute_events(events)
-        )
-        if permuted != permutation.permute_monitor_state(after):
-            yield (
-                f"devices {one} and {other} are not interchangeable for the properties being "
-                "checked"
-            )
+    def _count_known_steps(self) -> int:
+        """Return how many steps of devices and monitors have been computed so far."""
+        device_steps = sum(len(automaton.step_cache) for automaton in self.system.automata)
+        return device_steps + len(self.system.monitors.successors)
 
 
-def _are_alike(
-    system: TransitionSystem, some: Sequence[DeviceOutput], others: Sequence[DeviceOutput]
-) -> bool:
-    """Return whether two lists of outputs send the same messages and cause the same events.
+def _treats_devices_alike(program: ProgramModel) -> bool:
+    """Return whether topology, faults and FIFO channels are the same for all devices."""
+    if program.graph is not None or program.byzantine or program.fault_scope != ANYWHERE:
+        return False
+    fifo_channels = sum(len(senders) for senders in program.fifo_senders)
+    all_channels = program.devices**2
+    return fifo_channels in (0, all_channels)
 
-    The order of messages makes no difference, because messages may overtake each other.
+
+def _first_asymmetric_device(permutation: DevicePermutation) -> int | None:
+    """Return the first device with a known step whose image behaves differently, or None."""
+    system = permutation.system
+    for device, automaton in enumerate(system.automata):
+        # A copy, because permuting a step may add steps to the cache.
+        for stimulus, original in list(automaton.step_cache.items()):
+            image = permutation.permute_transition(device, stimulus)
+            expected_state = permutation.permute_device_state(device, original.device_state)
+            if image.device_state != expected_state:
+                return device
+            expected_outputs = permutation.permute_outputs(original.outputs)
+            if _effects_of(expected_outputs, system) != _effects_of(image.outputs, system):
+                return device
+    return None
+
+
+def _are_monitors_symmetric(permutation: DevicePermutation) -> bool:
+    """Return whether every known step of the monitors commutes with the permutation."""
+    monitors = permutation.system.monitors
+    # A copy, because permuting a step may add steps to the cache.
+    for (source, events), target in list(monitors.successors.items()):
+        permuted_source = permutation.permute_monitor_state(source)
+        reached = monitors.state_after(permuted_source, permutation.permute_events(events))
+        if reached != permutation.permute_monitor_state(target):
+            return False
+    return True
+
+
+def _effects_of(
+    outputs: Sequence[DeviceOutput], system: TransitionSystem
+) -> tuple[list[int], list[tuple[str, Any]]]:
+    """Return the messages and the other events in `outputs`, in a form that can be compared.
+
+    The messages are sorted, because they may overtake each other anyway. The subject of an event
+    counts only if a monitor observes it, and that of a failure never does.
     """
-    observed = system.monitors.observed_kinds - {"fail"}
-
-    def effects(outputs: Sequence[DeviceOutput]) -> tuple[list[int], list[Any]]:
-        messages = sorted(one.subject for one in outputs if one.kind in MESSAGE_KINDS)
-        rest = [one for one in outputs if one.kind not in MESSAGE_KINDS]
-        return messages, [(one.kind, one.subject if one.kind in observed else None) for one in rest]
-
-    return effects(some) == effects(others)
+    messages = []
+    events = []
+    for kind, subject in outputs:
+        if kind in MESSAGE_KINDS:
+            messages.append(subject)
+        elif kind in system.monitors.observed_kinds and kind != "fail":
+            events.append((kind, subject))
+        else:
+            events.append((kind, None))
+    return sorted(messages), events

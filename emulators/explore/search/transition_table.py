@@ -1,10 +1,16 @@
-"""Transition table of a search: global states are single integers, and transitions are additions.
+"""The inner loop of a search, where a global state is one integer and a transition an addition.
 
-A state has a field of bits for the local state of each device, one for the monitors and one for the
-context (faults that are left, shared variables). A transition of a device adds a difference to the
-integer; a message that it sends adds another one, which depends on the local state of the receiver.
-The table does not know any device: what it lacks it asks for, in the same process or in another
-one.
+The integer consists of bit fields. From the lowest bits up, these are the local state of each
+device, the state of the monitors, and the *context* (the remaining faults and the values of the
+shared variables). Changing a field means adding a *difference* to the integer. A transition adds:
+
+- one difference for the local state of its own device and for the context;
+- one for each device that it sends messages to, which depends on that device's local state;
+- one for its events, which depends on the state of the monitors.
+
+Each difference depends on little of the state, so a small table serves very many global states. The
+table knows nothing about devices. It asks for the entries that it lacks, which lets it work in
+another process too (see `parallel`).
 """
 
 from __future__ import annotations
@@ -14,147 +20,194 @@ from collections.abc import Callable, Iterable
 from typing import Any, NamedTuple
 
 FIELD_BITS = 26
-"""Bits of a field. Fields that are spread evenly over the 61 bits of a hash seldom collide."""
+"""The width of a field. It spreads the fields evenly over Python's 61-bit hash, so few collide."""
 FIELD_MASK = (1 << FIELD_BITS) - 1
 
-IMMEDIATE, TIMEOUT, FAULT, TIMEOUT_FAULT, INBOX, MONITOR = range(6)
-"""Kinds of entries: transitions of a device; those that only time brings about; faults beside the
-first or the second kind; a local state with more messages; the monitors after some events.
-"""
+# The kinds of entries. The first four hold the transitions of a local state, and are list indices.
+IMMEDIATE = 0
+"""The transitions that a device can take at once."""
+TIMEOUT = 1
+"""The transitions that only time causes. They are taken if no device has an immediate one."""
+FAULT = 2
+"""The faults that can happen instead of, or during, an `IMMEDIATE` transition."""
+TIMEOUT_FAULT = 3
+"""The faults that can happen instead of, or during, a `TIMEOUT` transition."""
+INBOX = 4
+"""The difference that some new messages make to a local state."""
+MONITOR = 5
+"""The difference that some events make to the state of the monitors."""
+_TRANSITION_KINDS = (IMMEDIATE, TIMEOUT, FAULT, TIMEOUT_FAULT)
 
+# These are plain tuples, because they are unpacked in the hot path and sent between processes.
 TableKey = tuple[int, int, int, int]
-"""Key of an entry: kind, field, its value, and the context, or the number of messages or events."""
+"""The key of an entry: its kind, a device, the value of a field, and an argument. The argument is
+the context for transitions, the number of the messages for `INBOX`, and the number of the events
+for `MONITOR`, where the device is always 0."""
 PackedTransition = tuple[int, tuple[tuple[int, int], ...], int]
-"""A difference; for other devices the numbers of the messages to them; the number of the events."""
+"""A difference, pairs of a receiver and the number of its messages, and the number of the events,
+which is 0 if there are none."""
 TableValue = tuple[PackedTransition, ...] | int
-"""Content of an entry: transitions, or a single difference."""
+"""The content of an entry: transitions, or a single difference for `INBOX` and `MONITOR`."""
 
 _Differences = dict[int, int]
-"""For each value of a field, the difference that some messages or events make."""
-_WithMessage = tuple[int, int, int, _Differences]
-"""A difference, and messages to one device: its field, their number, their differences."""
-_General = tuple[int, tuple[tuple[int, int, _Differences], ...], int, _Differences]
-_Row = tuple[tuple[int, ...], tuple[_WithMessage, ...], tuple[_General, ...]]
-"""Transitions of a local state: mere differences, those with one message, all others. Most are of
-the first two kinds, which are faster.
-"""
+"""For each value of a field, the difference that particular messages or events make."""
+_Delivery = tuple[int, int, _Differences]
+"""A receiver, the number of the messages to it, and the differences that they make."""
+_SendingTransition = tuple[int, int, int, _Differences]
+"""A difference, followed by the fields of its only `_Delivery`."""
+_GeneralTransition = tuple[int, tuple[_Delivery, ...], int, _Differences]
+"""A difference, its deliveries, the number of its events, and the differences that those make."""
+_Row = tuple[tuple[int, ...], tuple[_SendingTransition, ...], tuple[_GeneralTransition, ...]]
+"""The transitions of a local state: mere differences, those with one receiver, and all others.
+Most are in the first two groups, which are faster to apply."""
 
 
 class StateLayout(NamedTuple):
-    """Layout of a state in an integer: number of devices, and which kinds of transitions exist."""
+    """All that a table has to know about a program: its fields, and its kinds of transitions."""
 
     devices: int
     defers_timeouts: bool
+    """Whether timeouts happen only when nothing else can, so that there are `TIMEOUT` entries."""
     has_faults: bool
 
 
 def pack_state(fields: Iterable[int]) -> int:
-    """Join the fields of a state into one integer. Raises `MemoryError` for one that is too
-    large.
-    """
-    number = 0
-    for place, field in enumerate(fields):
+    """Join the fields of a state into one integer. Raises `MemoryError` if a field overflows."""
+    state = 0
+    for index, field in enumerate(fields):
         if field > FIELD_MASK:
             raise MemoryError
-        number |= field << (place * FIELD_BITS)
-    return number
+        state |= field << (index * FIELD_BITS)
+    return state
 
 
 def unpack_state(state: int, fields: int) -> tuple[int, ...]:
-    """Split an integer into the fields of a state."""
-    return tuple([state >> place * FIELD_BITS & FIELD_MASK for place in range(fields)])
+    """Split a packed state into its fields, of which there are `fields`."""
+    return tuple([(state >> (index * FIELD_BITS)) & FIELD_MASK for index in range(fields)])
 
 
 class TransitionTable:
-    """Table of all known transitions; `compute` returns an entry that is missing."""
+    """Computes the successors of packed states. It calls `compute` for each entry that it lacks."""
 
     def __init__(self, layout: StateLayout, compute: Callable[[TableKey], TableValue]) -> None:
-        self.layout, self._compute = layout, compute
+        self.layout = layout
+        self._compute = compute
         devices = layout.devices
-        self._places = tuple(place * FIELD_BITS for place in range(devices))
-        self.monitor_shift, self._context_shift = devices * FIELD_BITS, (devices + 1) * FIELD_BITS
+        self._device_shifts = tuple(device * FIELD_BITS for device in range(devices))
+        self.monitor_shift = devices * FIELD_BITS
+        self._context_shift = (devices + 1) * FIELD_BITS
         self._rows: list[dict[int, list[dict[int, _Row]]]] = [
-            defaultdict(lambda: [{} for _ in range(devices)]) for _ in range(INBOX)
+            defaultdict(lambda: [{} for _ in range(devices)]) for _ in _TRANSITION_KINDS
         ]
-        self._receiving: dict[tuple[int, int], _Differences] = defaultdict(dict)
-        self._monitoring: dict[int, _Differences] = defaultdict(dict)
+        """The transitions, as ``_rows[kind][context][device][local_state]``."""
+        self._inbox_differences: dict[tuple[int, int], _Differences] = defaultdict(dict)
+        """By receiver and number of the messages."""
+        self._monitor_differences: dict[int, _Differences] = defaultdict(dict)
+        """By number of the events."""
         self.was_quiescent = False
-        self._stays = False
+        """Whether only faults could change the state that `successors` was last called for."""
+        self._has_self_loop = False
 
     def fill_entry(self, entry: TableKey) -> Any:
-        """Compute a missing entry, add it to the table and return it."""
+        """Compute a missing entry, store it, and return it in the form that `add` gives it."""
         return self.add(entry, self._compute(entry))
 
     def add(self, entry: TableKey, value: TableValue) -> Any:
-        """Store a computed value in the cache, in the form that the search uses; return it."""
-        kind, field, content, more = entry
-        if isinstance(value, int):
-            differences = (
-                self._monitoring[more] if kind == MONITOR else self._receiving[field, more]
-            )
-            differences[content] = value
-            return value
-        plain, with_message, general = [], [], []
-        for difference, messages, events in value:
-            if events or len(messages) > 1 or not difference:
-                sent = tuple((to, number, self._receiving[to, number]) for to, number in messages)
-                general.append((difference, sent, events, self._monitoring[events]))
-            elif messages:
-                to, number = messages[0]
-                with_message.append((difference, to, number, self._receiving[to, number]))
+        """Store a computed entry, and return it as it is stored: a difference or a `_Row`."""
+        kind, device, field_value, argument = entry
+        if not isinstance(value, int):
+            row = self._build_row(value)
+            self._rows[kind][argument][device][field_value] = row
+            return row
+        if kind == MONITOR:
+            self._monitor_differences[argument][field_value] = value
+        else:
+            self._inbox_differences[device, argument][field_value] = value
+        return value
+
+    def _build_row(self, transitions: Iterable[PackedTransition]) -> _Row:
+        """Sort transitions into the groups of a row, and link them to the differences they need."""
+        silent = []
+        sending = []
+        general = []
+        for difference, sent, events in transitions:
+            deliveries = [
+                (receiver, messages, self._inbox_differences[receiver, messages])
+                for receiver, messages in sent
+            ]
+            # Without a difference of its own, a transition may lead back to the same state. Only
+            # the general case checks for that.
+            if events or len(deliveries) > 1 or difference == 0:
+                monitor_differences = self._monitor_differences[events]
+                general.append((difference, tuple(deliveries), events, monitor_differences))
+            elif deliveries:
+                sending.append((difference, *deliveries[0]))
             else:
-                plain.append(difference)
-        row = tuple(plain), tuple(with_message), tuple(general)
-        self._rows[kind][more][field][content] = row
-        return row
+                silent.append(difference)
+        return tuple(silent), tuple(sending), tuple(general)
 
     def successors(self, state: int) -> list[int]:
-        """Return the successors of a state; one may occur several times.
+        """Return the successors of a packed state, possibly with duplicates.
 
-        Afterwards `was_quiescent` says whether nothing can happen there but faults.
+        This also sets `was_quiescent`.
         """
-        fields = [state >> place & FIELD_MASK for place in self._places]
+        # This is the hot path: it runs once for every state.
+        local_states = [(state >> shift) & FIELD_MASK for shift in self._device_shifts]
         context = state >> self._context_shift
-        found = self._along(IMMEDIATE, state, fields, context)
-        late = not found and not self._stays and self.layout.defers_timeouts
-        if late:
-            found = self._along(TIMEOUT, state, fields, context)
-        self._stays = False
-        self.was_quiescent = not found
+        successors = self._apply_transitions(IMMEDIATE, state, local_states, context)
+        fault_kind = FAULT
+        # Timeouts wait until no device can do anything else, even if that changes nothing.
+        if not successors and not self._has_self_loop and self.layout.defers_timeouts:
+            successors = self._apply_transitions(TIMEOUT, state, local_states, context)
+            fault_kind = TIMEOUT_FAULT
+        self._has_self_loop = False
+        self.was_quiescent = not successors
         if self.layout.has_faults:
-            found += self._along(TIMEOUT_FAULT if late else FAULT, state, fields, context)
-        return found
+            successors += self._apply_transitions(fault_kind, state, local_states, context)
+        return successors
 
-    def _along(self, kind: int, state: int, fields: list[int], context: int) -> list[int]:
-        """Return the states that the transitions of one kind lead to."""
-        found: list[int] = []
-        for field, rows in enumerate(self._rows[kind][context]):
-            content = fields[field]
-            row = rows.get(content)
+    def _apply_transitions(  # noqa: C901
+        self, kind: int, state: int, local_states: list[int], context: int
+    ) -> list[int]:
+        """Return the states that all devices' transitions of one kind lead to.
+
+        A transition that leads back to `state` is left out, and sets `_has_self_loop` instead.
+        """
+        # This is the hot path, so the three groups of a row are handled inline.
+        successors: list[int] = []
+        for device, rows in enumerate(self._rows[kind][context]):
+            local = local_states[device]
+            row = rows.get(local)
             if row is None:
-                row = self.fill_entry((kind, field, content, context))
-            plain, with_message, general = row
-            for difference in plain:
-                found.append(state + difference)  # noqa: PERF401 (faster for so few)
-            for difference, to, number, receiving in with_message:
+                row = self.fill_entry((kind, device, local, context))
+            silent, sending, general = row
+
+            for difference in silent:
+                successors.append(state + difference)  # noqa: PERF401 (faster for so few)
+
+            for difference, receiver, messages, inbox_differences in sending:
                 try:
-                    found.append(state + difference + receiving[fields[to]])
+                    change = inbox_differences[local_states[receiver]]
                 except KeyError:
-                    more = self.fill_entry((INBOX, to, fields[to], number))
-                    found.append(state + difference + more)
-            for difference, sent, events, monitoring in general:
-                new = state + difference
-                for to, number, receiving in sent:
-                    more = receiving.get(fields[to])
-                    new += (
-                        self.fill_entry((INBOX, to, fields[to], number)) if more is None else more
-                    )
+                    change = self.fill_entry((INBOX, receiver, local_states[receiver], messages))
+                successors.append(state + difference + change)
+
+            for difference, deliveries, events, monitor_differences in general:
+                successor = state + difference
+                for receiver, messages, inbox_differences in deliveries:
+                    receiver_state = local_states[receiver]
+                    change = inbox_differences.get(receiver_state)
+                    if change is None:
+                        change = self.fill_entry((INBOX, receiver, receiver_state, messages))
+                    successor += change
                 if events:
-                    before = state >> self.monitor_shift & FIELD_MASK
-                    more = monitoring.get(before)
-                    new += self.fill_entry((MONITOR, 0, before, events)) if more is None else more
-                if new != state:
-                    found.append(new)
+                    monitor_state = (state >> self.monitor_shift) & FIELD_MASK
+                    change = monitor_differences.get(monitor_state)
+                    if change is None:
+                        change = self.fill_entry((MONITOR, 0, monitor_state, events))
+                    successor += change
+                if successor != state:
+                    successors.append(successor)
                 else:
-                    self._stays = True
-        return found
+                    self._has_self_loop = True
+        return successors
