@@ -1,13 +1,40 @@
-"""Stress: an adversary that knows no algorithm looks for a run that breaks a promise.
+"""Stress testing: an adversary that knows no algorithm looks for a run that violates a property.
 
-model            what the adversary may do, and in which runs
-trial            one run, and what is wrong with it
-survey           how fast an algorithm is, measured in a calm run and in one without arrivals
-timed_adversary  faults in a run with one clock, which heals in the end; `lies` are some of them
-walk             steps of devices with clocks of their own, where delays have no bound; `walk_style`
-novelty          which events are rare; `constellations`: which states are
-search           `series` of runs, spread as `jobs` over a worker pool
-shrink           shrinks a failing run; `draws` and `moves` are what it changes
-finds            the shortest run that fails again, by its `size`
-answer           what was tried and found, in words; `story` tells a run
+A search performs many short, randomized runs, stops at the first one that fails, and shrinks that
+run until a person can read it. Everything follows from one seed, so the order and the number of
+random draws are part of the behavior. docs/design/stress.md explains the design.
+
+Start with `search.stress`, and then read `series_runner`, which sets up each run.
+
+The search:
+    model                     the failure models, sizes and constants to try
+    search                    spreads series over a worker pool; `jobs` runs in the workers
+    series, series_runner     independent batches of runs, and the code that performs them
+    trial, size               one silent run, its first defect, and its size
+    calibration               measures the time scale of a program before it is attacked
+    fault_throttle            backs off if the faults leave the properties nothing to check
+
+The timed adversary, which injects faults into an ordinary run and then lets the network heal:
+    timed_adversary           the adversary; `timed_style` holds the rates that each run draws
+    long_outage               a variant with one very long fault
+    run_features              optional features of a run, such as early timeouts
+    device_changes            tells rare events from common ones
+    idle_detection            ends runs in which only heartbeats are left
+
+The step adversary, which chooses every delivery and every timeout itself:
+    step_adversary            the adversary; `episode_style` holds the rates that each run draws
+    step_adversary_variants   a random variant, a throttled one, and extra faults for all of them
+    channels                  decides which steps the failure model allows
+    list_comparisons          recognizes rare states that are worth resuming from
+
+Both adversaries also use `thread_races` and the subpackage `byzantine`.
+
+Shrinking and reporting:
+    counterexamples           shrinks a failure, also to fewer devices and operations
+    shrink                    delta debugging of one run
+    moves, move_reductions    a run as a list of removable steps, and the ways to shorten that list
+    causes                    the removable faults and cues of a run with a shared clock
+    replayable_draws          keeps random draws attached to their steps
+    repetition                truncates a liveness counterexample where it starts to repeat
+    narrative, report         the text of a run, and of the outcome of a search
 """

@@ -1,19 +1,22 @@
-"""Survey: what an adversary learns of an algorithm from two runs that are not judged.
+"""Measures a program in two unchecked runs, so that the adversary can adapt to its time scale.
 
-A calm run shows how long the algorithm is busy and what its messages hold. A run in which no
-message arrives shows how long the devices wait before they try again: their timeouts.
+A run without faults shows how long the algorithm is busy and what its messages contain. In a second
+run, no message arrives, so the gaps between the sends of a device reveal its timeouts.
 
-An attribute whose values are a few words is assumed to be a role.
+The adversary does not know the algorithm. It assumes that an attribute holds a role, such as leader
+or follower, if that attribute takes only a few string or Boolean values.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from statistics import median
 from typing import Any
 
+from emulators.events.envelopes import as_envelope
 from emulators.events.model import RawEvent
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.runs.config import RunConfig
@@ -26,127 +29,178 @@ from emulators.stress.byzantine.message_tampering import ObservedValues
 from emulators.stress.device_changes import snapshot_attributes
 from emulators.stress.trial import Trial
 
-_MOST_MESSAGES, _MOST_IN_VAIN = 1_000, 200
-_LONGEST_SILENCE = 30.0
-_MOST_ROLES = 5
-"""Words that an attribute may have in a calm run, and still be taken for a role."""
-_AT_ONCE = ticks(0.02)
+_MAX_MESSAGES = 1_000
+_MAX_LOST_MESSAGES = 200
+_MAX_SILENT_SECONDS = 30.0
+_MAX_ROLES = 5
+"""An attribute with more distinct values than this is not considered a role."""
+_BURST_TICKS = ticks(0.02)
+"""Sends that are at most this far apart belong to one burst, with no timeout between them."""
+_MIN_LATENCY_SECONDS = 0.01
+_MIN_CLASS_TIMEOUT_SECONDS = 0.25
+_DEFAULT_ROUNDS = 1000
 
 
 @dataclass(frozen=True)
 class Calibration:
-    """What is usual for an algorithm; times are virtual seconds.
-
-    A calm run has `messages` until `duration`, each on its way for `latency`. A victim waits for
-    `timeout` before it acts by itself, and no device for longer than `timeouts_by_class` has
-    for its class. `role_attributes` are
-    attributes with few words as values. `byzantine_devices` and `crashes` are those of the run's own network.
-    """
+    """The usual behavior of a program. All times are in virtual seconds."""
 
     duration: float
+    """The time of the last send in a run without faults."""
     messages: int
+    """How many messages that run sends."""
     latency: float
+    """The median time that a message is in transit."""
     timeout: float
+    """How long a victim typically waits before it acts on its own."""
     timeouts_by_class: dict[str, float]
+    """The longest such wait for each class of devices. Classes that only react are missing."""
     role_attributes: frozenset[str]
+    """The names of the attributes that appear to hold a role."""
     observed_values: ObservedValues
+    """The values that the fields of the messages have had."""
     byzantine_devices: frozenset[int]
+    """The devices that are Byzantine even without an adversary."""
     crashes: int
+    """How many crashes the configured network has even without an adversary."""
     checks_liveness: bool
+    """Whether some property needs a run that heals and continues to its end."""
     checks_safety: bool
+    """Whether some property can be violated in the middle of any run."""
     message_catalog: MessageCatalog = field(default_factory=MessageCatalog)
+    """The kinds of messages that Byzantine devices can imitate."""
     switch_points: int = 0
-    """How often a thread of the calm run could have let another one run."""
+    """How often a thread could have let another one run, in the run without faults."""
     tolerates_early_timeouts: bool = False
+    """Whether all properties allow for a timeout that fires early."""
+
+    @property
+    def longest_timeout(self) -> float:
+        """The longest time that any device waits before it acts on its own."""
+        return max([self.timeout, *self.timeouts_by_class.values()])
 
     def wake_delay_of(self, device: object) -> float:
-        """Return after how many seconds a device has acted by itself, if it ever does."""
-        return 2 * self.timeouts_by_class.get(type(device).__name__, min(self.timeout, 1.0))
+        """Return a wait that is long enough for a device to time out, if it ever does."""
+        timeout = self.timeouts_by_class.get(type(device).__name__, min(self.timeout, 1.0))
+        return 2 * timeout
 
 
 def time_limit_of(config: RunConfig) -> float:
     """Return the virtual seconds after which a run stops."""
     limits = config.limits
-    return limits.time or (limits.rounds or 1000) * seconds(ROUND)
+    if limits.time:
+        return limits.time
+    return (limits.rounds or _DEFAULT_ROUNDS) * seconds(ROUND)
 
 
 def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
-    """Return the survey of an algorithm. Raises `UsageError` if it cannot be run."""
+    """Run a program twice and measure it. Raises `UsageError` if it cannot be run."""
     config = replace(model.config, seed=0)
-    calm, deaf = _Calm("byzantine" in model.faults), _Deaf()
-    judged = Trial(config, program).build()
-    unjudged = replace(config, checks=(), max_messages=_MOST_MESSAGES)
-    trial = Trial(unjudged, program, adversary=calm).build()
-    if not ((flaw := trial.run()) and flaw.is_costly):
-        silence = min(time_limit_of(config), _LONGEST_SILENCE)
-        alone = replace(unjudged, max_rounds=None, max_time=silence, max_messages=_MOST_IN_VAIN)
-        Trial(alone, program, adversary=deaf).build().run()
-    latency = max(seconds(round(median(calm.ways or [0]))), 0.01)
-    waits = {device: _gaps(times) for device, times in deaf.times.items()}
-    of_victims = [wait for device in model.victims for wait in waits.get(device, ())]
-    of_all = [wait for own in waits.values() for wait in own]
-    timeout = median(of_victims or of_all or [0.0])
-    longest: dict[str, float] = {}
-    for device, own in waits.items():
-        if own:
-            name = type(trial.emulator.device_at(device)).__name__
-            longest[name] = max(longest.get(name, 0.25), *own)
-    injector = trial.emulator.fault_injector
-    assert injector is not None
+    checked_trial = Trial(config, program).build()  # never run: it only describes the properties
+    unchecked = replace(config, checks=(), max_messages=_MAX_MESSAGES)
+
+    probe = _FaultFreeProbe(builds_catalog="byzantine" in model.faults)
+    trial = Trial(unchecked, program, adversary=probe).build()
+    defect = trial.run()
+    is_too_slow = defect is not None and defect.is_costly
+    waits = {} if is_too_slow else _measure_waits(unchecked, program)
+
+    run = trial.emulator
+    assert run.fault_injector is not None
+    latency = max(seconds(round(median(probe.latencies or [0]))), _MIN_LATENCY_SECONDS)
     return Calibration(
-        duration=max(seconds(calm.last), 5 * latency),
-        messages=max(trial.emulator.sent, 1),
+        duration=max(seconds(probe.last_send_time), 5 * latency),
+        messages=max(run.sent, 1),
         latency=latency,
-        timeout=max(timeout, 8 * latency),
-        timeouts_by_class=longest,
-        role_attributes=frozenset(
-            name for name, words in calm.words.items() if 1 < len(words) <= _MOST_ROLES
-        ),
-        observed_values=calm.vocabulary,
-        byzantine_devices=frozenset(trial.emulator.liars),
-        crashes=len(injector.network.crashes),
-        checks_liveness=judged.checks_liveness,
-        checks_safety=judged.checks_safety,
-        message_catalog=calm.repertoire,
-        switch_points=ThreadSwitches.of(trial.emulator).contested_points,
-        tolerates_early_timeouts=judged.tolerates_early_timeouts,
+        timeout=max(_median_wait(waits, model.victims), 8 * latency),
+        timeouts_by_class=_longest_wait_by_class(waits, trial),
+        role_attributes=probe.role_attributes(),
+        observed_values=probe.observed_values,
+        byzantine_devices=frozenset(run.liars),
+        crashes=len(run.fault_injector.network.crashes),
+        checks_liveness=checked_trial.checks_liveness,
+        checks_safety=checked_trial.checks_safety,
+        message_catalog=probe.catalog,
+        switch_points=ThreadSwitches.of(run).contested_points,
+        tolerates_early_timeouts=checked_trial.tolerates_early_timeouts,
     )
 
 
-def _gaps(times: list[int]) -> list[float]:
-    gaps = (later - earlier for earlier, later in pairwise([0, *times]))
-    return [seconds(gap) for gap in gaps if gap > _AT_ONCE]
+def _measure_waits(config: RunConfig, program: ProgramCode) -> dict[int, list[float]]:
+    """Run a program with all messages lost. Return the seconds each device waits between sends."""
+    duration = min(time_limit_of(config), _MAX_SILENT_SECONDS)
+    config = replace(config, max_rounds=None, max_time=duration, max_messages=_MAX_LOST_MESSAGES)
+    probe = _TotalLossProbe()
+    Trial(config, program, adversary=probe).build().run()
+    waits = {}
+    for device, send_times in probe.send_times.items():
+        gaps = [later - earlier for earlier, later in pairwise([0, *send_times])]
+        waits[device] = [seconds(gap) for gap in gaps if gap > _BURST_TICKS]
+    return waits
 
 
-class _Calm(Adversary):
-    """Adversary that only watches; `for_liars` also which kinds of messages there are."""
+def _median_wait(waits: Mapping[int, list[float]], victims: Sequence[int]) -> float:
+    """Return the median wait of the victims, or of all devices if no victim waits, or else 0."""
+    for devices in (victims, waits.keys()):
+        samples = [wait for device in devices for wait in waits.get(device, ())]
+        if samples:
+            return median(samples)
+    return 0.0
 
-    def __init__(self, for_liars: bool) -> None:
-        self._for_liars, self.repertoire = for_liars, MessageCatalog()
-        self.last = 0
-        self.ways: list[int] = []
-        self.words: dict[str, set[Any]] = defaultdict(set)
-        self.vocabulary = ObservedValues()
+
+def _longest_wait_by_class(waits: Mapping[int, list[float]], trial: Trial) -> dict[str, float]:
+    """Return the longest wait for each class of the trial's devices, omitting those without any."""
+    longest: dict[str, float] = {}
+    for device, device_waits in waits.items():
+        if device_waits:
+            name = type(trial.emulator.device_at(device)).__name__
+            longest[name] = max(longest.get(name, _MIN_CLASS_TIMEOUT_SECONDS), *device_waits)
+    return longest
+
+
+class _FaultFreeProbe(Adversary):
+    """An adversary that only watches. With `builds_catalog`, it also fills a message catalog."""
+
+    def __init__(self, builds_catalog: bool) -> None:
+        self._builds_catalog = builds_catalog
+        self._attribute_values: dict[str, set[Any]] = defaultdict(set)
+        self.catalog = MessageCatalog()
+        self.last_send_time = 0
+        self.latencies: list[int] = []
+        self.observed_values = ObservedValues()
 
     def on_send(self, event: RawEvent) -> None:
-        self.last = event[1]
-        self.vocabulary.learn(event[3])
-        if self._for_liars:
-            self.repertoire.learn(event[3], self.run)
-        for name, value in snapshot_attributes(self.run.device_at(event[2])).items():
+        """Learn from the message, and from the attributes that its sender has now."""
+        _, time, sender, envelope = event
+        self.last_send_time = time
+        self.observed_values.learn(envelope)
+        if self._builds_catalog:
+            self.catalog.learn(envelope, self.run)
+        for name, value in snapshot_attributes(self.run.device_at(sender)).items():
             if type(value) in (str, bool):
-                self.words[name].add(value)
+                self._attribute_values[name].add(value)
 
     def on_receive(self, event: RawEvent) -> None:
-        self.ways.append(event[3][0] - event[3][7])
+        """Record how long the message was in transit."""
+        _, _, _, raw_envelope = event
+        envelope = as_envelope(raw_envelope)
+        self.latencies.append(envelope.arrives - envelope.sent)
+
+    def role_attributes(self) -> frozenset[str]:
+        """Return the names of the attributes that have had several values, but only a few."""
+        return frozenset(
+            name for name, values in self._attribute_values.items() if 1 < len(values) <= _MAX_ROLES
+        )
 
 
-class _Deaf(Adversary):
-    """Adversary that lets no message arrive, and notes when each device sends one."""
+class _TotalLossProbe(Adversary):
+    """An adversary that drops every message, and records when each device sends."""
 
     def __init__(self) -> None:
-        self.times: dict[int, list[int]] = defaultdict(list)
+        self.send_times: dict[int, list[int]] = defaultdict(list)
 
     def on_send(self, event: RawEvent) -> None:
-        self.times[event[2]].append(event[1])
+        """Record the time of the send, and drop the message."""
+        _, time, sender, _ = event
+        self.send_times[sender].append(time)
         self.lose(event)

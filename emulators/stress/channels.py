@@ -1,9 +1,15 @@
-"""Tracks the messages of a run with steps, and decides which steps its model allows."""
+"""Tracks the messages of a run that is made of steps, and decides which steps its model allows.
+
+The step adversary and the shrinker both propose steps. Both ask a `ChannelTracker` first, so
+neither can produce a run that the failure model forbids.
+"""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from typing import TYPE_CHECKING
+from collections.abc import Callable
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any
 
 from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.time_units import ticks
@@ -11,76 +17,103 @@ from emulators.runs.failure_model import FailureModel
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
 UNLIMITED_TIME = 1e7
-"""Virtual seconds as the limit of a run that ends with its steps."""
+"""The time limit, in virtual seconds, of a run that ends only when its steps run out."""
 CLOCK_READ_TICKS = ticks(0.001)
-"""What it takes to read the clock: a wait that belongs to the step before."""
+"""How long it takes a device to read the clock. Such a wait belongs to the step before it."""
+MAX_CLOCK_READS = 10
+"""How many clock readings in a row still belong to one step."""
+
+# The envelopes of a run are plain tuples, and these are read on the hot path.
+serial_of: Callable[[RawEnvelope], int] = itemgetter(1)
+sender_of: Callable[[RawEnvelope], int] = itemgetter(2)
+destination_of: Callable[[RawEnvelope], int] = itemgetter(3)
+fields_of: Callable[[RawEnvelope], dict[str, Any]] = itemgetter(5)
 
 
 class ChannelTracker:
-    """The messages of a run with steps, and which steps its model allows."""
+    """Knows which messages of a run have arrived, and which deliveries and crashes are allowed.
+
+    On a FIFO channel, a message can overtake earlier ones only if those are lost.
+    """
 
     def __init__(self, model: FailureModel) -> None:
         self._model = model
         self.delivered: dict[int, list[RawEnvelope]] = defaultdict(list)
+        """The messages that have reached each device, in the order of their first arrival."""
         self._sent: dict[int, RawEnvelope] = {}
-        self._arrived: set[int] = set()
+        self._arrived_serials: set[int] = set()
         self._losses = 0
 
     def watch(self, run: Simulation) -> None:
-        """Set the run, once its devices are constructed."""
+        """Attach the tracker to a run whose devices are constructed."""
         self._run = run
 
     def record_send(self, envelope: RawEnvelope) -> None:
-        """Note a new message."""
-        self._sent[envelope[1]] = envelope
+        """Record a message that has just been sent."""
+        self._sent[serial_of(envelope)] = envelope
 
     def record_arrival(self, serial: int) -> RawEnvelope:
-        """Note that a message is about to arrive, and return it."""
+        """Record that the message with this serial number is about to arrive, and return it."""
         envelope = self._sent[serial]
-        if serial not in self._arrived:
-            self._losses += len(self._overtaken(envelope))
-            self._arrived.add(serial)
-            self.delivered[envelope[3]].append(envelope)
+        if serial not in self._arrived_serials:
+            self._losses += len(self._overtaken_by(envelope))
+            self._arrived_serials.add(serial)
+            self.delivered[destination_of(envelope)].append(envelope)
         return envelope
 
     def is_undelivered(self, envelope: RawEnvelope) -> bool:
-        """Return whether a message has not arrived yet."""
-        return envelope[1] not in self._arrived
+        """Return whether a message has never arrived so far."""
+        return serial_of(envelope) not in self._arrived_serials
 
-    def _overtaken(self, envelope: RawEnvelope) -> list[RawEnvelope]:
-        """Return the earlier messages that are still on the FIFO channel of a message."""
-        _, serial, sender, destination = envelope[:4]
+    def _overtaken_by(self, envelope: RawEnvelope) -> list[RawEnvelope]:
+        """Return the earlier messages that are still on this message's channel, if that is FIFO."""
+        _, serial, sender, destination, _, _, _, _ = envelope
         if not self._run.is_fifo_channel(sender, destination):
             return []
-        waiting = self._run.ports[destination].arriving
         return [
             other
-            for other in waiting
-            if other[2] == sender and other[1] < serial and self.is_undelivered(other)
+            for other in self._run.ports[destination].arriving
+            if sender_of(other) == sender
+            and serial_of(other) < serial
+            and self.is_undelivered(other)
         ]
 
     def next_deliverable(self, envelope: RawEnvelope) -> RawEnvelope:
-        """Return a message, or the first one on its channel if it may not arrive before that."""
-        return envelope if self.may_arrive(envelope) else [*self._overtaken(envelope), envelope][0]
+        """Return the message itself, or the oldest one on its channel if that has to come first."""
+        if self.may_arrive(envelope):
+            return envelope
+        overtaken = self._overtaken_by(envelope)
+        return overtaken[0] if overtaken else envelope
 
     def may_arrive(self, envelope: RawEnvelope) -> bool:
-        """Return whether a message may arrive now, for the first time or again."""
-        model, (_, serial, sender, destination) = self._model, envelope[:4]
-        is_fifo = self._run.is_fifo_channel(sender, destination)
-        if serial in self._arrived:
-            earlier = (old for old in reversed(self.delivered[destination]) if old[2] == sender)
-            is_in_order = not is_fifo or next(earlier) is envelope
-            return "duplicate" in model.faults and sender != destination and is_in_order
+        """Return whether a message may arrive now, either for the first time or as a duplicate."""
+        _, serial, sender, destination, _, _, _, _ = envelope
+        if serial in self._arrived_serials:
+            return self._may_duplicate(envelope)
         if envelope not in self._run.ports[destination].arriving:
             return False
-        lost = len(self._overtaken(envelope))
-        has_room = model.most_losses is None or self._losses + lost <= model.most_losses
-        return not lost or ("loss" in model.faults and has_room and sender != destination)
+        overtaken = self._overtaken_by(envelope)
+        if not overtaken:
+            return True
+        if "loss" not in self._model.faults or sender == destination:
+            return False
+        max_losses = self._model.most_losses
+        return max_losses is None or self._losses + len(overtaken) <= max_losses
+
+    def _may_duplicate(self, envelope: RawEnvelope) -> bool:
+        """Return whether a message may arrive again. On a FIFO channel, only the latest one may."""
+        _, _, sender, destination, _, _, _, _ = envelope
+        if "duplicate" not in self._model.faults or sender == destination:
+            return False
+        if not self._run.is_fifo_channel(sender, destination):
+            return True
+        newest_first = reversed(self.delivered[destination])
+        latest = next(other for other in newest_first if sender_of(other) == sender)
+        return latest is envelope
 
     def may_crash(self, device: int) -> bool:
-        """Return whether a running device may crash now."""
+        """Return whether a device is running, and the model allows one more device to be down."""
         ports = self._run.ports
-        down = sum(port.main_task is None for port in ports.values())
+        down = sum(1 for port in ports.values() if port.main_task is None)
         return not ports[device].ended and down < self._model.most_crashes

@@ -1,16 +1,20 @@
-"""Finds: a failing run that is shrunk, also to fewer devices and operations, and replayed.
+"""Turns a failing run into the smallest counterexample that can be found within a budget.
 
-If a run is too long for more than a few variants, all effort goes into searching the smaller
-models. Effort is counted in scheduler steps and messages, so the result is the same on every
-machine. The shrunk run is repeated from its configuration alone; if it does not fail again, the
-next longer one is shown.
+`shrink` removes parts of the run itself. But a sequence of steps does not carry over to fewer
+devices or operations, so the smaller models are also searched from scratch for the same failure,
+and what is found there is shrunk too. If the original run is too long to afford more than a few
+variants, all effort goes into that search.
+
+Effort is counted in scheduler steps and messages, so the result is the same on every machine.
+Finally, the smallest run is repeated from its configuration alone. If it does not fail again, the
+next larger one is reported.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
-from functools import reduce
+from math import ceil
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -24,6 +28,7 @@ from emulators.runs.failure_model import FailureModel
 from emulators.runs.prepared_run import prepared
 from emulators.scenarios.corners import NO_MIX
 from emulators.simulation.suite_time import program_time
+from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 from emulators.stress.model import models_of, resolve_check_names
 from emulators.stress.moves import cue_calls_of
@@ -38,47 +43,53 @@ from emulators.stress.shrink import (
     trial_cost,
 )
 from emulators.stress.size import MAX_READABLE_MESSAGES, RunSize
-from emulators.stress.trial import MAX_CPU_SECONDS, NO_FAILURE_PROPERTY
+from emulators.stress.trial import MAX_CPU_SECONDS, NO_FAILURE_PROPERTY, Defect
 
-_SHORT = 25
-"""Messages and faults of a run that is short enough: no other one is looked for."""
-_MOST_OTHERS = 2
-_VARIANTS = 20
-"""Effort for each message of a run. With less, it all goes into the search for another one."""
-_LONGEST_OTHER = 400
-"""Messages after which another run that has not violated safety yet is given up."""
+_SHORT_ENOUGH = 25
+"""A run with at most this many messages and faults is not worth much further searching."""
+_MIN_EFFORT_PER_MESSAGE = 20
+"""With less effort than this per message, a run is not shrunk, and only other runs are sought."""
+_MAX_SEARCH_RUNS = 150
+_MAX_CANDIDATES = 10
+"""A search for other failing runs ends once it has found more than this many."""
+_CANDIDATES_TO_SHRINK = 2
+_MAX_CANDIDATE_MESSAGES = 400
+"""In a search for a violation of safety, a run is abandoned after this many messages."""
+_LAST_RANK = 1 << 30
+"""Ranks a model after all others with the same number of devices."""
 ShouldContinue = Callable[[], bool]
-"""Is asked before each run; once it says no, the shortest run so far is taken."""
+"""Is called before each run. Once it returns False, the smallest run so far is the result."""
 
 
 class StressCounterexample(NamedTuple):
-    """A failing `run` that was replayed, and the size of the one that it was made from.
-
-    If it `is_truncated`, it is the beginning of a run in which something is missing in the end.
-    """
+    """A failing run that has been shrunk and replayed."""
 
     run: FailingRun
     original_size: RunSize
+    """The size of the run before it was shrunk."""
     is_truncated: bool = False
+    """Whether the run is only the beginning of one in which something is missing at the end."""
 
     @property
     def shrink_summary(self) -> str:
-        """``; made shorter from … to …``, or nothing if it was not."""
-        is_shorter = self.run.size.is_smaller_than(self.original_size)
-        return f"; shrunk from {self.original_size} to {self.run.size}" if is_shorter else ""
+        """The text ``; shrunk from … to …``, or an empty string if the run is no smaller."""
+        if not self.run.size.is_smaller_than(self.original_size):
+            return ""
+        return f"; shrunk from {self.original_size} to {self.run.size}"
 
     @property
     def checks(self) -> tuple[str, ...]:
-        """What a replay is to be judged by."""
+        """The checks with which a replay shows the defect."""
         return checks_that_detect(self.run.config.checks, self.run.defect)
 
     def explain_failure(self) -> Why:
-        """Repeat the run, and return the chain from its flaw back to the program."""
+        """Repeat the run, and return the chain of causes from its defect back to the program."""
         from emulators.explanation.queries import explain
 
-        flaw = self.run.defect
-        is_deadlock = flaw.signature == (NO_FAILURE_PROPERTY, DEADLOCK_PROBLEM)
-        violation = replace(flaw.violation, property="deadlock") if is_deadlock else flaw.violation
+        defect = self.run.defect
+        violation = defect.violation
+        if defect.signature == (NO_FAILURE_PROPERTY, DEADLOCK_PROBLEM):
+            violation = replace(violation, property="deadlock")
         return explain(replace(self.run.config, checks=self.checks), violation)
 
 
@@ -88,92 +99,15 @@ def shrink_failure(
     effort: int = DEFAULT_SHRINK_EFFORT,
     go_on: ShouldContinue = lambda: True,
 ) -> StressCounterexample | None:
-    """Return a short run that fails as a found one does; None if that does not fail again.
+    """Return a small counterexample for a failure that a search has found.
 
-    Other runs that fail in the same way are looked for, in the models that come before its own.
+    The models of the runner `attacker` that are smaller than the failure's own are searched for the
+    same defect. The result is None if the run does not fail when it is repeated.
     """
-    first = Shrinker(found.model, attacker.program).reproduce(found.config)
-    return first and _shortest(first, found.model, attacker, effort, go_on, None)
-
-
-def _shortest(
-    first: FailingRun,
-    own: FailureModel,
-    attacker: SeriesRunner,
-    effort: int,
-    go_on: ShouldContinue,
-    confirms: FailurePredicate | None,
-) -> StressCounterexample:
-    """Return the shortest run that is found to fail as the `first` one does in its `own` model."""
-    shrinker = Shrinker(own, attacker.program, effort, go_on, confirms)
-    if first.defect.is_costly:
-        return StressCounterexample(first, first.size)
-    is_too_long = first.defect.is_safety and _VARIANTS * first.size.messages > effort
-    runs = [first if is_too_long else shrinker.shrink(first)]
-    effort *= 2 if is_too_long else 1
-    smaller = [model for model in attacker.models if _is_smaller(model, own)]
-    looks = (smaller[: (len(smaller) + 2) // 3], smaller or [own])
-    for number, models in enumerate(looks):
-        is_small = runs[-1].size.total <= _SHORT
-        if models and not (is_small and (not smaller or len(runs) > 1)):
-            runs += _others(first, models, attacker, number, effort, go_on, confirms)
-            runs.sort(key=_difficulty, reverse=True)
-    replays = (run if run is first else _replayed(run, shrinker) for run in reversed(runs))
-    return StressCounterexample(next(filter(None, replays), first), first.size)
-
-
-def _difficulty(run: FailingRun) -> tuple[int, ...]:
-    return run.size.messages > MAX_READABLE_MESSAGES, run.size.weight, run.size.devices
-
-
-def _is_smaller(model: FailureModel, other: FailureModel) -> bool:
-    return model.rank < other.rank and model.config.type == other.config.type
-
-
-def _others(
-    first: FailingRun,
-    models: Sequence[FailureModel],
-    attacker: SeriesRunner,
-    seed: int,
-    effort: int,
-    go_on: ShouldContinue,
-    confirms: FailurePredicate | None,
-) -> Iterator[FailingRun]:
-    """Return the shortest of the runs that fail as the first one does, after shrinking."""
-    finds: list[tuple[int, FailureModel, RunConfig]] = []
-    left = effort // 2
-    if first.defect.is_safety:
-        models = [_brief(model) for model in models]
-    for _, model, trial, flaw in attacker.iter_trials(
-        Series(models, -1 - seed, 0, 150), StressTally(), go_on
-    ):
-        is_alike = flaw is not None and flaw.signature == first.defect.signature
-        if flaw is not None and is_alike and flaw.is_safety >= first.defect.is_safety:
-            finds.append((trial.emulator.sent, model, trial.config))
-        left -= trial_cost(trial)
-        if left < 0 or len(finds) > 5 * _MOST_OTHERS:
-            break
-    for _, model, config in sorted(finds, key=lambda find: find[0])[:_MOST_OTHERS]:
-        shrinker = Shrinker(model, attacker.program, effort // 3, go_on, confirms)
-        if (
-            failing := shrinker.reproduce(config)
-        ) and failing.defect.signature == first.defect.signature:
-            yield shrinker.shrink(failing)
-
-
-def _brief(model: FailureModel) -> FailureModel:
-    most = min(_LONGEST_OTHER, model.config.limits.messages or _LONGEST_OTHER)
-    return replace(model, config=replace(model.config, max_messages=most))
-
-
-def _replayed(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
-    """Return a run as its configuration repeats it, if it fails in the same way again."""
-    again = shrinker.reproduce(
-        replace(run.config, checks=checks_that_detect(run.config.checks, run.defect))
-    )
-    if again is None or again.defect.signature != run.defect.signature:
+    original = Shrinker(found.model, attacker.program).reproduce(found.config)
+    if original is None:
         return None
-    return again._replace(config=replace(again.config, checks=run.config.checks))
+    return _Minimizer(original, found.model, attacker, go_on).minimize(effort)
 
 
 def shrink_run(
@@ -184,60 +118,228 @@ def shrink_run(
     confirms: FailurePredicate | None = None,
     **bounds: object,
 ) -> StressCounterexample | None:
-    """Return a short run that fails as that of a configuration does; None if it does not fail.
+    """Return a small counterexample for the run of a configuration, or None if it does not fail.
 
-    `bounds` are as for `models_of`. The short run has no kind of fault that the long one has not
-    had, but for delays that the algorithm is to survive. Raises `UsageError`.
+    `bounds` are keywords of `models_of`, and `confirms` is as for `Shrinker`. The result has no
+    kind of fault that the original run lacks, except delays if the algorithm must survive those.
+    Raises `UsageError` if the program cannot be run.
     """
     config = replace(config, checks=resolve_check_names(config))
-    if config.attack is not None and not config.attack.stays_open:  # it may end at a repetition
+    if config.attack is not None and not config.attack.stays_open:
+        # The run may have been truncated at a repetition, so let it continue to its real end.
         config = replace(config, attack=config.attack._replace(end=None), finding=None)
     model = model_of_run(config, **bounds)
-    first = Shrinker(model, {}, effort).reproduce(config)
-    if first is None:
+    original = Shrinker(model, ProgramCode(), effort).reproduce(config)
+    if original is None:
         return None
-    faults = model.faults & {"delay", *first.size.faults}
-    models = [replace(model, faults=faults, rank=(config.devices, 1 << 30))]
-    constants = (
-        config.declared_algorithm.assumes.constants if config.declared_algorithm.assumes else {}
-    )
-    plain = reduce(without_edge_case, config.mix, _undecided(config))
-    # The constants of a run with cues only keep its clients quiet.
-    is_cued = first.defect.is_safety and bool(cue_calls_of(config.attack))
-    if (is_cued or plain.settings.keys() <= constants.keys()) and not config.has_own_clocks:
-        options: dict[str, Any] = {**bounds, "types": [model.config.type], "faults": faults}
-        try:
-            others = models_of(replace(plain, settings={}), **options)
-        except UsageError:  # its scenario needs all its devices
-            others = []
-        models[:0] = [other for other in others if other.config.devices <= config.devices]
-    return _shortest(first, models[-1], SeriesRunner(models), effort, go_on, confirms)
+    faults = model.faults & {"delay", *original.size.faults}
+    model = replace(model, faults=faults, rank=(config.devices, _LAST_RANK))
+    runner = SeriesRunner([*_alternative_models(config, model, original, bounds), model])
+    return _Minimizer(original, model, runner, go_on, confirms).minimize(effort)
 
 
 def model_of_run(config: RunConfig, **bounds: object) -> FailureModel:
-    """Return the model with the network, devices and constants of a run. Raises `UsageError`."""
+    """Return the model that has the network type, devices and constants of one run.
+
+    `bounds` are keywords of `models_of`. Raises `UsageError` if the program cannot be run.
+    """
     in_rounds = config.type == "sync" or (config.type == "stepping" and config.synchronous)
-    own = {"types": ["sync" if in_rounds else "async"], "devices": [config.devices]}
-    options: dict[str, Any] = {**bounds, **own, "constants": {}}
-    (model,) = models_of(_undecided(config), **options)
+    options: dict[str, Any] = {
+        **bounds,
+        "types": ["sync" if in_rounds else "async"],
+        "devices": [config.devices],
+        "constants": {},
+    }
+    (model,) = models_of(_without_decisions(config), **options)
     return model
 
 
-def _undecided(config: RunConfig) -> RunConfig:
-    """Return a configuration without what makes it one particular run; it draws no new mix."""
-    config = replace(config, attack=None, decisions=(), actions=(), steps=None, plan=None)
-    return replace(config, real_run=None, mix=config.mix or (NO_MIX,))
+def _alternative_models(
+    config: RunConfig, model: FailureModel, original: FailingRun, bounds: dict[str, object]
+) -> list[FailureModel]:
+    """Return the lecture's models, with no more devices, in which to look for a run's failure.
+
+    They have the faults and the network type of `model`. There are none if the run depends on
+    constants that the lecture does not vary, or if it already consists of steps.
+    """
+    base_config = _without_decisions(config)
+    for name in config.mix:
+        base_config = without_edge_case(base_config, name)
+    assumptions = config.declared_algorithm.assumes
+    varied_constants = {} if assumptions is None else assumptions.constants
+    has_custom_constants = any(name not in varied_constants for name in base_config.settings)
+    # The constants of a run with cues only keep its clients quiet.
+    is_cued = original.defect.is_safety and bool(cue_calls_of(config.attack))
+    if config.has_own_clocks or (has_custom_constants and not is_cued):
+        return []
+
+    options: dict[str, Any] = {**bounds, "types": [model.config.type], "faults": model.faults}
+    try:
+        models = models_of(replace(base_config, settings={}), **options)
+    except UsageError:  # the run's scenario needs all its devices
+        return []
+    return [other for other in models if other.config.devices <= config.devices]
+
+
+def _without_decisions(config: RunConfig) -> RunConfig:
+    """Return a configuration without what makes it one particular run. Its workload stays fixed."""
+    return replace(
+        config,
+        attack=None,
+        decisions=(),
+        actions=(),
+        steps=None,
+        plan=None,
+        real_run=None,
+        mix=config.mix or (NO_MIX,),  # with an empty mix, each run would draw a new one
+    )
+
+
+class _Minimizer:
+    """Looks for the smallest run that fails as the `original` one does in its `model`.
+
+    The other models to search are those of `runner`.
+    """
+
+    def __init__(
+        self,
+        original: FailingRun,
+        model: FailureModel,
+        runner: SeriesRunner,
+        should_continue: ShouldContinue,
+        confirms: FailurePredicate | None = None,
+    ) -> None:
+        self._original = original
+        self._model = model
+        self._runner = runner
+        self._should_continue = should_continue
+        self._confirms = confirms
+
+    def minimize(self, effort: int) -> StressCounterexample:
+        """Shrink the original run, search for smaller ones, and return the best that replays."""
+        original = self._original
+        if original.defect.is_costly:
+            return StressCounterexample(original, original.size)
+        shrinker = self._create_shrinker(self._model, effort)
+        is_too_long = _MIN_EFFORT_PER_MESSAGE * original.size.messages > effort
+        if original.defect.is_safety and is_too_long:
+            runs = self._add_smaller_runs(original, 2 * effort)
+        else:
+            runs = self._add_smaller_runs(shrinker.shrink(original), effort)
+
+        for run in reversed(runs):
+            if run is original:
+                break
+            replayed = _replay(run, shrinker)
+            if replayed is not None:
+                return StressCounterexample(replayed, original.size)
+        return StressCounterexample(original, original.size)
+
+    def _create_shrinker(self, model: FailureModel, effort: int) -> Shrinker:
+        return Shrinker(model, self._runner.program, effort, self._should_continue, self._confirms)
+
+    def _add_smaller_runs(self, best_so_far: FailingRun, effort: int) -> list[FailingRun]:
+        """Return a run together with others that fail in the same way, the easiest to read last.
+
+        The smallest third of the smaller models is searched first, and then all of them. If there
+        are none, the run's own model is searched again.
+        """
+        smaller = [model for model in self._runner.models if _is_smaller(model, self._model)]
+        smallest_third = smaller[: ceil(len(smaller) / 3)]
+        runs = [best_so_far]
+        # The seeds are negative so that these runs differ from those of the original search.
+        for seed, models in ((-1, smallest_third), (-2, smaller or [self._model])):
+            is_short = runs[-1].size.total <= _SHORT_ENOUGH
+            may_find_smaller_model = bool(smaller) and len(runs) == 1
+            if models and (not is_short or may_find_smaller_model):
+                runs += self._search_and_shrink(models, seed, effort)
+                runs.sort(key=_difficulty, reverse=True)
+        return runs
+
+    def _search_and_shrink(
+        self, models: Sequence[FailureModel], seed: int, effort: int
+    ) -> list[FailingRun]:
+        """Search some models for the original defect, and shrink the shortest runs that have it."""
+        candidates = self._search(models, seed, budget=effort // 2)
+        candidates.sort(key=lambda candidate: candidate.messages)
+        shrunk = []
+        for candidate in candidates[:_CANDIDATES_TO_SHRINK]:
+            shrinker = self._create_shrinker(candidate.model, effort // 3)
+            failing = shrinker.reproduce(candidate.config)
+            if failing is not None and failing.defect.signature == self._original.defect.signature:
+                shrunk.append(shrinker.shrink(failing))
+        return shrunk
+
+    def _search(self, models: Sequence[FailureModel], seed: int, budget: int) -> list[_Candidate]:
+        """Return the runs of a short search that have the original defect."""
+        if self._original.defect.is_safety:
+            models = [_with_few_messages(model) for model in models]
+        series = Series(models, seed, offset=0, runs=_MAX_SEARCH_RUNS)
+        trials = self._runner.iter_trials(series, StressTally(), self._should_continue)
+        candidates = []
+        for _, model, trial, defect in trials:
+            if defect is not None and self._matches_original(defect):
+                candidates.append(_Candidate(model, trial.config, trial.emulator.sent))
+            budget -= trial_cost(trial)
+            if budget < 0 or len(candidates) > _MAX_CANDIDATES:
+                break
+        return candidates
+
+    def _matches_original(self, defect: Defect) -> bool:
+        """Return whether a defect is the original one, and violates safety if that one does."""
+        original = self._original.defect
+        if original.is_safety and not defect.is_safety:
+            return False
+        return defect.signature == original.signature
+
+
+class _Candidate(NamedTuple):
+    """A run that has the right defect and is not shrunk yet, with the `messages` it has sent."""
+
+    model: FailureModel
+    config: RunConfig
+    messages: int
+
+
+def _difficulty(run: FailingRun) -> tuple[int, ...]:
+    """Return a sort key that is lower for runs that are easier to read."""
+    is_too_long_to_step = run.size.messages > MAX_READABLE_MESSAGES
+    return (is_too_long_to_step, run.size.weight, run.size.devices)
+
+
+def _is_smaller(model: FailureModel, other: FailureModel) -> bool:
+    """Return whether a model has shorter runs than another one with the same type of network."""
+    return model.rank < other.rank and model.config.type == other.config.type
+
+
+def _with_few_messages(model: FailureModel) -> FailureModel:
+    """Return the model with a message limit of at most `_MAX_CANDIDATE_MESSAGES`."""
+    limit = min(_MAX_CANDIDATE_MESSAGES, model.config.limits.messages or _MAX_CANDIDATE_MESSAGES)
+    return replace(model, config=replace(model.config, max_messages=limit))
+
+
+def _replay(run: FailingRun, shrinker: Shrinker) -> FailingRun | None:
+    """Repeat a run from its configuration alone, and return the result if it fails the same way."""
+    all_checks = run.config.checks
+    config = replace(run.config, checks=checks_that_detect(all_checks, run.defect))
+    replayed = shrinker.reproduce(config)
+    if replayed is None or replayed.defect.signature != run.defect.signature:
+        return None
+    return replayed._replace(config=replace(replayed.config, checks=all_checks))
 
 
 def record_to_file(config: RunConfig, path: Path) -> None:
-    """Write a run to a file; of one that takes too long, the beginning. Raises `UsageError`."""
+    """Perform a run and save its recording, or only the beginning if the run takes too long.
+
+    Raises `UsageError` if the program cannot be run or the file cannot be written.
+    """
     with capture_output(), prepared(config, quiet=True, record=path) as run:
         scheduler = run.emulator.scheduler
-        end = program_time() + 2 * MAX_CPU_SECONDS
+        deadline = program_time() + 2 * MAX_CPU_SECONDS
 
-        def stop_in_time(item: Resumable | None) -> None:
-            if program_time() > end:
+        def stop_after_deadline(item: Resumable | None) -> None:
+            if program_time() > deadline:
                 scheduler.stop("interrupted")
 
-        scheduler.after_step.append(stop_in_time)
+        scheduler.after_step.append(stop_after_deadline)
         run.run_and_record()

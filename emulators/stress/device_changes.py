@@ -1,7 +1,8 @@
-"""Novelty: describes events without their values, so that rare ones stand out.
+"""Describes messages and state changes without their exact values, so that rare ones stand out.
 
-A device is seen through its attributes. Of a number only counts that it has changed; of a list,
-whether it has grown or was rewritten; of a truth value or a word with few values, the value.
+A device is seen through its attributes. For a number, all that matters is that it has changed. For
+a list, it matters whether it has grown or was rewritten. For a Boolean or a role, the new value
+matters. So every heartbeat looks the same, while a device that becomes the leader looks different.
 """
 
 from __future__ import annotations
@@ -18,67 +19,83 @@ from emulators.inspection.attributes import variables_of
 from emulators.Medium import Timer
 
 AttributeSnapshot = dict[str, Any]
-"""The attributes of a device at one moment; a sequence is a tuple."""
+"""The attributes of a device at one time, by name."""
 AttributeChanges = tuple[tuple[str, Hashable], ...]
-_SCALARS = frozenset({int, bool, str, type(None)})
-_SEQUENCES = frozenset({list, tuple, deque})
-_WITHOUT_SHAPE = frozenset({float, Timer})
-GROWN, REWRITTEN = "grown", "rewritten"
+"""The name of each changed attribute, with `GROWN`, `REWRITTEN`, its new value, or None."""
+GROWN = "grown"
+REWRITTEN = "rewritten"
+_SCALAR_TYPES = frozenset({int, bool, str, type(None)})
+_SEQUENCE_TYPES = frozenset({list, tuple, deque})
+_IGNORED_TYPES = frozenset({float, Timer})
 
 
 def message_kind(envelope: RawEnvelope) -> tuple[Any, ...]:
-    """Return the kind of a message: its class, with its truth values and enumerations."""
-    kind: tuple[Any, ...] = (envelope[4].__name__,)
-    for value in envelope[5].values():
+    """Return the name of a message's class, followed by its Boolean and enumeration fields.
+
+    A granted vote and a refused vote are thus different kinds, even if they share a class.
+    """
+    _, _, _, _, message_class, fields, _, _ = envelope  # hot path
+    kind: tuple[Any, ...] = (message_class.__name__,)
+    for value in fields.values():
         if type(value) is bool:
             kind += (value,)
-        elif type(value) is not int and isinstance(value, Enum):
+        elif type(value) is not int and isinstance(value, Enum):  # the first test is a shortcut
             kind += (value.name,)
     return kind
 
 
 def snapshot_attributes(owner: object, prefix: str = "") -> AttributeSnapshot:
-    """Return the attributes of a device, and those of the objects that it holds directly."""
-    shape: AttributeSnapshot = {}
+    """Return a simplified copy of a device's attributes, to compare with a later one.
+
+    The attributes of helper objects are included one level deep, with names like ``log.entries``.
+    `prefix` is for that recursive call.
+    """
+    snapshot: AttributeSnapshot = {}
     for name, value in variables_of(owner).items():
-        kind = type(value)
-        if kind in _SCALARS:
-            shape[prefix + name] = value
-        elif kind in _SEQUENCES:
-            shape[prefix + name] = tuple(value)
-        elif kind in _WITHOUT_SHAPE:
+        value_type = type(value)
+        if value_type in _SCALAR_TYPES:
+            snapshot[prefix + name] = value
+        elif value_type in _SEQUENCE_TYPES:
+            snapshot[prefix + name] = tuple(value)
+        elif value_type in _IGNORED_TYPES:
             continue
         elif isinstance(value, dict):
-            shape[prefix + name] = [*value.values()]
+            # A list, because `diff_attributes` takes a tuple for a sequence that can grow.
+            snapshot[prefix + name] = list(value.values())
         elif isinstance(value, set):
-            shape[prefix + name] = len(value)
+            snapshot[prefix + name] = len(value)
         elif isinstance(value, Enum):
-            shape[prefix + name] = value.name
-        elif not (prefix or is_framework_class(kind) or isinstance(value, Device)):
-            shape |= snapshot_attributes(value, f"{name}.")
-    return shape
+            snapshot[prefix + name] = value.name
+        elif not (prefix or is_framework_class(value_type) or isinstance(value, Device)):
+            snapshot |= snapshot_attributes(value, prefix=f"{name}.")
+    return snapshot
 
 
 def diff_attributes(
     before: AttributeSnapshot, now: AttributeSnapshot, roles: Collection[str]
 ) -> AttributeChanges:
-    """Return which attributes have changed, and how. `roles` are those with few words as values."""
-    found: list[tuple[str, Hashable]] = []
+    """Return which attributes differ between two snapshots, and how.
+
+    The new value is included only for Booleans, and for the string attributes named in `roles`.
+    """
+    changes: list[tuple[str, Hashable]] = []
     for name, value in now.items():
-        old = before.get(name)
-        if value is old or safe_equals(value, old):
+        old_value = before.get(name)
+        if value is old_value or safe_equals(value, old_value):
             continue
-        if type(value) is tuple and type(old) is tuple:
-            found.append((name, GROWN if safe_equals(value[: len(old)], old) else REWRITTEN))
+        if type(value) is tuple and type(old_value) is tuple:
+            has_grown = safe_equals(value[: len(old_value)], old_value)
+            changes.append((name, GROWN if has_grown else REWRITTEN))
+        elif type(value) is bool or (name in roles and type(value) is str):
+            changes.append((name, value))
         else:
-            is_word = type(value) is bool or (name in roles and type(value) is str)
-            found.append((name, value if is_word else None))
-    return tuple(found)
+            changes.append((name, None))
+    return tuple(changes)
 
 
 def safe_equals(first: object, second: object) -> bool:
-    """Return whether two values of a program are equal; not if they cannot be compared."""
+    """Return whether two values of a program are equal, or False if comparing them raises."""
     try:
         return bool(first == second)
-    except Exception:  # the `__eq__` of a student's class
+    except Exception:  # the `__eq__` of a student's class may raise anything
         return False

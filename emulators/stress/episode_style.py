@@ -1,7 +1,10 @@
-"""Style of a walk: what it draws once, so that its episodes are alike.
+"""The random parameters that the step adversary draws once for a run, so its episodes are alike.
 
-Many mistakes need the same thing to happen several times, to one device after another. Episodes
-that were drawn one by one would seldom do that.
+Many bugs need the same thing to happen several times, to one device after another. Episodes that
+were drawn independently would rarely do that. `step_adversary` explains episodes, favored devices
+and turning points.
+
+A value that appears several times among the choices of a draw is that much more likely.
 """
 
 from __future__ import annotations
@@ -11,122 +14,169 @@ from random import Random
 from typing import NamedTuple
 
 NO_CUT = 1000
+"""A value for `cut_at_turn` that is never reached, so the favored device is not cut off."""
 
 
 class EpisodePlan(NamedTuple):
-    """What happens in an episode, after the first turning point of its favored device.
-
-    That device has `timeouts_before` more timeouts, then gets `requests`, and has `timeouts_after`. From turning
-    point number `cut_at_turn` on it reaches only `peers_after_cut` others, and if it `cuts_incoming` hears none of them.
-    """
+    """What happens in an episode after the first turning point of its favored device."""
 
     timeouts_before: int
+    """How often the favored device times out before it gets requests."""
     requests: int
+    """How many requests it gets from clients."""
     timeouts_after: int
+    """How often it times out after the requests."""
     cut_at_turn: int
+    """The number of the turning point at which it is cut off."""
     peers_after_cut: int
+    """How many other victims it still reaches after the cut."""
     cuts_incoming: bool
+    """Whether it also stops hearing from those victims."""
 
     @classmethod
     def draw(cls, luck: Random) -> EpisodePlan:
-        """Return a random plot."""
+        """Draw a plan from the random number generator `luck`."""
         return cls(
-            luck.choice((0, 1, 2, 3)),
-            luck.choice((0, 1, 1, 1, 2, 3)),
-            luck.choice((0, 0, 1)),
-            luck.choice((1, 2, 2, 2, 3, NO_CUT)),
-            luck.choice((0, 0, 0, 1)),
-            luck.random() < 0.5,
+            timeouts_before=luck.choice((0, 1, 2, 3)),
+            requests=luck.choice((0, 1, 1, 1, 2, 3)),
+            timeouts_after=luck.choice((0, 0, 1)),
+            cut_at_turn=luck.choice((1, 2, 2, 2, 3, NO_CUT)),
+            peers_after_cut=luck.choice((0, 0, 0, 1)),
+            cuts_incoming=luck.random() < 0.5,
         )
 
 
 class EpisodeStyle(NamedTuple):
-    """The style of a walk. Each float is a probability."""
+    """The parameters that all episodes of a run share."""
 
     episodes: int
+    """How many episodes the run has."""
     plan: EpisodePlan
+    """The plan that most of them follow."""
     stale_message_rate: float
-    """That a device gets late or old messages after a timeout or a request."""
+    """The probability that a device gets late or repeated messages after a timeout or a request."""
     stale_request_share: float
-    """That these are requests, and not messages of victims."""
+    """The probability that those messages are requests of clients, not messages of victims."""
     new_plan_rate: float
-    """That an episode has a plot of its own."""
+    """The probability that an episode draws a different plan."""
     candidates: Sequence[int]
-    """The victims that take turns as favored devices."""
+    """The victims that take turns as the favored device."""
     reorder_rate: float
-    """That a message overtakes others."""
+    """The probability that a message overtakes others."""
     delay_rate: float
-    """That a message within the group is late."""
+    """The probability that a message is late even though both of its ends are connected."""
     allows_duplicates: bool
-    """Whether messages that have arrived may do so again."""
+    """Whether a message that has arrived may arrive again."""
     minority_rate: float
-    """That a favored device reaches one victim too few for a majority."""
+    """The probability that the favored device reaches one victim too few for a majority."""
     no_cut_weight: int
-    """How many favored devices that only answer are left in peace, for four that are cut off."""
+    """How many favored devices that only answer requests are spared, for four that are cut off."""
     rival_timeout_rate: float
-    """That another victim times out together with the favored device."""
+    """The probability that another victim times out together with the favored device."""
     late_delivery_rate: float
-    """That all late messages within the group arrive."""
+    """The probability that an episode starts by releasing the late messages within its group."""
     crash_rate: float
-    """That a victim which has heard the last favored device crashes."""
+    """The probability that a victim crashes if it has heard from the last favored device."""
     crash_after_send_rate: float
-    """That a victim crashes right after a send."""
+    """The probability that a victim crashes right after a send."""
 
 
 def draw_initial_style(
     luck: Random, victims: Sequence[int], faults: Collection[str], has_others: bool
 ) -> EpisodeStyle:
-    """Return the style of a walk from the beginning. With others, some have much work instead."""
-    episodes, plot = luck.choice((4, 5, 7)), EpisodePlan.draw(luck)
-    start = episodes, plot, luck.choice((0, 0, 0.4, 0.8)), 0.2
+    """Draw the style of a run that starts from the beginning, using the generator `luck`.
+
+    `has_others` says whether there are clients besides the victims. If so, some runs have two
+    episodes with many requests instead of many episodes.
+    """
+    episodes = luck.choice((4, 5, 7))
+    plan = EpisodePlan.draw(luck)
+    stale_message_rate = luck.choice((0, 0, 0.4, 0.8))
     if has_others and luck.random() < 0.25:
-        start = 2, EpisodePlan(0, luck.choice((8, 14)), 0, NO_CUT, 0, False), 0.5, 0.8
-    return _completed(start, luck, victims, faults)
+        busy_plan = EpisodePlan(
+            timeouts_before=0,
+            requests=luck.choice((8, 14)),
+            timeouts_after=0,
+            cut_at_turn=NO_CUT,
+            peers_after_cut=0,
+            cuts_incoming=False,
+        )
+        style = _draw_style(luck, victims, faults, busy_plan, episodes=2, stale_message_rate=0.5)
+        return style._replace(stale_request_share=0.8)
+    return _draw_style(luck, victims, faults, plan, episodes, stale_message_rate)
 
 
 def draw_resumed_style(
     luck: Random, victims: Sequence[int], faults: Collection[str]
 ) -> EpisodeStyle:
-    """Return the style of a walk that goes on from a rare state.
+    """Draw the style of a run that resumes from a rare state, using the generator `luck`.
 
-    Most only keep a request within a minority, and give the favored device old messages.
+    Most such runs are focused: they keep one request within a minority, give the favored device
+    stale messages, and have few other faults.
     """
-    episodes, plot = luck.choice((1, 1, 2)), EpisodePlan.draw(luck)
-    start = episodes, plot, luck.choice((0.4, 1, 1)), 0.2
-    if luck.random() >= 0.7:
-        return _completed(start, luck, victims, faults)
-    few = luck.randrange(max(1, len(victims) // 2))
-    plot = EpisodePlan(luck.choice((1, 1, 2)), 1, 0, 2, few, False)
-    style = _completed((episodes, plot, 1, 0), luck, victims, faults)
-    style = style._replace(
+    episodes = luck.choice((1, 1, 2))
+    plan = EpisodePlan.draw(luck)
+    stale_message_rate = luck.choice((0.4, 1, 1))
+    is_focused = luck.random() < 0.7
+    if not is_focused:
+        return _draw_style(luck, victims, faults, plan, episodes, stale_message_rate)
+
+    minority_peers = luck.randrange(max(1, len(victims) // 2))
+    focused_plan = EpisodePlan(
+        timeouts_before=luck.choice((1, 1, 2)),
+        requests=1,
+        timeouts_after=0,
+        cut_at_turn=2,
+        peers_after_cut=minority_peers,
+        cuts_incoming=False,
+    )
+    style = _draw_style(luck, victims, faults, focused_plan, episodes, stale_message_rate=1)
+    return style._replace(
+        stale_request_share=0,
         new_plan_rate=0,
         delay_rate=0,
+        allows_duplicates="duplicate" in faults,
         minority_rate=0,
         rival_timeout_rate=0,
         late_delivery_rate=0,
+        crash_rate=style.crash_rate / 4,
         crash_after_send_rate=0,
     )
-    return style._replace(crash_rate=style.crash_rate / 4, allows_duplicates="duplicate" in faults)
 
 
-def _completed(
-    start: tuple[int, EpisodePlan, float, float],
-    luck: Random,
+def _draw_style(
+    rng: Random,
     victims: Sequence[int],
     faults: Collection[str],
+    plan: EpisodePlan,
+    episodes: int,
+    stale_message_rate: float,
 ) -> EpisodeStyle:
-    may_crash = "crash" in faults or "restart" in faults
-    return EpisodeStyle(
-        *start,
-        new_plan_rate=luck.choice((0, 0.2, 0.5)),
-        candidates=luck.sample(victims, 2) if luck.random() < 0.6 and len(victims) > 2 else victims,
-        reorder_rate=luck.choice((0, 0, 0.3, 1)),
-        delay_rate=luck.choice((0, 0, 0, 0.1)),
-        allows_duplicates=luck.choice((False, True, True, True)) and "duplicate" in faults,
-        minority_rate=luck.choice((0, 0, 0, 0, 0.8)),
-        no_cut_weight=luck.choice((0, 0, 2, 12)),
-        rival_timeout_rate=luck.choice((0, 0, 0.3)),
-        late_delivery_rate=luck.choice((0, 0, 0, 0.5)),
-        crash_rate=luck.choice((0, 0.2, 0.8)) * may_crash,
-        crash_after_send_rate=luck.choice((0, 0, 0, 0.1)) * may_crash,
+    """Draw the remaining parameters of a style, and switch off what the `faults` do not allow."""
+    style = EpisodeStyle(
+        episodes=episodes,
+        plan=plan,
+        stale_message_rate=stale_message_rate,
+        stale_request_share=0.2,
+        new_plan_rate=rng.choice((0, 0.2, 0.5)),
+        candidates=_draw_candidates(rng, victims),
+        reorder_rate=rng.choice((0, 0, 0.3, 1)),
+        delay_rate=rng.choice((0, 0, 0, 0.1)),
+        allows_duplicates=rng.choice((False, True, True, True)) and "duplicate" in faults,
+        minority_rate=rng.choice((0, 0, 0, 0, 0.8)),
+        no_cut_weight=rng.choice((0, 0, 2, 12)),
+        rival_timeout_rate=rng.choice((0, 0, 0.3)),
+        late_delivery_rate=rng.choice((0, 0, 0, 0.5)),
+        crash_rate=rng.choice((0, 0.2, 0.8)),
+        crash_after_send_rate=rng.choice((0, 0, 0, 0.1)),
     )
+    if "crash" in faults or "restart" in faults:
+        return style
+    return style._replace(crash_rate=0, crash_after_send_rate=0)
+
+
+def _draw_candidates(rng: Random, victims: Sequence[int]) -> Sequence[int]:
+    """Draw the victims that take turns as the favored device: often just two, and otherwise all."""
+    if rng.random() < 0.6 and len(victims) > 2:
+        return rng.sample(victims, 2)
+    return victims

@@ -1,6 +1,7 @@
-"""Easing off: what the adversary does when most runs of a series have nothing to judge.
+"""Makes the adversary back off when most runs of a series leave the properties nothing to check.
 
-It rests on the earlier runs of that series alone, so it is the same with any number of processes.
+The level of a run depends only on the earlier runs of the same series, so it is the same for any
+number of processes.
 """
 
 from __future__ import annotations
@@ -11,57 +12,68 @@ from random import Random
 from emulators.events.model import Observer, RawEvent
 
 _UNCHECKED_RUNS_THRESHOLD = 2
-"""By so many the usual runs with nothing to judge must outnumber the other usual ones."""
-_USUAL = 0.1
-"""The share of runs that stay as usual even then."""
-_RELAPSE = 0.15
-"""Degrees that a judged run takes back; one with nothing to judge adds a whole one."""
+"""Throttling starts when unchecked runs outnumber checked ones by this many, at full strength."""
+_UNTHROTTLED_SHARE = 0.1
+"""The share of runs that stay at full strength even then."""
+_LEVEL_DECAY = 0.15
+"""How far a checked run lowers the level. An unchecked run raises it by 1."""
 
 
 class ThrottleLevel(IntEnum):
-    """How far the adversary eases off in a run. Each degree includes those before it."""
+    """How far the adversary backs off in a run. Each level includes the ones before it."""
 
     NONE = 0
     CALM_END = 1
-    """The devices have more time after the faults."""
+    """The devices get more time after the faults."""
     CALM_START = 2
-    """They have some time before the faults, too."""
+    """They also get some time before the faults."""
     FEW_FAULTS = 3
+    """There are fewer faults."""
 
 
 class FaultThrottle(Observer):
-    """Observer of the runs of a series, which says how far to ease off in the next one."""
+    """An observer of all runs of a series, which chooses the throttle level of the next one."""
 
     def __init__(self) -> None:
-        self._surplus, self._degree, self._ease = (
-            0,
-            ThrottleLevel.CALM_END + 0.5,
-            ThrottleLevel.NONE,
-        )
-        self._is_asked = self._is_answered = False
+        self._unchecked_surplus = 0
+        # The level for throttled runs. It is fractional so that it can decay in small steps.
+        self._fractional_level = ThrottleLevel.CALM_END + 0.5
+        self._current_level = ThrottleLevel.NONE
+        self._has_invocation = False
+        self._has_response = False
 
     def on_invoke(self, event: RawEvent) -> None:
-        """Note that the run has an operation."""
-        self._is_asked = True
+        """Record that a client has started an operation in this run."""
+        self._has_invocation = True
 
     def on_respond(self, event: RawEvent) -> None:
-        """Note that an operation is answered."""
-        self._is_answered = True
+        """Record that an operation has completed in this run."""
+        self._has_response = True
 
-    def begin_run(self, name: str) -> ThrottleLevel:
-        """Return the degree for the run with a name."""
-        self._is_asked = self._is_answered = False
-        is_usual = (
-            self._surplus < _UNCHECKED_RUNS_THRESHOLD or Random(f"ease {name}").random() < _USUAL
+    def begin_run(self, run_name: str) -> ThrottleLevel:
+        """Start observing a run, and return its level. `run_name` seeds the random choice."""
+        self._has_invocation = False
+        self._has_response = False
+        is_throttled = (
+            self._unchecked_surplus >= _UNCHECKED_RUNS_THRESHOLD
+            and Random(f"ease {run_name}").random() >= _UNTHROTTLED_SHARE
         )
-        self._ease = ThrottleLevel.NONE if is_usual else ThrottleLevel(int(self._degree))
-        return self._ease
-
-    def end_run(self, is_judged: bool) -> None:
-        """Count the run. One whose clients got no answer says little, whatever else has held."""
-        is_idle = not is_judged or (self._is_asked and not self._is_answered)
-        if self._ease:
-            degree = self._degree + (1 if is_idle else -_RELAPSE)
-            self._degree = min(max(degree, ThrottleLevel.CALM_END), ThrottleLevel.FEW_FAULTS + 0.5)
+        if is_throttled:
+            self._current_level = ThrottleLevel(int(self._fractional_level))
         else:
-            self._surplus += 1 if is_idle else -1
+            self._current_level = ThrottleLevel.NONE
+        return self._current_level
+
+    def end_run(self, is_checked: bool) -> None:
+        """Adapt to a finished run. `is_checked` says whether a property had something to check."""
+        # A run in which no client got an answer says little, whatever else has held.
+        is_unanswered = self._has_invocation and not self._has_response
+        is_useful = is_checked and not is_unanswered
+        if self._current_level == ThrottleLevel.NONE:
+            self._unchecked_surplus += -1 if is_useful else 1
+        elif is_useful:
+            lowered = self._fractional_level - _LEVEL_DECAY
+            self._fractional_level = max(lowered, ThrottleLevel.CALM_END)
+        else:
+            raised = self._fractional_level + 1
+            self._fractional_level = min(raised, ThrottleLevel.FEW_FAULTS + 0.5)

@@ -1,10 +1,12 @@
-"""Idling: servers whose work is done repeat their heartbeats, and a run learns little from them.
+"""Detects when a run has nothing left to show but heartbeats, so that it can end early.
 
-A search spends its time on further runs instead. A case of a suite has only a few, and does not.
+Servers whose work is done keep repeating the same messages. A search makes better use of its time
+by starting another run. A case of a grading suite has only a few runs, so it does not use this.
 
-A repetition is not duplicated when it is sent, and the faults end once they have cost a random
-number of repetitions. The faults and the run end early only while every property `holds_at_rest`. A
-run that is cut off counts as checked for the properties that are decided at its end.
+A message is a *repetition* if it equals a recent one on its channel. The timed adversary does not
+duplicate a repetition as it is sent, and ends its faults after a random budget of repetitions.
+Neither the faults nor the run end early unless every property `holds_at_rest`. A run that ends this
+way counts as checked even for the properties that are decided at the end of a run.
 """
 
 from __future__ import annotations
@@ -22,77 +24,101 @@ from emulators.stress.calibration import Calibration
 if TYPE_CHECKING:
     from emulators.properties.guard import PropertyGuard
     from emulators.simulation.simulation import Simulation
-
-_REMEMBERED = 4
-"""Different messages of each channel and class with which a new one is compared."""
-_OF_A_REST = 10
-"""Repetitions that a rest has at least. A silent network costs nothing, and may be waiting."""
-_IN_ALL, _AFTER_THE_WORK = (40, 80, 200), (10, 30, 70)
-"""Repetitions that the faults of a run may cost; it draws one number of each."""
-_LOOKS = 8
-"""How often a run is looked at during the longest timeout of its program."""
+_HISTORY_LENGTH = 4
+"""A message is compared with this many distinct earlier ones of the same channel and class."""
+_MIN_REPETITIONS_AT_REST = 10
+"""Silence alone does not count as rest: it costs nothing, and a device may still be waiting."""
+_REPETITION_BUDGETS = (40, 80, 200)
+"""How many repetitions the faults may last. Each run draws one of these numbers."""
+_REPETITION_BUDGETS_AFTER_WORK = (10, 30, 70)
+"""How many more repetitions they may last once the clients have finished."""
+_UPDATES_PER_TIMEOUT = 8
+"""How often the detector inspects a run during the longest timeout of its program."""
 
 
 class IdleDetector:
-    """Tells the news of a run from its repetitions, and says when faults and run may end."""
+    """Tells new activity from repetitions, and decides when the faults and the run may end."""
 
-    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
-        self._model, self._survey = model, survey
-        self._timeout = ticks(max([survey.timeout, *survey.timeouts_by_class.values()]))
-        self._known: dict[Hashable, deque[object]] = defaultdict(lambda: deque(maxlen=_REMEMBERED))
-        self._news_until = self._next_look = self._repetitions = 0
-        self._left, self._after_the_work = luck.choice(_IN_ALL), luck.choice(_AFTER_THE_WORK)
-        self._undecided: PropertyGuard | None = None
+    def __init__(self, model: FailureModel, calibration: Calibration, rng: Random) -> None:
+        self._model = model
+        self._calibration = calibration
+        self._longest_timeout = ticks(calibration.longest_timeout)
+        self._recent_fields: dict[Hashable, deque[object]] = defaultdict(
+            lambda: deque(maxlen=_HISTORY_LENGTH)
+        )
+        self._active_until = 0
+        self._next_update = 0
+        self._repetitions_since_activity = 0
+        self._budget = rng.choice(_REPETITION_BUDGETS)
+        self._budget_after_work = rng.choice(_REPETITION_BUDGETS_AFTER_WORK)
+        self._last_undecided: PropertyGuard | None = None
         self.is_repetition = False
-        """Whether the last message is equal to an earlier one on its channel."""
+        """Whether the last message equals a recent one on its channel."""
         self.is_at_rest = False
-        """Whether the work is done, and the run has had no news for its longest timeout."""
+        """Whether the work is done, and nothing new has happened for the longest timeout."""
 
     def note_message(self, envelope: RawEnvelope) -> None:
-        """Note a message that is sent."""
-        known, fields = self._known[envelope[2:5]], envelope[5]
+        """Count a message that is being sent, either as a repetition or as new activity."""
+        arrival_time, _, sender, destination, message_class, fields, _, _ = envelope
+        recent = self._recent_fields[sender, destination, message_class]
         try:
-            self.is_repetition = fields in known
-        except Exception:  # the `__eq__` of a student's class
+            self.is_repetition = fields in recent
+        except Exception:  # the `__eq__` of a student's class may raise anything
             self.is_repetition = False
         if self.is_repetition:
-            self._repetitions += 1
-            self._left -= 1
+            self._repetitions_since_activity += 1
+            self._budget -= 1
         else:
-            known.appendleft(fields)
-            self.note_activity(envelope[0])
+            recent.appendleft(fields)
+            self.note_activity(arrival_time)
 
     def note_activity(self, time: int) -> None:
-        """Note that something new happens at a time."""
-        self._news_until, self._repetitions = max(self._news_until, time), 0
+        """Record that something new happens at `time`, which may lie in the future."""
+        self._active_until = max(self._active_until, time)
+        self._repetitions_since_activity = 0
 
     @property
     def is_budget_spent(self) -> bool:
-        """Whether the faults have cost all the repetitions that they may."""
-        return self._left <= 0
+        """Whether the run has had so many repetitions that the faults should end."""
+        return self._budget <= 0
 
     def update_if_due(self, run: Simulation) -> bool:
-        """Bring `is_at_rest` and `is_budget_spent` up to date now and then; return whether now."""
+        """Update `is_at_rest` and `is_budget_spent` if it is time to, and return whether it was."""
         now = run.scheduler.now
-        if now < self._next_look or not self.is_repetition:
+        if now < self._next_update or not self.is_repetition:
             return False
-        self._next_look = now + self._timeout // _LOOKS
-        if is_done := self._is_work_done(run):
-            self._left = min(self._left, self._after_the_work)
-        is_long = now - self._news_until >= self._timeout and self._repetitions >= _OF_A_REST
-        self.is_at_rest = is_done and is_long
+        self._next_update = now + self._longest_timeout // _UPDATES_PER_TIMEOUT
+        is_work_done = self._is_work_done(run)
+        if is_work_done:
+            self._budget = min(self._budget, self._budget_after_work)
+        self.is_at_rest = (
+            is_work_done
+            and now - self._active_until >= self._longest_timeout
+            and self._repetitions_since_activity >= _MIN_REPETITIONS_AT_REST
+        )
         return True
 
     def _is_work_done(self, run: Simulation) -> bool:
-        """Return whether only servers are left. For safety alone, victims with clients count."""
+        """Return whether only servers are still running.
+
+        If only safety is checked and some devices are clients, the victims count as servers.
+        """
+        if run.server_monitor.only_servers_remain:
+            return True
         victims = self._model.victims
-        has_clients = not self._survey.checks_liveness and len(victims) < len(run.ids)
-        return run.server_monitor.only_servers_remain or (
-            has_clients and all(port.index in victims for port in run.running_ports())
-        )
+        has_clients = len(victims) < len(run.ids)
+        if self._calibration.checks_liveness or not has_clients:
+            return False
+        return all(port.index in victims for port in run.running_ports())
 
     def all_properties_hold(self, run: Simulation) -> bool:
-        """Return whether each property holds at rest. The last that did not is asked first."""
-        guards = filter(None, (self._undecided, *run.properties))
-        self._undecided = next((guard for guard in guards if not guard.holds_at_rest()), None)
-        return self._undecided is None
+        """Return whether every property would hold if the run ended now."""
+        # The property that objected last time is the most likely one to object again.
+        if self._last_undecided is not None and not self._last_undecided.holds_at_rest():
+            return False
+        for guard in run.properties:
+            if not guard.holds_at_rest():
+                self._last_undecided = guard
+                return False
+        self._last_undecided = None
+        return True

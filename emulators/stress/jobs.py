@@ -1,4 +1,8 @@
-"""A series of runs as the job of a worker pool."""
+"""The part of a search that runs in a worker process.
+
+A worker on another machine has copies of the exercise files, under other paths. A series is
+translated to those paths before it runs, and its result is translated back.
+"""
 
 from __future__ import annotations
 
@@ -10,37 +14,44 @@ from emulators.stress.series_runner import SeriesRunner
 from emulators.workers.file_bundle import BundlePaths
 from emulators.workers.worker import current_worker
 
-_attacker: SeriesRunner | None = None
-"""That of this worker, which serves one search."""
+_runner: SeriesRunner | None = None
+"""The runner of this worker. A worker serves only one search, so its calibration can be reused."""
 
 
 def run_series_in_worker(series: Series) -> SeriesResult:
-    """Do a series in a worker, with a checkpoint before each run."""
-    global _attacker
+    """Perform a series in a worker. A checkpoint before each run lets the pool stop it."""
+    global _runner
     worker = current_worker()
-    own = _with_copies(series, worker.paths)
-    _attacker = _attacker or SeriesRunner(own.models)
-    return _as_asked(_attacker.run_series(own, worker.checkpoint), own, series, worker.paths)
+    local_series = _localize_series(series, worker.paths)
+    if _runner is None:
+        _runner = SeriesRunner(local_series.models)
+    result = _runner.run_series(local_series, worker.checkpoint)
+    return _restore_paths(result, local_series, series, worker.paths)
 
 
-def _with_copies(series: Series, here: BundlePaths) -> Series:
-    """Return a series that uses the copies of the files; the data of its lecture is made."""
-    here.prepare_lecture_data(series.models[0].config)
-    models = [replace(model, config=here.localize_config(model.config)) for model in series.models]
-    return series._replace(models=models) if here.bundle.files else series
+def _localize_series(series: Series, paths: BundlePaths) -> Series:
+    """Prepare the lecture's data, and return the series with the paths of this worker's copies."""
+    paths.prepare_lecture_data(series.models[0].config)
+    models = [replace(model, config=paths.localize_config(model.config)) for model in series.models]
+    return series._replace(models=models) if paths.bundle.files else series
 
 
-def _as_asked(report: SeriesResult, done: Series, asked: Series, here: BundlePaths) -> SeriesResult:
-    """Return the report of a series that was `done` as that of the one that was `asked` for."""
-    _, tally, found = report
-    judged = Counter({here.original_check_name(name): runs for name, runs in tally.judged.items()})
-    unjudged = {here.original_check_name(name): why for name, why in tally.unjudged.items()}
-    if found is not None:
-        model = asked.models[done.models.index(found.model)]
-        exercises, checks = model.config.exercises, model.config.checks
-        found = found._replace(
-            model=model,
-            config=replace(found.config, exercises=exercises, checks=checks),
-            signature=tuple(map(here.original_check_name, found.signature)),
+def _restore_paths(
+    result: SeriesResult, local_series: Series, original_series: Series, paths: BundlePaths
+) -> SeriesResult:
+    """Return the result of `local_series` with the paths and check names of `original_series`."""
+    original_name = paths.original_check_name
+    tally = replace(
+        result.tally,
+        judged=Counter({original_name(name): runs for name, runs in result.tally.judged.items()}),
+        unjudged={original_name(name): reason for name, reason in result.tally.unjudged.items()},
+    )
+    failure = result.failure
+    if failure is not None:
+        model = original_series.models[local_series.models.index(failure.model)]
+        config = replace(
+            failure.config, exercises=model.config.exercises, checks=model.config.checks
         )
-    return report._replace(tally=replace(tally, judged=judged, unjudged=unjudged), failure=found)
+        signature = tuple(original_name(part) for part in failure.signature)
+        failure = failure._replace(model=model, config=config, signature=signature)
+    return result._replace(tally=tally, failure=failure)

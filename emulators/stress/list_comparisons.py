@@ -1,7 +1,9 @@
-"""Constellations: how devices' lists compare, whatever is in them.
+"""Compares the lists of different devices, to recognize states that are worth resuming from.
 
-Devices that are to agree on a sequence keep it in a list. The mistakes that take longest to find
-need lists that contradict each other, so walks go on from the constellations with most discord.
+Devices that must agree on a sequence, such as a log, keep it in a list. The bugs that take longest
+to find need lists that contradict each other, so the step adversary prefers to resume from the
+states with the strongest conflicts. A comparison ignores what the items are, so that many concrete
+states count as the same one.
 """
 
 from __future__ import annotations
@@ -16,107 +18,131 @@ from emulators.stress.device_changes import safe_equals
 
 
 class ListComparison(NamedTuple):
-    """How a list compares with those of the same name at other devices.
+    """How one device's list compares with the lists of the same name at the other devices.
 
-    It `has_lost_items` if it has been longer. Of those that contradict it, `newer_conflicts` end in an item that
-    came up later than its own last one, and `outdated_conflicts` in an earlier one, although they are longer.
-    Which `device` it is matters only where both holds.
+    Two lists *conflict* if neither is a prefix of the other. Of two lists, the newer one is that
+    whose last item first appeared later in the run.
     """
 
     name: str
+    """The name of the attribute."""
     device: int | None
+    """The index of the device, but only if it has lost items and has outdated conflicts."""
     has_lost_items: bool
+    """Whether the list has been longer than it is now."""
     newer_conflicts: int
+    """How many conflicting lists are newer, counted up to 1."""
     outdated_conflicts: int
+    """How many conflicting lists are longer without being newer, counted up to 2."""
 
     @property
     def conflict_score(self) -> int:
-        """How much it conflicts with them, from 0 to 4."""
+        """How strongly the list conflicts with the others, from 0 to 4."""
         if not self.outdated_conflicts:
-            return int(self.newer_conflicts > 0)
+            return 1 if self.newer_conflicts else 0
         return 4 if self.has_lost_items else 1 + self.outdated_conflicts
 
 
 class ListComparisons(frozenset[ListComparison]):
-    """The standings that the lists of some devices have at one moment."""
+    """The comparisons of all lists of some devices at one time: an abstract state of the run."""
 
     __slots__ = ()
 
     @property
     def conflict_score(self) -> int:
-        """The greatest discord of its lists."""
-        return max((standing.conflict_score for standing in self), default=0)
+        """The highest conflict score of any of the lists."""
+        return max((comparison.conflict_score for comparison in self), default=0)
 
 
 class ListHistory:
-    """Follows the lists of the devices of a run: those that are `stable`, or else all."""
+    """Follows the lists of the devices through a run, to know their ages and former lengths."""
 
     def __init__(self) -> None:
-        self._longest: dict[tuple[int, str], int] = defaultdict(int)
-        self._last: dict[tuple[int, str], list[Any]] = {}
-        self._items: dict[tuple[str, int], list[tuple[Any, int]]] = defaultdict(list)
-        """By the name of a list and a place in it: which items it has held, and since when."""
-        self._moments = count()
+        # By device index and attribute name.
+        self._max_lengths: dict[tuple[int, str], int] = defaultdict(int)
+        self._last_contents: dict[tuple[int, str], list[Any]] = {}
+        # By attribute name and list index: each item that has been there, with its timestamp.
+        self._seen_items: dict[tuple[str, int], list[tuple[Any, int]]] = defaultdict(list)
+        self._timestamps = count()
 
     def note(self, device: Any) -> None:
-        """Note the lists of a device as they are now."""
-        for name, items in _lists(device).items():
-            key = device._id, name
-            before = self._last.get(key, [])
-            if not safe_equals(before, items):
-                for place in range(_common(before, items), len(items)):
-                    self._since(name, items, place)
-                self._last[key] = items.copy()
-                self._longest[key] = max(self._longest[key], len(items))
+        """Record the current contents of a device's lists."""
+        for name, items in _lists_of(device).items():
+            key = (device._id, name)
+            previous = self._last_contents.get(key, [])
+            if safe_equals(previous, items):
+                continue
+            for index in range(_common_prefix_length(previous, items), len(items)):
+                self._stamp_item(name, index, items[index])
+            self._last_contents[key] = items.copy()
+            self._max_lengths[key] = max(self._max_lengths[key], len(items))
 
-    def _since(self, name: str, items: list[Any], place: int) -> int:
-        """Return when an item was first seen in its place, at any device."""
-        known, item = self._items[name, place], items[place]
-        for other, moment in known:
+    def _stamp_item(self, name: str, index: int, item: Any) -> int:
+        """Return when an item first appeared at this index of any list of this name.
+
+        An item that is new gets the next timestamp. Items need not be hashable.
+        """
+        seen = self._seen_items[name, index]
+        for other, timestamp in seen:
             if other is item or safe_equals(other, item):
-                return moment
-        known.append((item, next(self._moments)))
-        return known[-1][1]
+                return timestamp
+        timestamp = next(self._timestamps)
+        seen.append((item, timestamp))
+        return timestamp
 
     def has_lost_items(self, device: Any) -> bool:
-        """Return whether a list of a device has been longer than it is."""
-        lists = _lists(device).items()
-        return any(len(items) < self._longest[device._id, name] for name, items in lists)
-
-    def compare(self, devices: Sequence[Any]) -> ListComparisons:
-        """Return how the lists of some devices compare now."""
-        kept = {device._id: _lists(device) for device in devices}
-        return ListComparisons(
-            self._standing(index, name, items, [lists.get(name, []) for lists in kept.values()])
-            for index, own in kept.items()
-            for name, items in own.items()
+        """Return whether one of a device's lists has been longer than it is now."""
+        return any(
+            len(items) < self._max_lengths[device._id, name]
+            for name, items in _lists_of(device).items()
         )
 
-    def _standing(
-        self, index: int, name: str, own: list[Any], lists: list[list[Any]]
+    def compare(self, devices: Sequence[Any]) -> ListComparisons:
+        """Return how the lists of these devices compare with each other now."""
+        lists_by_device = {device._id: _lists_of(device) for device in devices}
+        comparisons = []
+        for device_index, device_lists in lists_by_device.items():
+            for name, items in device_lists.items():
+                others = [lists.get(name, []) for lists in lists_by_device.values()]
+                comparisons.append(self._compare_list(device_index, name, items, others))
+        return ListComparisons(comparisons)
+
+    def _compare_list(
+        self, device_index: int, name: str, items: list[Any], others: list[list[Any]]
     ) -> ListComparison:
-        newer = outdated = 0
-        for other in lists:
-            if _common(own, other) < min(len(own), len(other)):
-                theirs, mine = (self._since(name, items, len(items) - 1) for items in (other, own))
-                is_newer = theirs > mine
-                newer += is_newer
-                outdated += not is_newer and len(other) > len(own)
-        has_lost = len(own) < self._longest[index, name]
-        device = index if has_lost and outdated else None
-        return ListComparison(name, device, has_lost, min(newer, 1), min(outdated, 2))
+        """Compare one device's list `items` with the `others` of the same name."""
+        newer = 0
+        outdated = 0
+        for other in others:
+            if _common_prefix_length(items, other) == min(len(items), len(other)):
+                continue  # one is a prefix of the other, which is no conflict
+            other_timestamp = self._stamp_item(name, len(other) - 1, other[-1])
+            timestamp = self._stamp_item(name, len(items) - 1, items[-1])
+            if other_timestamp > timestamp:
+                newer += 1
+            elif len(other) > len(items):
+                outdated += 1
+        has_lost_items = len(items) < self._max_lengths[device_index, name]
+        return ListComparison(
+            name=name,
+            device=device_index if has_lost_items and outdated else None,
+            has_lost_items=has_lost_items,
+            newer_conflicts=min(newer, 1),
+            outdated_conflicts=min(outdated, 2),
+        )
 
 
-def _common(first: list[Any], second: list[Any]) -> int:
-    """Return how many items two lists begin with alike."""
-    pairs = enumerate(zip(first, second, strict=False))
-    differing = (
-        at for at, (mine, other) in pairs if not (mine is other or safe_equals(mine, other))
-    )
-    return next(differing, min(len(first), len(second)))
+def _common_prefix_length(first: list[Any], second: list[Any]) -> int:
+    """Return how many items at the beginning of two lists are equal."""
+    for index, (item, other) in enumerate(zip(first, second, strict=False)):
+        if item is not other and not safe_equals(item, other):
+            return index
+    return min(len(first), len(second))
 
 
-def _lists(device: Any) -> dict[str, list[Any]]:
-    own, names = variables_of(device), getattr(device, "stable", None)
-    names = names if names and isinstance(names, (list, tuple)) else own
-    return {name: own[name] for name in names if type(own.get(name)) is list}
+def _lists_of(device: Any) -> dict[str, list[Any]]:
+    """Return a device's list attributes by name: only the `stable` ones if it declares any."""
+    attributes = variables_of(device)
+    stable = getattr(device, "stable", None)
+    names = stable if stable and isinstance(stable, (list, tuple)) else attributes
+    return {name: attributes[name] for name in names if type(attributes.get(name)) is list}

@@ -1,8 +1,11 @@
-"""Long outage: a device is down or cut off, or a link is dead, for many timeouts of the program.
+"""A timed adversary that keeps a device down or cut off, or a link dead, for many timeouts.
 
-It shows a retry that gives up. Afterwards the run has its whole limit, and time for retries whose
-pauses have grown during the outage. Where a back-off must have a cap, that time is only a quarter
-of the outage, which goes on for as long as the pauses grow; that costs few messages.
+This exposes a retry loop that gives up. Afterward, the run has its whole time limit, plus time for
+retries whose pauses have grown during the outage.
+
+If the model requires a capped back-off, that extra time is only a quarter of the outage, and the
+outage continues for as long as the pauses keep growing. An uncapped back-off then misses the limit.
+Such an outage is cheap, because growing pauses mean few messages.
 """
 
 from __future__ import annotations
@@ -10,7 +13,7 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Collection, Hashable
-from dataclasses import replace
+from itertools import product
 from math import ceil
 from random import Random
 
@@ -22,191 +25,259 @@ from emulators.scenarios.attack import Fault
 from emulators.stress.calibration import Calibration, time_limit_of
 from emulators.stress.fault_throttle import ThrottleLevel
 from emulators.stress.run_features import feature_rng
-from emulators.stress.timed_adversary import TimedAdversary
+from emulators.stress.timed_adversary import TimedAdversary, extend_limits
 
-_TIMEOUTS = (15, 15, 40, 120, 300)
-"""Timeouts for which an outage lasts, unless the pauses between retries are still growing then."""
-_LIMITS = 16
-"""While the pauses grow, an outage may last so many times the limit of its run."""
-_FEW_RETRIES = 6
-"""So many in the last three quarters of an outage, or fewer, mean that their pauses grow."""
-_OUTAGES_TO_RECOVER = 8
-"""After an outage, a back-off without a cap gets so many times its length for further tries."""
-_USUAL_STEPS, _MOST_STEPS = 6_000, 60_000
-"""Steps of the scheduler that an outage may cost, if the pauses do not grow, and if they do."""
+_OUTAGE_TIMEOUTS = (15, 15, 40, 120, 300)
+"""How many timeouts an outage lasts, unless the pauses between retries are still growing then."""
+_MAX_OUTAGE_IN_LIMITS = 16
+"""While the pauses grow, an outage may last this many times the time limit of its run."""
+_MAX_RETRIES_IN_BACK_OFF = 6
+"""At most this many retries in the last three quarters of an outage mean that the pauses grow."""
+_RECOVERY_FACTOR = 8
+"""After an outage, an uncapped back-off gets this many times its length for further tries."""
+_STEP_BUDGET = 6_000
+"""How many steps of the scheduler an outage may cost if the pauses do not grow."""
+_MAX_STEPS = 60_000
+"""How many it may cost if they do."""
+_BURST_TICKS = ROUND // 5
+"""Messages that follow a retry within this time are part of that retry."""
 
 
 def create_timed_adversary(
     model: FailureModel,
-    survey: Calibration,
+    calibration: Calibration,
     seed: int,
     to_the_end: bool,
     calm: bool = False,
-    ease: ThrottleLevel = ThrottleLevel.NONE,
+    throttle_level: ThrottleLevel = ThrottleLevel.NONE,
 ) -> TimedAdversary:
-    """Return the adversary of a timed run; for some seeds, one that causes a long outage."""
-    faults = [] if calm or ease else _causes(model, survey)
-    if faults and (luck := feature_rng("long outage", seed)):
-        return LongOutageAdversary(model, survey, seed, to_the_end, luck.choice(faults), luck)
-    return TimedAdversary(model, survey, seed, to_the_end, calm, ease)
+    """Return the adversary of a timed run, which for some seeds is one with a long outage.
+
+    The arguments are those of `TimedAdversary`. A calm or throttled run has no long outage.
+    """
+    if not calm and throttle_level == ThrottleLevel.NONE:
+        faults = _long_outage_faults(model, calibration)
+        rng = feature_rng("long outage", seed) if faults else None
+        if rng is not None:
+            fault = rng.choice(faults)
+            return LongOutageAdversary(model, calibration, seed, to_the_end, fault, rng)
+    return TimedAdversary(model, calibration, seed, to_the_end, calm, throttle_level)
 
 
-def _causes(model: FailureModel, survey: Calibration) -> list[str]:
-    """Return the faults that can make a long outage within a model."""
-    if model.longest_outage is not None and model.longest_outage < _TIMEOUTS[0] * survey.timeout:
+def _long_outage_faults(model: FailureModel, calibration: Calibration) -> list[str]:
+    """Return the faults with which the model allows a long outage."""
+    shortest = min(_OUTAGE_TIMEOUTS) * calibration.timeout
+    if model.longest_outage is not None and model.longest_outage < shortest:
         return []
-    is_possible = {
-        "partition": bool(model.victims),
-        "restart": bool(model.victims and model.most_crashes),
-        "loss": model.most_losses is None and model.faults_until is None,
-    }
-    return [fault for fault in is_possible if is_possible[fault] and fault in model.faults]
+    faults = []
+    if "partition" in model.faults and model.victims:
+        faults.append("partition")
+    if "restart" in model.faults and model.victims and model.most_crashes:
+        faults.append("restart")
+    if "loss" in model.faults and model.most_losses is None and model.faults_until is None:
+        faults.append("loss")
+    return faults
 
 
 class LongOutageAdversary(TimedAdversary):
-    """The adversary of a run in which one `fault` outlasts all others; `luck` decides on it."""
+    """A timed adversary with one additional `fault` that outlasts all others.
+
+    That fault is "partition", "restart" or "loss", and `rng` decides when and where it strikes. All
+    times in this class are in ticks.
+    """
 
     def __init__(
         self,
         model: FailureModel,
-        survey: Calibration,
+        calibration: Calibration,
         seed: int,
         to_the_end: bool,
         fault: str,
-        luck: Random,
+        rng: Random,
     ) -> None:
-        self._limit = ticks(time_limit_of(model.config))
+        # These come first, because the base class calls `_build_config`.
+        self._time_limit = ticks(time_limit_of(model.config))
+        self._planned_length = ticks(rng.choice(_OUTAGE_TIMEOUTS) * calibration.timeout)
+        self._max_length = 2 * self._planned_length
+        if model.capped_back_off:
+            self._max_length = max(self._max_length, _MAX_OUTAGE_IN_LIMITS * self._time_limit)
         bound = NEVER if model.longest_outage is None else ticks(model.longest_outage)
-        self._usual = ticks(luck.choice(_TIMEOUTS) * survey.timeout)
-        extended = _LIMITS * self._limit * model.capped_back_off
-        self._longest = min(max(extended, 2 * self._usual), bound - 1)
-        super().__init__(model, survey, seed, to_the_end)
-        self._fault, self._own_luck = fault, luck
-        busy = min(self._fault_seconds, survey.duration, model.faults_until or self._fault_seconds)
-        self._earliest = ticks(busy * luck.random() ** 2) * (luck.random() < 0.7)
-        self._skips = luck.randrange(min(4, survey.messages))
-        self._dead: set[tuple[int, int]] = set()
-        self._began = self._first_step = 0
-        self._retries: dict[Hashable, list[int]] = defaultdict(list)
+        self._max_length = min(self._max_length, bound - 1)
+        super().__init__(model, calibration, seed, to_the_end)
+
+        self._outage_fault = fault
+        self._outage_rng = rng
+        self._earliest_start = self._draw_earliest_start()
+        self._sends_to_skip = rng.randrange(min(4, calibration.messages))
+        self._dead_links: set[tuple[int, int]] = set()  # empty until the outage begins
+        self._start_time = 0
+        self._start_step = 0
+        self._retry_times: dict[Hashable, list[int]] = defaultdict(list)  # by sender and class
+
+    def _draw_earliest_start(self) -> int:
+        """Draw the earliest time for the outage to begin, while the devices still have work."""
+        busy_seconds = min(self._fault_seconds, self._calibration.duration)
+        if self._model.faults_until:
+            busy_seconds = min(busy_seconds, self._model.faults_until)
+        start = ticks(busy_seconds * self._outage_rng.random() ** 2)
+        return start if self._outage_rng.random() < 0.7 else 0
 
     def _build_config(self, seed: int) -> RunConfig:
-        """Return the configuration with limits for the longest outage; the attack lowers them."""
+        """Return a configuration with limits for the longest outage, to be lowered later."""
+        if self._model.capped_back_off:
+            max_recovery = self._max_length // 4
+        else:
+            max_recovery = _RECOVERY_FACTOR * self._max_length
+        extra = self._max_length + max_recovery + ROUND
         config = super()._build_config(seed)
-        most = (
-            self._longest // 4
-            if self._model.capped_back_off
-            else _OUTAGES_TO_RECOVER * self._longest
-        )
-        limits, more = config.limits, self._longest + most + ROUND
-        return replace(
-            config,
-            max_rounds=limits.rounds and limits.rounds + ceil(more / ROUND),
-            max_time=limits.time and round(limits.time + seconds(more), 6),
-            max_messages=limits.messages and limits.messages + self._max_messages,
-        )
+        return extend_limits(config, ceil(extra / ROUND), seconds(extra), self._max_messages)
 
-    # -- its beginning
+    # -- the beginning of the outage
 
     def on_send(self, event: RawEvent) -> None:
-        """Begin the outage with a message, or note one that it stops; then go on as usual."""
-        if self._faults_ended:
-            pass
-        elif self._dead:
-            self._note(event)
-        elif event[1] >= self._earliest and event[2] != event[3][3] and self._may_start_fault:
-            self._skips -= 1
-            if self._skips < 0:
-                self._interrupt(event)
+        """Begin the outage or track the retries during it, and then inject the usual faults."""
+        if not self._faults_ended:
+            if self._dead_links:
+                self._track_send_during_outage(event)
+            else:
+                self._begin_outage_if_due(event)
         super().on_send(event)
 
-    def _interrupt(self, event: RawEvent) -> None:
-        """Begin the outage at one end of a message, if the model allows that now."""
-        luck, model, ends = self._own_luck, self._model, (event[2], int(event[3][3]))
-        victims = [device for device in luck.sample(ends, 2) if device in model.victims]
-        if self._fault == "loss":
-            self._dead = {*luck.choice(([ends], [ends[::-1]], [ends, ends[::-1]]))}
-        elif self._fault == "partition" and victims and self._try_heal_last_partition():
-            sides = self._draw_partition_sides(self._draw_minority(victims[0], luck), luck)
-            self.cut(*sides)
-            self._separate(*sides)
-        elif self._fault == "restart" and victims and self._may_crash(victims[0]):
-            self._down.add(victims[0])
-            self._injector.plan(Fault("crash", self._soon, NEVER, device=victims[0]))
-            self._separate(victims[:1], self.run.ids)
-        if self._dead:
-            self._began, self._first_step = event[1], self.run.scheduler.steps
-            self._note(event)
+    def _begin_outage_if_due(self, event: RawEvent) -> None:
+        """Begin the outage at the message being sent, if its time has come and the model allows."""
+        _, now, sender, envelope = event
+        _, _, _, destination, _, _, _, _ = envelope  # hot path
+        if now < self._earliest_start or sender == destination or not self._may_start_fault:
+            return
+        if self._sends_to_skip > 0:
+            self._sends_to_skip -= 1
+            return
+        self._dead_links = self._break_link(sender, int(destination))
+        if self._dead_links:
+            self._start_time = now
+            self._start_step = self.run.scheduler.steps
+            self._track_send_during_outage(event)
 
-    def _separate(self, some: Collection[int], others: Collection[int]) -> None:
-        links = [(one, other) for one in some for other in others]
-        self._dead = {*links, *(link[::-1] for link in links)}
+    def _break_link(self, sender: int, destination: int) -> set[tuple[int, int]]:
+        """Apply the outage's fault to a link or to one of its ends, and return all dead links.
+
+        The result is empty if the model does not allow the fault here and now.
+        """
+        rng = self._outage_rng
+        forward = (sender, destination)
+        backward = (destination, sender)
+        victims = [device for device in rng.sample(forward, 2) if device in self._model.victims]
+        if self._outage_fault == "loss":
+            return rng.choice(({forward}, {backward}, {forward, backward}))
+        if not victims:
+            return set()
+        victim = victims[0]
+        if self._outage_fault == "partition" and self._try_heal_last_partition():
+            sides = self._draw_partition_sides(self._draw_minority(victim, rng), rng)
+            self.cut(*sides)
+            return _links_between(*sides)
+        if self._outage_fault == "restart" and self._may_crash(victim):
+            self._crashed.add(victim)
+            # With `NEVER`, the device restarts when the attack heals.
+            self._injector.plan(Fault("crash", at=self._soon, lasts=NEVER, device=victim))
+            return _links_between([victim], self.run.ids)
+        return set()
 
     def _isolate(self, device: int, duration: float) -> None:
-        if not (self._dead and self._fault == "partition"):  # or it would take its place
+        """Start an ordinary partition, unless that would replace the long one."""
+        has_long_partition = self._outage_fault == "partition" and self._dead_links
+        if not has_long_partition:
             super()._isolate(device, duration)
 
-    # -- its end
+    # -- the end of the outage
 
     def _plan_healing(self) -> None:
-        self._heal_time = min(ticks(self._fault_seconds), self._longest)
-        self._look_again(self._heal_time)
+        """Plan to heal when the ordinary faults end, which a running outage can then postpone."""
+        self._heal_time = min(ticks(self._fault_seconds), self._max_length)
+        self._schedule_review(self._heal_time)
 
     def _end_faults(self, now: int) -> None:
-        if not self._dead:  # or the outage decides on its own end
+        """End the faults ahead of time, unless the outage has begun, which decides its own end."""
+        if not self._dead_links:
             super()._end_faults(now)
 
-    def _note(self, event: RawEvent) -> None:
-        """Note a retry in vain. Right after one, the pause until the next is at its longest."""
+    def _track_send_during_outage(self, event: RawEvent) -> None:
+        """Record a send over a dead link as a retry, and end the outage if it is long enough."""
         _, now, sender, envelope = event
-        is_last = False
-        if (sender, envelope[3]) in self._dead:
-            if self._fault == "loss":
+        _, _, _, destination, message_class, _, _, _ = envelope  # hot path
+        is_last_retry = False
+        if (sender, destination) in self._dead_links:
+            if self._outage_fault == "loss":
                 self.lose(event)
-            times = self._retries[sender, envelope[4]]
-            if not times or now - times[-1] > ROUND // 5:
+            times = self._retry_times[sender, message_class]
+            if not times or now - times[-1] > _BURST_TICKS:
                 times.append(now)
-            is_last = now - self._began >= self._longest // 2
-        if is_last or self.run.sent >= self._max_messages:
+            # Healing right after a failed retry makes the wait for the next one as long as can be.
+            is_last_retry = now - self._start_time >= self._max_length // 2
+        if is_last_retry or self.run.sent >= self._max_messages:
             self._heal_at(now + 1)
 
-    def _look_again(self, wait: int) -> None:
-        """Plan to heal after some ticks, unless the outage is to go on then."""
+    def _schedule_review(self, wait: int) -> None:
+        """Plan to heal after `wait` ticks, unless a review at that time extends the outage."""
         time = self.run.scheduler.now + wait
         self._injector.heal_at(time)
-        self._allow_for(time)
+        self._set_recovery_time(time)
         if self.run.in_rounds:
             self._injector.set_alarm(time)
-        self.after(seconds(wait), self._look)
+        self.after(seconds(wait), self._review_outage)
 
-    def _look(self) -> None:
+    def _review_outage(self) -> None:
+        """Heal now, or extend the outage and schedule another review."""
         if self._faults_ended:
             return
-        scheduler = self.run.scheduler
-        length, steps = scheduler.now - self._began, scheduler.steps - self._first_step
-        is_long = length >= self._usual or steps >= _USUAL_STEPS
-        is_in_vain = (
-            not self._dead or self.run.server_monitor.only_servers_remain or steps >= _MOST_STEPS
-        )
-        if is_in_vain or length >= self._longest or (is_long and not self._backs_off(length)):
-            self._heal_at(scheduler.now)
-        else:  # the timer must not outlast a run whose outage ends before it
-            wait = max(length // 4, min(ticks(self._calibration.timeout), self._limit))
-            self._look_again(min(wait, self._longest - length))
+        now = self.run.scheduler.now
+        length = now - self._start_time
+        if self._should_end_outage(length):
+            self._heal_at(now)
+            return
+        # The timer must not outlast a run whose outage ends before it.
+        min_wait = min(ticks(self._calibration.timeout), self._time_limit)
+        wait = max(length // 4, min_wait)
+        self._schedule_review(min(wait, self._max_length - length))
 
-    def _backs_off(self, length: int) -> bool:
-        since = self._began + length // 4
-        recent = (len(times) - bisect_left(times, since) for times in self._retries.values())
-        return any(0 < count <= _FEW_RETRIES for count in recent)
+    def _should_end_outage(self, length: int) -> bool:
+        """Return whether an outage of this length has nothing more to show, or costs too much."""
+        if not self._dead_links or self.run.server_monitor.only_servers_remain:
+            return True
+        steps = self.run.scheduler.steps - self._start_step
+        if steps >= _MAX_STEPS or length >= self._max_length:
+            return True
+        is_long_enough = length >= self._planned_length or steps >= _STEP_BUDGET
+        return is_long_enough and not self._is_backing_off(length)
 
-    def _allow_for(self, healed: int) -> None:
-        outage = healed - self._began if self._dead else 0
-        may_grow = not self._model.capped_back_off and self._backs_off(outage)
-        more = _OUTAGES_TO_RECOVER * outage if may_grow else outage // 4
-        self._injector.limit_recovery_time(self._limit + more)
+    def _is_backing_off(self, length: int) -> bool:
+        """Return whether some device still retries, but rarely, in an outage of this length."""
+        after_first_quarter = self._start_time + length // 4
+        for times in self._retry_times.values():
+            recent_retries = len(times) - bisect_left(times, after_first_quarter)
+            if 0 < recent_retries <= _MAX_RETRIES_IN_BACK_OFF:
+                return True
+        return False
+
+    def _set_recovery_time(self, heal_time: int) -> None:
+        """Set how long the run may continue if the outage ends at `heal_time`."""
+        length = heal_time - self._start_time if self._dead_links else 0
+        if not self._model.capped_back_off and self._is_backing_off(length):
+            extra = _RECOVERY_FACTOR * length
+        else:
+            extra = length // 4
+        self._injector.limit_recovery_time(self._time_limit + extra)
 
     def _heal_at(self, time: int) -> None:
+        """End the outage and all other faults at `time`, for good."""
         self._faults_ended = True
-        self._allow_for(time)
-        usual = min(self._heal_time, time)
+        self._set_recovery_time(time)
+        # The base class lets ordinary faults start until `_heal_time`, so that must not move later.
+        ordinary_heal_time = min(self._heal_time, time)
         super()._heal_at(time)
-        self._heal_time = usual
+        self._heal_time = ordinary_heal_time
+
+
+def _links_between(side: Collection[int], other_side: Collection[int]) -> set[tuple[int, int]]:
+    """Return all pairs of sender and destination between two groups, in both directions."""
+    return set(product(side, other_side)) | set(product(other_side, side))

@@ -1,4 +1,8 @@
-"""Models of a search: the faults that an adversary may cause, and the runs it tries them in."""
+"""Builds the failure models of a search: which faults may happen, and in which configurations.
+
+There is one model for each combination of a number of devices, values of the program's constants,
+and a type of network.
+"""
 
 from __future__ import annotations
 
@@ -20,8 +24,10 @@ from emulators.scenarios.fault_kinds import MODEL_FAULTS
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 
-_MOST_SIZES = 6
-"""Numbers of devices that are tried, the smallest ones: few mistakes need more devices."""
+_MAX_DEVICE_COUNTS = 6
+"""How many numbers of devices are tried, from the smallest up. Few bugs need many devices."""
+_DEFAULT_DEVICE_COUNTS = 3
+"""How many are tried if the algorithm has no requirement on its number of devices."""
 
 
 def models_of(
@@ -35,100 +41,156 @@ def models_of(
 ) -> list[FailureModel]:
     """Return the models in which to attack an algorithm, those with the shortest runs first.
 
-    What is not given comes from the lecture's declaration; `assumed` replace its `Assumptions`.
-    The promises are judged unless `config` names checks. Raises `UsageError`.
+    Omitted arguments come from the lecture's declaration, and further keywords replace fields of
+    its `Assumptions`. The algorithm's promises are checked unless `config` names other checks.
+    Raises `UsageError` if the arguments are invalid or the program cannot be run.
     """
-    declared = config.declared_algorithm
-    assumes = (declared.assumes or Assumptions())._replace(**assumed)
-    allowed = _known(declared.survives or () if faults is None else faults)
+    algorithm = config.declared_algorithm
+    assumptions = (algorithm.assumes or Assumptions())._replace(**assumed)
+    if faults is None:
+        faults = algorithm.survives or ()
+    allowed_faults = _validate_fault_names(faults)
     config = replace(config, checks=resolve_check_names(config))
-    kinds = [*(types or (("sync",) if declared.in_rounds else ("async",)))]
-    corners = eligible_edge_cases(config, assumes, may_resize=devices is None)
-    if devices is None and assumes.devices is None and declared.devices is None:
-        fewest = default_device_count(config)
-        devices = range(fewest, fewest + (_MOST_SIZES if declared.requires else 3))
-    elif devices is None:
-        low, high = assumes.devices or declared.devices or (0, 0)
-        devices = range(low, high + 1 if assumes.devices else min(high + 1, low + _MOST_SIZES))
-    candidates = [
-        _limited(replace(config, type=kind, devices=size, settings=settings), assumes)
-        for size, settings, kind in product(sorted(devices), _settings(config, assumes), kinds)
-    ]
-    sizes = {corner.devices for corner in corners.values() if corner.devices}
+    if not types:
+        types = ["sync" if algorithm.in_rounds else "async"]
+    edge_cases = eligible_edge_cases(config, assumptions, may_resize=devices is None)
+    if devices is None:
+        devices = _default_device_counts(config, assumptions)
+    candidates = _candidate_configs(config, assumptions, devices, types)
+    edge_case_counts = {case.devices for case in edge_cases.values() if case.devices}
+
     models = []
-    for place, (run, kind) in enumerate(_runnable(candidates)):
-        model, *others = (
-            build_failure_model(replace(run, devices=size), kind, allowed, victims, assumes)
-            for size in (run.devices, *sizes)
-        )
-        resized = {other.config.devices: other for other in others}
-        models.append(
-            replace(model, rank=(run.devices, place), corners=corners, by_device_count=resized)
-        )
+    for index, (candidate, device_class) in enumerate(_iter_runnable(candidates)):
+        model = build_failure_model(candidate, device_class, allowed_faults, victims, assumptions)
+        resized = {
+            count: build_failure_model(
+                replace(candidate, devices=count),
+                device_class,
+                allowed_faults,
+                victims,
+                assumptions,
+            )
+            for count in edge_case_counts
+        }
+        rank = (candidate.devices, index)
+        models.append(replace(model, rank=rank, corners=edge_cases, by_device_count=resized))
     return models
 
 
 def resolve_check_names(config: RunConfig) -> tuple[str, ...]:
-    """Return what a run is judged by, one property each: its checks, or else its promises."""
+    """Return the properties to check in a run, one name each, with ``all`` expanded.
+
+    These are the algorithm's promises, unless the configuration names checks. If all checks are
+    switched off, the result is `NO_CHECKS` alone.
+    """
     if not config.checks or config.uses_default_checks:
         return config.promises
-    config.chosen_properties(config.checks)
-    names = [name.strip() for text in config.checks for name in text.split(",")]
-    each = (config.promises if name == "all" else [name] for name in names if name != NO_CHECKS)
-    return tuple(dict.fromkeys(name for some in each for name in some)) or (NO_CHECKS,)
+    config.chosen_properties(config.checks)  # raises if a name is unknown
+    names: list[str] = []
+    for text in ",".join(config.checks).split(","):
+        name = text.strip()
+        if name == "all":
+            names.extend(config.promises)
+        elif name != NO_CHECKS:
+            names.append(name)
+    if not names:
+        return (NO_CHECKS,)
+    return tuple(dict.fromkeys(names))
 
 
-def _known(faults: Iterable[str]) -> frozenset[str]:
-    for name in (names := [*faults]):
+def _validate_fault_names(faults: Iterable[str]) -> frozenset[str]:
+    """Return the names of the faults as a set. Raises `UsageError` if one is unknown."""
+    names = list(faults)
+    for name in names:
         if name not in MODEL_FAULTS:
-            meant = closest_match(name, MODEL_FAULTS)
-            hint = f"; did you mean {meant}?" if meant else ""
+            suggestion = closest_match(name, MODEL_FAULTS)
+            hint = f"; did you mean {suggestion}?" if suggestion else ""
             raise UsageError(
                 f"there is no fault {name!r}; choose from {', '.join(MODEL_FAULTS)}{hint}"
             )
     return frozenset(names)
 
 
-def _settings(config: RunConfig, assumes: Assumptions) -> list[dict[str, Any]]:
-    """Return all combinations of the constants that the program has, and that nobody has set."""
-    open_values: Mapping[str, Sequence[Any]] = {
+def _default_device_counts(config: RunConfig, assumptions: Assumptions) -> range:
+    """Return the numbers of devices to try if the user has not chosen any."""
+    algorithm = config.declared_algorithm
+    if assumptions.devices is not None:
+        low, high = assumptions.devices
+        return range(low, high + 1)
+    if algorithm.devices is not None:
+        low, high = algorithm.devices
+        return range(low, min(high + 1, low + _MAX_DEVICE_COUNTS))
+    low = default_device_count(config)
+    if algorithm.requires:
+        return range(low, low + _MAX_DEVICE_COUNTS)
+    return range(low, low + _DEFAULT_DEVICE_COUNTS)
+
+
+def _candidate_configs(
+    config: RunConfig, assumptions: Assumptions, devices: Iterable[int], types: Iterable[str]
+) -> list[RunConfig]:
+    """Return a configuration for each number of devices, set of constants and type of network."""
+    candidates = []
+    combinations = product(sorted(devices), _settings_to_try(config, assumptions), types)
+    for count, settings, network_type in combinations:
+        candidate = replace(config, type=network_type, devices=count, settings=settings)
+        candidates.append(_with_assumed_limits(candidate, assumptions))
+    return candidates
+
+
+def _settings_to_try(config: RunConfig, assumptions: Assumptions) -> list[dict[str, Any]]:
+    """Return every combination of the assumed values for the program's constants.
+
+    A constant that the user has set keeps its value, and one that the program lacks is ignored.
+    """
+    choices: Mapping[str, Sequence[Any]] = {
         name: values
-        for name, values in assumes.constants.items()
+        for name, values in assumptions.constants.items()
         if name not in config.settings and constant_of(config, name) is not None
     }
-    combinations = product(*open_values.values())
-    return [{**dict(zip(open_values, row, strict=True)), **config.settings} for row in combinations]
+    combinations = []
+    for values in product(*choices.values()):
+        settings = dict(zip(choices, values, strict=True))
+        settings.update(config.settings)
+        combinations.append(settings)
+    return combinations
 
 
-def _limited(config: RunConfig, assumes: Assumptions) -> RunConfig:
-    """Return a configuration with the assumed limits, unless it has limits of its own."""
-    if (limits := assumes.limits) is None:
+def _with_assumed_limits(config: RunConfig, assumptions: Assumptions) -> RunConfig:
+    """Return the configuration with the assumed limits in place of those that it does not set."""
+    limits = assumptions.limits
+    if limits is None:
         return config
     if config.max_rounds is None and config.max_time is None:
-        is_sync = config.type == "sync"
-        rounds, time = (limits.rounds, None) if is_sync else (None, limits.time)
-        config = replace(config, max_rounds=rounds, max_time=time)
+        if config.type == "sync":
+            config = replace(config, max_rounds=limits.rounds)
+        else:
+            config = replace(config, max_time=limits.time)
     return replace(config, max_messages=config.max_messages or limits.messages)
 
 
-def _runnable(configs: Sequence[RunConfig]) -> Iterator[tuple[RunConfig, object]]:
-    """Return the configurations that fit, each with its class; raise the reason if none does."""
+def _iter_runnable(configs: Sequence[RunConfig]) -> Iterator[tuple[RunConfig, object]]:
+    """Yield each configuration that the program accepts, together with its device class.
+
+    If it accepts none, this raises the `UsageError` of the first one.
+    """
     if not configs:
         raise UsageError("there is no run: no number of devices was given")
     validate_config(configs[-1])
-    program, refusals = ProgramCode(), []
+    program = ProgramCode()
+    errors = []
     for config in configs:
         try:
             scheduler = config.create_scheduler(Seeded(0))
             scheduler.attach()
             with capture_output(), activate_scheduler(scheduler):
-                kind = load(config, program)[2]
+                _, _, device_class = load(config, program)
             validate_options(config)
-        except UsageError as refusal:
-            refusals.append(refusal)
-            if not program:  # the file itself cannot be loaded
+        except UsageError as error:
+            errors.append(error)
+            if not program:  # nothing was compiled, so the file itself cannot be loaded
                 raise
         else:
-            yield config, kind
-    if len(refusals) == len(configs):
-        raise refusals[0]
+            yield config, device_class
+    if len(errors) == len(configs):
+        raise errors[0]

@@ -1,110 +1,171 @@
-"""The passes that propose shorter lists of moves to the shrinker."""
+"""The passes that propose shorter lists of moves to the shrinker.
+
+Each pass is a generator that gets the best list of moves so far, and yields variants of it. When a
+variant still fails, `minimize` replaces the contents of that very list before it resumes the
+generator. A pass therefore notices a success by `moves` having become shorter after a `yield`.
+
+The first move of the list is a placeholder for the construction of the devices, and always stays.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterator
-from operator import itemgetter
+from operator import attrgetter
 
 from emulators.stress.moves import Move
 
-_IN_COMMON = (itemgetter(1), itemgetter(2), itemgetter(1, 2), itemgetter(0, 1, 2))
-"""Parts of an `Origin`, the largest groups first: a receiver, a kind, both, a kind on a channel."""
+_MESSAGE_GROUPINGS = (
+    attrgetter("destination"),
+    attrgetter("kind"),
+    attrgetter("destination", "kind"),
+    attrgetter("sender", "destination", "kind"),
+)
+"""Ways to group messages by their `MessageOrigin`, those that give the largest groups first."""
+_STRETCH_LENGTHS = (2, 3, 5)
+
+
+def causal_past(moves: list[Move]) -> list[Move]:
+    """Return the moves that can have influenced the last move, or one that shows the violation.
+
+    A move influences the later moves of its device, and those that receive its messages.
+    """
+    if not moves:
+        return []
+    relevant_devices = {moves[-1].device}
+    needed_senders = set()
+    kept = []
+    for move in reversed(moves):
+        if move.device in relevant_devices or move.number in needed_senders or move.shows_violation:
+            kept.append(move)
+            relevant_devices.add(move.device)
+            if move.message is not None:
+                needed_senders.add(move.message.sending_move)
+    kept.reverse()
+    return kept
 
 
 def keep_causal_past(moves: list[Move]) -> Iterator[list[Move]]:
-    """Leave out all moves of which neither the last one nor a guilty one knows."""
-    devices, senders, kept = {moves[-1].device}, set(), []
-    for move in reversed(moves[1:]):
-        if move.device in devices or move.number in senders or move.shows_violation:
-            devices.add(move.device)
-            senders.add(move.message and move.message.sending_move)
-            kept.append(move)
-    yield [moves[0], *reversed(kept)]
+    """Propose the run without the moves that cannot have influenced its violation."""
+    placeholder, *real_moves = moves
+    yield [placeholder, *causal_past(real_moves)]
 
 
 def drop_switches(moves: list[Move]) -> Iterator[list[Move]]:
-    """Let no thread switch."""
+    """Propose the run without any thread switches."""
     if any(move.switches for move in moves):
         yield [move._replace(switches=()) for move in moves]
 
 
 def drop_heartbeats(moves: list[Move]) -> Iterator[list[Move]]:
-    """Leave out the receipts that bring nothing new, and then the timeouts."""
-    yield from _without_idle(moves, lambda move: move.repeats_message)
-    yield from _without_idle(moves, lambda move: move.kind == "wake" and move.wait > 0)
+    """Propose the run without the receipts that bring nothing new, and then without timeouts."""
+    yield from _drop_idle_moves(moves, lambda move: move.repeats_message)
+    yield from _drop_idle_moves(moves, lambda move: move.kind == "wake" and move.wait > 0)
 
 
-def _without_idle(moves: list[Move], may_go: Callable[[Move], bool]) -> Iterator[list[Move]]:
-    """Leave out some moves whose messages no other move needs: all, or else those of a device."""
-    length = len(moves)
-    for device in (None, *sorted({move.device for move in moves if may_go(move)})):
-        senders, kept = set(), []
-        for move in reversed(moves):
-            is_idle = may_go(move) and device in (None, move.device) and not move.shows_violation
-            if not is_idle or move.number in senders:
-                senders.add(move.message and move.message.sending_move)
-                kept.append(move)
-        if len(kept) < len(moves):
-            yield kept[::-1]
-        if device is None and len(moves) < length:
-            break
-    if len(moves) < length:
+def _drop_idle_moves(moves: list[Move], is_idle: Callable[[Move], bool]) -> Iterator[list[Move]]:
+    """Propose the run without its idle moves: those of all devices, or else device by device.
+
+    After a success, the causal past is proposed too, because it may have become smaller.
+    """
+    original_length = len(moves)
+    devices = sorted({move.device for move in moves if is_idle(move)})
+    variant = _without_idle_moves(moves, is_idle, devices)
+    if len(variant) < len(moves):
+        yield variant
+    if len(moves) >= original_length:
+        for device in devices:
+            variant = _without_idle_moves(moves, is_idle, [device])
+            if len(variant) < len(moves):
+                yield variant
+    if len(moves) < original_length:
         yield from keep_causal_past(moves)
 
 
-def drop_beginning(moves: list[Move]) -> Iterator[list[Move]]:
-    """Leave out the beginning of a run, up to the first guilty move, or not quite as far."""
-    length = len(moves)
-    kept = length - next((at for at, move in enumerate(moves) if move.shows_violation), length - 1)
-    while len(moves) == length and 3 * kept < 2 * length:
-        yield [moves[0], *moves[-kept:]]
-        kept += max(8, kept // 2)
+def _without_idle_moves(
+    moves: list[Move], is_idle: Callable[[Move], bool], devices: list[int]
+) -> list[Move]:
+    """Return the moves without the idle ones of some devices.
 
-
-def drop_message_groups(moves: list[Move]) -> Iterator[list[Move]]:
-    """Leave out all receipts that have something in common."""
-    tried = set()
-    for common in _IN_COMMON:
-        sizes = Counter(common(move.message) for move in moves if move.message)
-        for value, _ in sizes.most_common():
-            group = [move for move in moves if move.message and common(move.message) == value]
-            numbers, length = frozenset(move.number for move in group), len(moves)
-            if (
-                numbers not in tried
-                and group[1:]
-                and not any(move.shows_violation for move in group)
-            ):
-                tried.add(numbers)
-                yield [move for move in moves if move.number not in numbers]
-            if len(moves) < length:
-                yield from keep_causal_past(moves)
+    An idle move stays if it shows the violation, or if a remaining move receives its message.
+    """
+    needed_senders = set()
+    kept = []
+    for move in reversed(moves):
+        is_needed = move.shows_violation or move.number in needed_senders
+        if is_needed or move.device not in devices or not is_idle(move):
+            kept.append(move)
+            if move.message is not None:
+                needed_senders.add(move.message.sending_move)
+    kept.reverse()
+    return kept
 
 
 def drop_waits(moves: list[Move]) -> Iterator[list[Move]]:
-    """Let time pass only where a device waits for it."""
+    """Propose the run with time passing only where a device waits for a timeout."""
     yield [move if move.kind == "wake" else move._replace(wait=0) for move in moves]
 
 
+def drop_beginning(moves: list[Move]) -> Iterator[list[Move]]:
+    """Propose only the end of the run, starting at the first move that shows the violation.
+
+    Until one succeeds, longer and longer ends follow, up to two thirds of the run.
+    """
+    length = len(moves)
+    offending = [index for index, move in enumerate(moves) if move.shows_violation]
+    tail_length = length - offending[0] if offending else 1
+    while len(moves) == length and 3 * tail_length < 2 * length:
+        yield [moves[0], *moves[-tail_length:]]
+        tail_length += max(8, tail_length // 2)
+
+
+def drop_message_groups(moves: list[Move]) -> Iterator[list[Move]]:
+    """Propose the run without whole groups of receipts, such as all messages to one device."""
+    tried_groups = set()
+    for group_of in _MESSAGE_GROUPINGS:
+        group_sizes = Counter(group_of(move.message) for move in moves if move.message)
+        for key, _ in group_sizes.most_common():
+            group = [move for move in moves if move.message and group_of(move.message) == key]
+            numbers = frozenset(move.number for move in group)
+            shows_violation = any(move.shows_violation for move in group)
+            if len(group) < 2 or shows_violation or numbers in tried_groups:
+                continue
+            tried_groups.add(numbers)
+            length_before = len(moves)
+            yield [move for move in moves if move.number not in numbers]
+            if len(moves) < length_before:
+                yield from keep_causal_past(moves)
+
+
 def drop_small_parts(moves: list[Move]) -> Iterator[list[Move]]:
-    """Leave out a crash with its restart, or a short stretch of the moves of all or of one."""
-    for place in range(len(moves) - 1, 0, -1):
-        if place >= len(moves):
+    """Propose the run without one small part at a time, from its end to its beginning.
+
+    Such a part is a crash with its restart, a thread switch, a few consecutive moves, or two
+    consecutive moves of one device.
+    """
+    for index in reversed(range(1, len(moves))):
+        if index >= len(moves):  # a success has shortened the list
             continue
-        move, before, after = moves[place], moves[:place], moves[place + 1 :]
-        if move.crash_after_sends or move.kind == "crash":
-            back = next((later for later in after if later.device == move.device), None)
-            rest = [later for later in after if later is not back]
-            yield [
-                *before,
-                *([move._replace(crash_after_sends=0)] if move.crash_after_sends else []),
-                *rest,
-            ]
-        for switch in move.switches:
-            others = tuple(other for other in move.switches if other != switch)
-            yield [*before, move._replace(switches=others), *after]
-        for length in (2, 3, 5):
-            if place + length < len(moves):
-                yield [*moves[:place], *moves[place + length :]]
-        own = [later for later in moves[place:] if later.device == move.device][:2]
-        yield [kept for kept in moves if all(kept is not left for left in own)]
+        move = moves[index]
+        yield from _drop_faults_of_move(moves[:index], move, moves[index + 1 :])
+        for length in _STRETCH_LENGTHS:
+            if index + length < len(moves):
+                yield moves[:index] + moves[index + length :]
+        same_device = [later.number for later in moves[index:] if later.device == move.device]
+        next_two = same_device[:2]
+        yield [other for other in moves if other.number not in next_two]
+
+
+def _drop_faults_of_move(before: list[Move], move: Move, after: list[Move]) -> Iterator[list[Move]]:
+    """Propose the run without the crash of `move`, and then without each of its thread switches."""
+    if move.crash_after_sends or move.kind == "crash":
+        # The next move of a crashed device is its restart, which has to go too.
+        restart = next((later for later in after if later.device == move.device), None)
+        without_restart = [later for later in after if later is not restart]
+        if move.crash_after_sends:
+            yield [*before, move._replace(crash_after_sends=0), *without_restart]
+        else:
+            yield before + without_restart
+    for switch in move.switches:
+        other_switches = tuple(other for other in move.switches if other != switch)
+        yield [*before, move._replace(switches=other_switches), *after]

@@ -1,11 +1,12 @@
-"""Moves: a run as a list of steps from which any can be left out.
+"""Represents a run as a list of moves, any of which can be left out.
 
-`MoveRecorder` turns any asynchronous run into moves, and `MovePlayer` turns moves into the steps of a run
-in which each device has a clock of its own. A move owns its random draws, and names its message by
-the move that has sent it, so both stay the same when other moves go.
+A move is one step of one device. `MoveRecorder` turns any asynchronous run into moves, and
+`MovePlayer` turns moves into the steps of a run in which each device has its own clock.
 
-Each message that a liar has changed becomes an `ForgedMessage`, so the liar's own steps can be left
-out.
+Removing a move must disturb the others as little as possible. Each move therefore carries its own
+random draws, and identifies its message by the move that sent it, because serial numbers would
+shift. A message that a Byzantine device has changed becomes a `ForgedMessage`, so the steps of that
+device can be left out too.
 """
 
 from __future__ import annotations
@@ -25,16 +26,25 @@ from emulators.simulation.faults.cues import describe_cue
 from emulators.simulation.faults.message_forger import MessageForger
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.timing.own_clocks import can_receive
-from emulators.stress.channels import CLOCK_READ_TICKS, ChannelTracker
+from emulators.stress.channels import (
+    CLOCK_READ_TICKS,
+    MAX_CLOCK_READS,
+    ChannelTracker,
+    destination_of,
+    fields_of,
+    sender_of,
+    serial_of,
+)
 from emulators.stress.device_changes import message_kind
 from emulators.stress.replayable_draws import DrawsByKind, ReplayableDraws
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
 CueCall = tuple[str, CueArguments]
-"""The method that a cue calls, and its arguments."""
-_OF_DEVICE = frozenset(
+"""The name of the method that a cue calls, and its arguments."""
+CONSTRUCTION = -1
+"""The move number that stands for the construction of the devices, before the first move."""
+_DEVICE_ACTIONS = frozenset(
     {
         "send",
         "undeliverable",
@@ -50,210 +60,285 @@ _OF_DEVICE = frozenset(
         "fail",
     }
 )
+"""The kinds of events that show that a device is taking a step."""
 
 
 class MessageOrigin(NamedTuple):
-    """Name of a message: its channel and kind, the move that has sent it, and as which of those."""
+    """Identifies a message in a way that survives the removal of other moves."""
 
     sender: int
     destination: int
     kind: Hashable
+    """The result of `message_kind`."""
     sending_move: int
+    """The number of the move that sent the message."""
     occurrence: int
+    """Counts, from 1, the messages of this kind that the move sent to this destination."""
+
+    @property
+    def channel_and_kind(self) -> Hashable:
+        """A key that is equal for all messages of the same kind on the same channel."""
+        return self.sender, self.destination, self.kind
 
 
 class Move(NamedTuple):
-    """A `AttackStep` with its `occurrence`, its draws, and at most one message.
-
-    One that is `joined` has a message that arrives together with that of the move before.
-    In place of a message that a liar has changed or made up, it has an `invention`.
-    One that `shows_violation` has an event that shows the violation of its run. One that
-    `repeats_message` has a message that says what the last one of its kind on its channel has said.
-    """
+    """One step of a device. It is like an `AttackStep`, but has at most one message."""
 
     number: int
+    """The position of the move in the run in which it was recorded."""
     kind: Any
+    """The same as `AttackStep.kind`."""
     device: int
     wait: int
+    """The ticks that have passed on the device's clock since its previous move."""
     draws: DrawsByKind
+    """The random draws that the device makes during the move."""
     message: MessageOrigin | None = None
+    """The message that the device receives."""
     arrives_with_previous: bool = False
+    """Whether the message arrives together with that of the previous move."""
     crash_after_sends: int = 0
+    """The device crashes right after this many sends. With 0, it does not crash."""
     invention: ForgedMessage | None = None
+    """Takes the place of `message` if a Byzantine device has changed or forged that."""
     switches: tuple[tuple[int, int], ...] = ()
+    """The thread switches, as in `AttackStep.switches`."""
     call: CueCall = ("", ())
+    """What the move calls if it is a cue."""
     shows_violation: bool = False
+    """Whether the move has an event that proves the violation of its run."""
     repeats_message: bool = False
+    """Whether the message has the same content as the last one of its kind on its channel."""
 
 
 def cue_calls_of(attack: Attack | None) -> dict[str, CueCall]:
-    """Return what the cues of an attack call, by the line that the run logs for each."""
-    cues: list[Cue | AttackStep] = [*attack.cues, *(attack.steps or ())] if attack else []
-    calls = ((cue.method, cue.arguments) for cue in cues if cue.method)
-    return {describe_cue(*call): call for call in calls}
+    """Return the calls that the cues of an attack make, by the line that the run logs for each."""
+    if attack is None:
+        return {}
+    candidates: list[Cue | AttackStep] = list(attack.cues)
+    if attack.steps is not None:
+        candidates.extend(attack.steps)
+    return {
+        describe_cue(cue.method, cue.arguments): (cue.method, cue.arguments)
+        for cue in candidates
+        if cue.method
+    }
 
 
-class _Origins:
-    """Names the messages of a run."""
+class _OriginAssigner:
+    """Gives each message of a run its `MessageOrigin`."""
 
     def __init__(self) -> None:
-        self._counts: Counter[Hashable] = Counter()
+        self._occurrences: Counter[Hashable] = Counter()
 
-    def of(self, envelope: RawEnvelope, move: int) -> MessageOrigin:
-        key = envelope[2], int(envelope[3]), message_kind(envelope), move
-        self._counts[key] += 1
-        return MessageOrigin(*key, self._counts[key])
+    def assign(self, envelope: RawEnvelope, sending_move: int) -> MessageOrigin:
+        """Return the origin of a new message. Call this exactly once for each message."""
+        sender = sender_of(envelope)
+        destination = int(destination_of(envelope))
+        key = (sender, destination, message_kind(envelope), sending_move)
+        self._occurrences[key] += 1
+        return MessageOrigin(*key, occurrence=self._occurrences[key])
 
 
 class MoveRecorder(Observer):
-    """Observer that writes down a run as `moves`; it takes the draws of each from `draws`."""
+    """An observer that records a run as a list of `moves`.
+
+    It takes the draws of each move out of `draws`. `cues` is the result of `cue_calls_of`.
+    """
 
     def __init__(self, draws: ReplayableDraws, cues: Mapping[str, CueCall] | None = None) -> None:
         self.moves: list[Move] = []
+        self._draws = draws
         self._cues = cues or {}
-        self._beginnings: list[int] = []
-        self._contents: dict[Hashable, Hashable] = {}
-        self._draws, self._origins = draws, _Origins()
-        self._names: dict[int, MessageOrigin] = {}
-        self._clocks: dict[int, int] = defaultdict(int)
-        self._latest: dict[int, int] = {}
-        self._sends: Counter[int] = Counter()
-        self._last = ""
-        self._lies: dict[int, ForgedMessage] = {}
-        self._points: Counter[int] = Counter()  # switch points of each device, in its moves so far
-        self._first_points: dict[int, int] = {}
         self._run: Simulation | None = None
+        self._start_times: list[int] = []  # of each move, on the scheduler's clock
+        self._last_event_kind = ""  # within the current step of the scheduler
+
+        self._origins = _OriginAssigner()
+        self._origin_by_serial: dict[int, MessageOrigin] = {}
+        self._forgery_by_serial: dict[int, ForgedMessage] = {}
+        self._last_content: dict[Hashable, Hashable] = {}  # by channel and kind
+
+        # For each device: its latest move, when that began on its clock, and the sends in it.
+        self._latest_move: dict[int, int] = {}
+        self._move_time: dict[int, int] = defaultdict(int)
+        self._sends_in_move: Counter[int] = Counter()
+        # For each device: the switch points in all its moves, and in those before its latest one.
+        self._points_passed: Counter[int] = Counter()
+        self._points_before_move: dict[int, int] = {}
 
     def watch(self, run: Simulation) -> None:
-        """Set the run, once its devices are constructed."""
+        """Attach the recorder to a run whose devices are constructed."""
         self._run = run
         injector = run.fault_injector
-        self._delays_self = injector is None or injector.network.delay_self
+        self._delays_self_messages = injector is None or injector.network.delay_self
         run.scheduler.after_step.append(self._after_step)
-        self._liars, self._switches = run.liars, ThreadSwitches.of(run)
-        self._switches.on_planned.append(self._switched)
+        self._byzantine_devices = run.liars
+        self._switches = ThreadSwitches.of(run)
+        self._switches.on_planned.append(self._record_switch)
 
-    def _switched(self, device: int, point: int, lasts: int) -> None:
-        self._act(device)
-        place, switch = self._latest[device], (point - self._first_points[device], lasts)
-        self._change(place, switches=(*self.moves[place].switches, switch))
+    def _record_switch(self, device: int, point: int, duration: int) -> None:
+        """Add a thread switch to the device's move, counting its point from the move's start."""
+        self._ensure_move(device)
+        index = self._latest_move[device]
+        switch = (point - self._points_before_move[device], duration)
+        self._update_move(index, switches=(*self.moves[index].switches, switch))
 
     def _after_step(self, item: Any) -> None:
-        """Give a device's draws to its move, if that is at this very time."""
-        device = getattr(getattr(item, "owner", None), "index", None)
+        """Credit the draws and switch points of a scheduler step to the move of its device.
+
+        If the device's clock has advanced since that move, they are left for its next move.
+        """
+        owner = getattr(item, "owner", None)
+        device = getattr(owner, "index", None)
         if device is None:
             return
-        if device not in self._latest:
-            self._begin("wake", device)
-        elif self._time(device) == self._clocks[device]:
-            self._draws.move_to(self.moves[self._latest[device]].draws, device)
-        if self._switches.points_passed and self._time(device) == self._clocks[device]:
-            self._points[device] = self._switches.points_passed[device]
-        self._last = ""
+        if device not in self._latest_move:
+            self._begin_move("wake", device)
+        if self._local_time(device) == self._move_time[device]:
+            self._draws.move_to(self.moves[self._latest_move[device]].draws, device)
+            if self._switches.points_passed:
+                self._points_passed[device] = self._switches.points_passed[device]
+        self._last_event_kind = ""
 
-    def _time(self, device: int) -> int:
-        """Return the time on the clock of a device, which an early timeout has put forward."""
+    def _local_time(self, device: int) -> int:
+        """Return the time on a device's clock, which an early timeout may have put forward."""
         assert self._run is not None
         scheduler = self._run.scheduler
         if not scheduler.clocks:
             return scheduler.local_time()
-        return scheduler.clocks.get(self._run.ports[device], DriftingClock()).reading(scheduler.now)
+        clock = scheduler.clocks.get(self._run.ports[device], DriftingClock())
+        return clock.reading(scheduler.now)
 
-    def _begin(self, kind: str, device: int, message: MessageOrigin | None = None) -> None:
+    def _begin_move(self, kind: str, device: int, message: MessageOrigin | None = None) -> None:
+        """Append a new move of a device, with the draws that it has made since its last move."""
         assert self._run is not None
-        now, moves = self._time(device), self.moves
-        self._beginnings.append(self._run.scheduler.now)
-        wait, self._clocks[device] = now - self._clocks[device], now
-        is_joined = bool(message) and self._last == "receive" and moves[-1].device == device
-        self._latest[device], self._sends[device] = len(moves), 0
-        self._first_points[device] = self._points[device]
-        moves.append(Move(len(moves), kind, device, wait, {}, message, is_joined and not wait))
-        self._draws.move_to(moves[-1].draws, device)
+        now = self._local_time(device)
+        wait = now - self._move_time[device]
+        arrives_with_previous = (
+            message is not None
+            and wait == 0
+            and self._last_event_kind == "receive"
+            and self.moves[-1].device == device
+        )
+        move = Move(len(self.moves), kind, device, wait, {}, message, arrives_with_previous)
+        self._draws.move_to(move.draws, device)
+        self.moves.append(move)
+        self._start_times.append(self._run.scheduler.now)
+        self._latest_move[device] = move.number
+        self._move_time[device] = now
+        self._sends_in_move[device] = 0
+        self._points_before_move[device] = self._points_passed[device]
+
+    def _ensure_move(self, device: int) -> None:
+        """Begin a move unless the device has one at this very time, which all its threads share."""
+        if device not in self._latest_move or self._local_time(device) != self._move_time[device]:
+            self._begin_move("wake", device)
+
+    def _update_move(self, index: int, **fields: Any) -> None:
+        self.moves[index] = self.moves[index]._replace(**fields)
 
     def on_event(self, event: RawEvent) -> None:
-        """Add an event to the last move, or begin a new one with it."""
+        """Add an event to the current move of its device, or begin a new move with it."""
         kind, _, _, subject = event
-        if self._run is None:  # in a constructor
+        if self._run is None:  # the devices are still being constructed
             if kind == "send":
-                self._names[subject[1]] = self._origins.of(subject, -1)
+                origin = self._origins.assign(subject, CONSTRUCTION)
+                self._origin_by_serial[serial_of(subject)] = origin
             return
-        if self._liars and self._is_lie(event):
-            self._last = kind if kind == "receive" else self._last
-        elif kind == "duplicate":
-            self._names[subject[1]] = self._names[subject.original]
+        if self._byzantine_devices and self._record_forgery(event):
+            return
+        if kind == "duplicate":
+            self._origin_by_serial[subject.serial] = self._origin_by_serial[subject.original]
         else:
-            self._add(event)
+            self._record_event(event)
 
-    def _add(self, event: RawEvent) -> None:
+    def _record_event(self, event: RawEvent) -> None:
+        """Record an event that involves no forged message. Events of the network are ignored."""
         assert self._run is not None
         kind, _, device, subject = event
-        if kind == "receive" and (subject[2] != device or self._delays_self):
-            self._begin(kind, device, origin := self._names[subject[1]])
-            content = frozen(subject[5])
-            if self._contents.get(origin[:3]) == content:
-                self._change(-1, repeats_message=True)
-            self._contents[origin[:3]] = content
+        if kind == "receive" and (sender_of(subject) != device or self._delays_self_messages):
+            self._record_receipt(device, subject)
         elif kind == "crash" and self._run.lifecycle.is_crashing_mid_step:
-            self._change(self._latest[device], crash_after_sends=self._sends[device])
+            sends = self._sends_in_move[device]
+            self._update_move(self._latest_move[device], crash_after_sends=sends)
         elif kind in ("crash", "restart"):
-            self._begin(kind, device)
+            self._begin_move(kind, device)
         elif kind == "log" and subject in self._cues and self._run.scheduler.current_task() is None:
-            self._begin("cue", device)
-            self._change(-1, call=self._cues[subject])
-        elif device is not None and (kind in _OF_DEVICE or kind == "receive"):
-            self._act(device)
+            # A cue announces itself with a log line that no task of the program has written.
+            self._begin_move("cue", device)
+            self._update_move(-1, call=self._cues[subject])
+        elif device is not None and (kind in _DEVICE_ACTIONS or kind == "receive"):
+            # This includes a message that a device gets from itself without any delay.
+            self._ensure_move(device)
             if kind == "send":
-                self._sends[device] += 1
-                self._names[subject[1]] = self._origins.of(subject, self._latest[device])
+                self._record_send(device, subject)
         else:
             return
-        self._last = kind
+        self._last_event_kind = kind
 
-    def _is_lie(self, event: RawEvent) -> bool:
-        """Return whether an event is about a changed or a made-up message, and note it if so."""
+    def _record_receipt(self, device: int, envelope: RawEnvelope) -> None:
+        """Begin a move in which a device receives a message, and note if that is a repetition."""
+        origin = self._origin_by_serial[serial_of(envelope)]
+        self._begin_move("receive", device, origin)
+        content = frozen(fields_of(envelope))
+        if self._last_content.get(origin.channel_and_kind) == content:
+            self._update_move(-1, repeats_message=True)
+        self._last_content[origin.channel_and_kind] = content
+
+    def _record_send(self, device: int, envelope: RawEnvelope) -> None:
+        """Attribute a new message to the current move of its sender."""
+        self._sends_in_move[device] += 1
+        origin = self._origins.assign(envelope, self._latest_move[device])
+        self._origin_by_serial[serial_of(envelope)] = origin
+
+    def _record_forgery(self, event: RawEvent) -> bool:
+        """Record an event if it is about a changed or forged message. Return whether it is."""
         kind, _, device, subject = event
+        forgeries = self._forgery_by_serial
         if type(subject) is ForgedEnvelope and kind in ("send", "corrupt"):
-            self._lies[subject[1]] = subject.invention
-        elif kind == "corrupt" and subject[2] in self._liars:
-            self._lies[subject[1]] = MessageForger.of(self._run).forged_message_of(subject)
-        elif kind == "duplicate" and subject.original in self._lies:
-            self._lies[subject[1]] = self._lies[subject.original]
-        elif kind == "receive" and subject[1] in self._lies:
-            self._begin(kind, device)
-            self._change(-1, invention=self._lies[subject[1]])
+            forgeries[subject.serial] = subject.invention
+        elif kind == "corrupt" and sender_of(subject) in self._byzantine_devices:
+            forgeries[serial_of(subject)] = MessageForger.of(self._run).forged_message_of(subject)
+        elif kind == "duplicate" and subject.original in forgeries:
+            forgeries[subject.serial] = forgeries[subject.original]
+        elif kind == "receive" and serial_of(subject) in forgeries:
+            self._begin_move(kind, device)
+            self._update_move(-1, invention=forgeries[serial_of(subject)])
+            self._last_event_kind = kind
         else:
             return False
         return True
 
-    def _act(self, device: int) -> None:
-        """Begin a move, unless the device has one at this very time: all its tasks run in it."""
-        if device not in self._latest or self._time(device) != self._clocks[device]:
-            self._begin("wake", device)
-
-    def _change(self, place: int, **fields: Any) -> None:
-        self.moves[place] = self.moves[place]._replace(**fields)
-
     def close(self, device: int | None) -> None:
-        """End with the device that has run last: it may have changed without any event."""
-        if device is not None and self._time(device) > self._clocks[device]:
-            self._begin("wake", device)
-        if device in self._latest:
-            self._change(self._latest[device], shows_violation=True)
+        """Finish the recording, and mark the last move of `device` as showing the violation.
 
-    def mark_offending(self, guilty: Iterable[RawEvent]) -> None:
-        """Note the moves in which some events have happened."""
-        for _, time, device, _ in guilty:
-            begun = range(bisect_right(self._beginnings, time))
-            place = next((at for at in reversed(begun) if self.moves[at].device == device), None)
-            if place is not None:
-                self._change(place, shows_violation=True)
+        Pass the device that ran last. It may have changed its state without causing any event, in
+        which case it gets one more move.
+        """
+        if device is None:
+            return
+        if self._local_time(device) > self._move_time[device]:
+            self._begin_move("wake", device)
+        if device in self._latest_move:
+            self._update_move(self._latest_move[device], shows_violation=True)
+
+    def mark_offending(self, events: Iterable[RawEvent]) -> None:
+        """Mark the moves in which these events happened as showing the violation."""
+        for _, time, device, _ in events:
+            moves_started = bisect_right(self._start_times, time)
+            for index in reversed(range(moves_started)):
+                if self.moves[index].device == device:
+                    self._update_move(index, shows_violation=True)
+                    break
 
 
 class MovePlayer(Observer):
-    """Observer that turns `moves` into steps, and leaves out those that the model does not allow.
+    """An observer that turns `moves` into steps, and skips those that have become impossible.
 
-    If it is `loose`, a message that was not sent is replaced by the latest one of its kind, and a
-    device is waited for as long as `longest_wait`. `cues` are as `cue_calls_of` has them.
+    A move is impossible if its message was never sent, or if the model forbids it. A `loose` player
+    tries harder to keep the run going: it replaces a missing message with the latest one of the
+    same kind, and waits up to `longest_wait` ticks for a device to time out.
     """
 
     def __init__(
@@ -264,66 +349,101 @@ class MovePlayer(Observer):
         longest_wait: int,
         loose: bool,
     ) -> None:
-        self._moves, self._draws = moves, draws
-        self._longest_wait, self._loose = longest_wait, loose
-        self._channels, self._origins = ChannelTracker(model), _Origins()
-        self._sent: dict[MessageOrigin, RawEnvelope] = {}
-        self._alike: dict[Hashable, list[RawEnvelope]] = defaultdict(list)
-        self._move = -1
+        self._moves = moves
+        self._draws = draws
+        self._longest_wait = longest_wait
+        self._is_loose = loose
+        self._channels = ChannelTracker(model)
+        self._origins = _OriginAssigner()
+        self._envelope_by_origin: dict[MessageOrigin, RawEnvelope] = {}
+        self._latest_of_kind: dict[Hashable, RawEnvelope] = {}
+        self._current_move = CONSTRUCTION
         self.cues = {describe_cue(*move.call): move.call for move in moves if move.kind == "cue"}
+        """The calls of the cues among the moves, in the form that `cue_calls_of` returns."""
 
     def on_send(self, event: RawEvent) -> None:
-        """Name a new message."""
-        if type(event[3]) is ForgedEnvelope:
+        """Store a new message under its origin, so that a later move can ask for it."""
+        _, _, _, envelope = event
+        if type(envelope) is ForgedEnvelope:
             return
-        origin = self._origins.of(event[3], self._move)
-        self._sent[origin] = event[3]
-        self._alike[origin[:3]].append(event[3])
-        self._channels.record_send(event[3])
+        origin = self._origins.assign(envelope, self._current_move)
+        self._envelope_by_origin[origin] = envelope
+        self._latest_of_kind[origin.channel_and_kind] = envelope
+        self._channels.record_send(envelope)
 
     def steps(self, run: Simulation) -> Iterator[AttackStep]:
-        """Return the steps, each after the one before has been taken."""
-        channels, moves, at = self._channels, self._moves, 0
-        channels.watch(run)
-        while at < len(moves):
-            together = [moves[at]]
-            while (at := at + 1) < len(moves) and _is_joined(moves[at], together[-1]):
-                together.append(moves[at])
-            first, last = together[0], together[-1]
-            if first.kind == "receive" and not can_receive(run.ports[first.device], run.scheduler):
-                continue
-            serials = [serial for move in together if (serial := self._arriving(move))]
-            may_crash = channels.may_crash(first.device)
-            if (first.kind == "receive" and not (serials or first.invention)) or (
-                first.kind == "crash" and not may_crash
-            ):
-                continue
-            is_moment = first.wait <= 10 * CLOCK_READ_TICKS and not first.wait % CLOCK_READ_TICKS
-            is_patient = self._loose and first.kind == "wake" and not is_moment
-            wait = max(first.wait, self._longest_wait) if is_patient else first.wait
-            self._move = last.number
-            self._draws.queue_draws(first.device, [move.draws for move in together])
-            step = (
-                first.kind,
-                first.device,
-                wait,
-                tuple(serials),
-                last.crash_after_sends * may_crash,
-            )
-            switches = tuple(switch for move in together for switch in move.switches)
-            yield AttackStep(*step, first.invention, switches, *first.call)
+        """Yield the steps of the run. Each must be taken before the next one is requested."""
+        self._channels.watch(run)
+        for group in _group_joint_arrivals(self._moves):
+            step = self._prepare_step(group, run)
+            if step is not None:
+                yield step
 
-    def _arriving(self, move: Move) -> int:
-        """Return the number of the message of a move; 0 if it has none, or that cannot arrive."""
+    def _prepare_step(self, group: list[Move], run: Simulation) -> AttackStep | None:
+        """Queue the draws of some joint moves and return their step, or None if impossible."""
+        first = group[0]
+        last = group[-1]
+        if first.kind == "receive" and not can_receive(run.ports[first.device], run.scheduler):
+            return None
+        serials = []
+        for move in group:
+            envelope = self._find_message(move)
+            if envelope is not None and self._channels.may_arrive(envelope):
+                self._channels.record_arrival(serial_of(envelope))
+                serials.append(serial_of(envelope))
+        if first.kind == "receive" and not serials and first.invention is None:
+            return None
+        may_crash = self._channels.may_crash(first.device)
+        if first.kind == "crash" and not may_crash:
+            return None
+
+        self._current_move = last.number
+        self._draws.queue_draws(first.device, [move.draws for move in group])
+        method, arguments = first.call
+        return AttackStep(
+            kind=first.kind,
+            device=first.device,
+            wait=self._wait_before(first),
+            messages=tuple(serials),
+            sends=last.crash_after_sends if may_crash else 0,
+            invention=first.invention,
+            switches=tuple(switch for move in group for switch in move.switches),
+            method=method,
+            arguments=arguments,
+        )
+
+    def _find_message(self, move: Move) -> RawEnvelope | None:
+        """Return the message that a move receives, or None if it has none or that was not sent."""
         if move.message is None:
-            return 0
-        channels, envelope = self._channels, self._sent.get(move.message)
-        if envelope is None and self._loose:
-            envelope = next(iter(self._alike[move.message[:3]][-1:]), None)
-        if envelope is None or not channels.may_arrive(envelope):
-            return 0
-        return channels.record_arrival(envelope[1])[1]
+            return None
+        envelope = self._envelope_by_origin.get(move.message)
+        if envelope is None and self._is_loose:
+            return self._latest_of_kind.get(move.message.channel_and_kind)
+        return envelope
+
+    def _wait_before(self, move: Move) -> int:
+        """Return the ticks to wait before a move. A loose player extends the wait for a timeout."""
+        only_reads_clock = (
+            move.wait <= MAX_CLOCK_READS * CLOCK_READ_TICKS and move.wait % CLOCK_READ_TICKS == 0
+        )
+        if self._is_loose and move.kind == "wake" and not only_reads_clock:
+            return max(move.wait, self._longest_wait)
+        return move.wait
 
 
-def _is_joined(move: Move, before: Move) -> bool:
-    return move.arrives_with_previous and before.kind == "receive" and before.device == move.device
+def _group_joint_arrivals(moves: Iterable[Move]) -> list[list[Move]]:
+    """Group the moves whose messages reach a device together. Any other move stands alone."""
+    groups: list[list[Move]] = []
+    for move in moves:
+        if groups and _arrives_together(groups[-1][-1], move):
+            groups[-1].append(move)
+        else:
+            groups.append([move])
+    return groups
+
+
+def _arrives_together(previous: Move, move: Move) -> bool:
+    # The move that originally came before may have been removed, so the flag alone is not enough.
+    return (
+        move.arrives_with_previous and previous.kind == "receive" and previous.device == move.device
+    )

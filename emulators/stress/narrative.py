@@ -1,15 +1,19 @@
-"""Story: a run in words, with one line for each step of a device."""
+"""Describes a run in words, with one line for each step of a device.
+
+The run is repeated with an observer that groups its events into steps. The text of a step is put
+together only after the run, because what is said about a send depends on whether the message
+arrives later.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from itertools import compress, groupby
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.base.phrases import listed
-from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.envelopes import ForgedEnvelope, RawEnvelope, as_envelope
 from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import format_device_index
 from emulators.kernel.scheduler import Resumable, Task
@@ -18,312 +22,430 @@ from emulators.properties.describe_events import describe_event, describe_messag
 from emulators.runs.config import RunConfig
 from emulators.scenarios.attack import Attack
 from emulators.stand_ins.loader import ProgramCode
-from emulators.stress.channels import CLOCK_READ_TICKS
+from emulators.stress.channels import CLOCK_READ_TICKS, fields_of, serial_of
 from emulators.stress.moves import cue_calls_of
 from emulators.stress.trial import Trial
+from emulators.visualization.description import Mark
 from emulators.visualization.marks import marks_of
 from emulators.visualization.narration.guarded_calls import beside_run
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
-_FIRST, _LAST = 20, 50
-"""Lines that are shown of a long story."""
-_LONGEST_MESSAGE = 140
-_AT_ONCE = 5 * CLOCK_READ_TICKS
-"""Ticks that still belong to a step: reading the clock takes a moment."""
+_HEAD_LINES = 20
+_TAIL_LINES = 50
+_MIN_OMITTED_LINES = 10
+"""Of a long run, only the head and the tail are shown, if that saves at least this many lines."""
+_MAX_TEXT_LENGTH = 140
+_STEP_TICKS = 5 * CLOCK_READ_TICKS
+"""Events within this time belong to one step, because reading the clock takes a moment."""
+_LONG_WAIT_TICKS = 200 * CLOCK_READ_TICKS
+"""If a device's own clock advances this far before a message arrives, the wait is mentioned."""
 LOCAL_WAIT_TEXT = "on its clock"
-_LOST, _HELD = " (lost)", " (held back)"
-_LONG_WAIT = 200 * CLOCK_READ_TICKS
-"""A device with its own clock that gets a message after so long may have been waiting for it."""
-_DEEDS = frozenset(
+_LOST = " (lost)"
+_HELD = " (held back)"
+_DEVICE_ACTIONS = frozenset(
     {"ask", "enter", "leave", "cut", "invoke", "respond", "refuse", "undeliverable", "end"}
 )
-_OF_NETWORK = frozenset({"partition", "heal", "pause", "resume", "restart", "timeout"})
+"""The kinds of events that are told as part of their device's current step."""
+_FAULT_EVENTS = frozenset({"crash", "partition", "heal", "pause", "resume", "restart", "timeout"})
+"""The kinds of events that get a line of their own."""
 
 
 class NarrativeLine(NamedTuple):
-    """A step of a `device`, or something that the network does.
-
-    `when` is empty where each device has its own clock. `state` is the text of the device's
-    `appearance`, if the step has changed it. A step `has_fault` if it tells of one.
-    """
+    """One step of a device, or one event of the network. The field names are keys in JSON."""
 
     when: str
+    """The time or the round. It is empty if each device has its own clock."""
     device: int | None
     text: str
     state: str = ""
+    """The text of the device's `appearance`, if the step has changed it."""
     has_fault: bool = False
+    """Whether the line mentions a fault."""
 
 
 class RunNarrative(NamedTuple):
-    """The `lines` of a run, and how many of its messages are `unreceived` when it ends."""
+    """The `lines` of a run, and how many of its messages are still `unreceived` at its end."""
 
     lines: Sequence[NarrativeLine]
     unreceived: int
 
     def format_lines(self, in_full: bool = False) -> Iterator[str]:
-        """Return the lines as text, with numbers; of a long story its beginning and its end."""
-        left_out = 0 if in_full else len(self.lines) - _FIRST - _LAST
-        for number, text in enumerate(self._numbered(), start=1):
-            if left_out < 10 or not _FIRST < number <= _FIRST + left_out:
-                yield text
-            elif number == _FIRST + 1:
-                yield f"       ... {left_out:,} more steps (--show-all prints them)"
+        """Yield the numbered lines. The middle of a long run is omitted unless `in_full` is set."""
+        texts = self._format_all_lines()
+        omitted = len(texts) - _HEAD_LINES - _TAIL_LINES
+        if in_full or omitted < _MIN_OMITTED_LINES:
+            yield from texts
+        else:
+            yield from texts[:_HEAD_LINES]
+            yield f"       ... {omitted:,} more steps (--show-all prints them)"
+            yield from texts[-_TAIL_LINES:]
 
     def format_fault_lines(self) -> list[str]:
-        """Return the lines that tell of a fault as text, with their numbers."""
-        return [*compress(self._numbered(), (line.has_fault for line in self.lines))]
+        """Return the lines that mention a fault, with the numbers that they have in the run."""
+        texts = self._format_all_lines()
+        return [text for text, line in zip(texts, self.lines, strict=True) if line.has_fault]
 
-    def _numbered(self) -> Iterator[str]:
-        width = max((len(line.when) for line in self.lines), default=0)
+    def _format_all_lines(self) -> list[str]:
+        """Return each line as text: its number, its time if it has one, its step and its state."""
+        time_width = max((len(line.when) for line in self.lines), default=0)
+        texts = []
         for number, line in enumerate(self.lines, start=1):
-            when = f"{line.when:>{width}}  " * bool(width)
-            yield f"{number:5}  {when}{line.text}" + f"  [{line.state}]" * bool(line.state)
+            columns = [f"{number:5}"]
+            if time_width:
+                columns.append(line.when.rjust(time_width))
+            columns.append(line.text)
+            if line.state:
+                columns.append(f"[{line.state}]")
+            texts.append("  ".join(columns))
+        return texts
 
 
 def narrate_run(config: RunConfig) -> RunNarrative:
-    """Do a run as far as its first flaw, and return its story. Raises `UsageError`."""
+    """Perform a run up to its first defect, and describe it. May raise `UsageError`."""
     narrator = _Narrator(config.attack or Attack())
     trial = Trial(config, ProgramCode(), observers=[narrator]).build()
     narrator.watch(trial.emulator)
     trial.run()
-    return narrator.story()
+    return narrator.build_narrative()
 
 
 @dataclass
 class _Step:
-    """What a device does at one moment: words, and messages whose fate is not known yet."""
+    """What one device does at one time, which later becomes a `NarrativeLine`."""
 
     time: int
     when: str
     device: int | None
-    deeds: list[str | RawEnvelope] = field(default_factory=list)
+    actions: list[str | RawEnvelope] = field(default_factory=list)
+    """Finished phrases, and sent messages, whose fate is known only after the run."""
     state: str = ""
     has_fault: bool = False
 
 
 class _Narrator(Observer):
-    """Observer that puts the events of a run together into steps."""
+    """An observer that groups the events of a run into steps."""
 
     def __init__(self, attack: Attack) -> None:
         self._has_own_clocks = attack.steps is not None
+        self._cues = cue_calls_of(attack)
+        self._held_names = {fault.message for fault in attack.faults if fault.kind == "hold"}
         self._run: Simulation | None = None
         self._steps: list[_Step] = []
-        self._round = 0
-        self._begun: set[int] = set()
-        self._ran_at: dict[int, int] = {}
-        self._clocks: dict[int, int] = {}
-        self._woken: int | None = None
+        self._round = 0  # stays 0 in a run without rounds
+
+        # The devices.
+        self._last_device: int | None = None
+        self._last_ran_at: dict[int, int] = {}
+        self._local_time_of_last_step: dict[int, int] = {}
         self._states: dict[int, str] = {}
-        self._is_mute = False
-        self._sent: dict[int, tuple[RawEnvelope, str]] = {}
+        self._is_appearance_stuck = False
+
+        # The messages, by serial number. A duplicate has a serial number of its own.
+        self._sent: dict[int, tuple[RawEnvelope, str]] = {}  # with the `when` of the send
         self._originals: dict[int, int] = {}
         self._received: set[int] = set()
-        self._lost: dict[int, str] = {}
-        self._cues = cue_calls_of(attack)
-        self._held = {fault.message for fault in attack.faults if fault.kind == "hold"}
+        self._loss_reasons: dict[int, str] = {}
 
     def watch(self, run: Simulation) -> None:
-        """Set the run, once its devices are constructed."""
+        """Attach the narrator to a run whose devices are constructed."""
         self._run = run
-        self._states = {device: self._state_of(device) for device in run.ids}
+        self._states = {device: self._describe_state(device) for device in run.ids}
         run.scheduler.after_step.insert(0, self._after_step)
 
-    def _state_of(self, device: int) -> str:
+    # -- the states of the devices
+
+    def _describe_state(self, index: int) -> str:
+        """Return a device's `appearance` as one line, or its previous text if that method fails."""
         assert self._run is not None
         try:
-            subject = self._run.device_at(device)
+            device = self._run.device_at(index)
+            if self._is_appearance_stuck or device is None:
+                return ""
             with beside_run(self._run.scheduler):
-                looks = {} if self._is_mute or subject is None else subject.appearance()
-            return _one_line(safe_str(looks.get("text") or _in_words(looks)))
-        except (Exception, Unresponsive) as error:  # the window says what is wrong with it
-            self._is_mute = isinstance(error, Unresponsive)
-            return self._states.get(device, "")
+                appearance = device.appearance()
+            return _one_line(safe_str(appearance.get("text") or _format_appearance(appearance)))
+        except (Exception, Unresponsive) as error:  # the window is where such mistakes are reported
+            self._is_appearance_stuck = isinstance(error, Unresponsive)
+            return self._states.get(index, "")
 
     def _after_step(self, item: Resumable | None) -> None:
+        """Record that a thread of a device has run, and any change of state that it has caused."""
         if isinstance(item, Task) and self._run is not None:
-            self._note_state(item.owner.index, self._run.scheduler.now)
-            self._woken = item.owner.index
-            self._begun.add(item.owner.index)
-            self._ran_at[item.owner.index] = self._run.scheduler.now
+            device = item.owner.index
+            now = self._run.scheduler.now
+            self._record_state_change(device, now)
+            self._last_device = device
+            self._last_ran_at[device] = now
 
-    def _note_state(self, device: int, time: int) -> None:
-        if (state := self._state_of(device)) != self._states[device]:
-            self._states[device] = self._step_of(device, time).state = state
+    def _record_state_change(self, device: int, time: int) -> None:
+        """If the state of a device has changed, show the new one at its current step."""
+        state = self._describe_state(device)
+        if state != self._states[device]:
+            self._states[device] = state
+            self._current_step(device, time).state = state
 
-    def _when(self, time: int) -> str:
-        when = f"round {self._round}" if self._round else f"{seconds(time):.3f} s"
-        return "" if self._has_own_clocks else when
+    # -- steps
 
-    def _begin(self, device: int | None, time: int, *deeds: str) -> _Step:
-        self._steps.append(_Step(time, self._when(time), device, [*deeds]))
-        if self._has_own_clocks and self._run is not None and device is not None:
-            before, self._clocks[device] = (
-                self._clocks.get(device, 0),
-                self._run.scheduler.local_time(),
-            )
-            waited = self._clocks[device] - before
-            if waited >= _LONG_WAIT and deeds and deeds[0].startswith("receives"):
-                self._steps[-1].deeds.insert(0, f"waits {seconds(waited):.3g} s {LOCAL_WAIT_TEXT}")
-        return self._steps[-1]
+    def _format_time(self, time: int) -> str:
+        """Return the current round or the time, or an empty string if there is no shared clock."""
+        if self._has_own_clocks:
+            return ""
+        return f"round {self._round}" if self._round else f"{seconds(time):.3f} s"
 
-    def _step_of(self, device: int, time: int) -> _Step:
-        """Return the present step of a device; without one, the device has acted by itself."""
-        for last in self._steps[-1:]:
-            if last.device == device and time - last.time <= _AT_ONCE:
-                return last
-        cause = "times out" if device in self._begun else "begins"
-        if self._ran_at.get(device) == time:  # another of its threads
+    def _begin_step(self, device: int | None, time: int, cause: str | None = None) -> _Step:
+        """Append a new step whose text starts with `cause`, and return it."""
+        step = _Step(time, self._format_time(time), device)
+        self._steps.append(step)
+        waited = self._advance_local_clock(device)
+        if cause is not None:
+            # After so long, the device may have been waiting for this very message.
+            if waited >= _LONG_WAIT_TICKS and cause.startswith("receives"):
+                step.actions.append(f"waits {seconds(waited):.3g} s {LOCAL_WAIT_TEXT}")
+            step.actions.append(cause)
+        return step
+
+    def _advance_local_clock(self, device: int | None) -> int:
+        """Note the time on a device's own clock, and return the ticks since its previous step.
+
+        The result is 0 if the devices share one clock.
+        """
+        if not self._has_own_clocks or self._run is None or device is None:
+            return 0
+        previous = self._local_time_of_last_step.get(device, 0)
+        now = self._run.scheduler.local_time()
+        self._local_time_of_last_step[device] = now
+        return now - previous
+
+    def _current_step(self, device: int, time: int) -> _Step:
+        """Return the step that a device is in. If it is in none, it has acted on its own."""
+        if self._steps:
+            last_step = self._steps[-1]
+            if last_step.device == device and time - last_step.time <= _STEP_TICKS:
+                return last_step
+        if self._round:  # in rounds, a device needs no cause to act
+            cause = None
+        elif device not in self._last_ran_at:
+            cause = "begins"
+        elif self._last_ran_at[device] == time:  # another one of its threads has just run
             cause = "continues"
-        return self._begin(device, time, *([] if self._round else [cause]))
+        else:
+            cause = "times out"
+        return self._begin_step(device, time, cause)
+
+    # -- events
 
     def on_event(self, event: RawEvent) -> None:
-        """Add an event to the last step, or begin a new one with it."""
+        """Add an event to the current step of its device, or begin a new step with it."""
         kind, time, device, subject = event
         if kind == "round":
             self._round = subject
         elif kind == "receive":
-            self._note_state(device, time)
-            text, notes = self._reception(subject)
-            step = self._begin(device, time, text + f" ({'; '.join(notes)})" * bool(notes))
-            step.has_fault = bool(notes)
+            self._record_receipt(device, time, subject)
         elif kind == "duplicate":
-            self._originals[subject[1]] = self._original(subject.original)
+            self._originals[subject.serial] = self._original_serial(subject.original)
         elif kind == "lose":
-            self._lost[subject[1]] = getattr(subject, "reason", "")
+            self._loss_reasons[serial_of(subject)] = getattr(subject, "reason", "")
         elif kind == "crash" and self._run is not None and self._run.lifecycle.is_crashing_mid_step:
-            step = self._step_of(device, time)
-            step.deeds.append("crashes right after that")
+            step = self._current_step(device, time)
+            step.actions.append("crashes right after that")
             step.has_fault = True
         else:
-            self._note_deed(event)
+            self._record_other_event(event)
 
-    def _note_deed(self, event: RawEvent) -> None:
-        """Add an event that is about no message."""
+    def _record_other_event(self, event: RawEvent) -> None:
+        """Record a cue, a fault, or an action of a device. All other events are ignored."""
         kind, time, device, subject = event
         if kind == "log" and subject in self._cues:
-            self._begin(device, time, subject)
-        elif kind == "crash" or kind in _OF_NETWORK:
-            self._begin(device, time, _deed(event)).has_fault = True
-        elif kind in _DEEDS:
-            self._step_of(device, time).deeds.append(_deed(event))
+            self._begin_step(device, time, subject)
+        elif kind in _FAULT_EVENTS:
+            step = self._begin_step(device, time, _describe_action(event))
+            step.has_fault = True
+        elif kind in _DEVICE_ACTIONS:
+            self._current_step(device, time).actions.append(_describe_action(event))
         elif kind == "fail" and device is not None:
-            self._step_of(device, time).deeds.append(f"fails: {_one_line(subject.problem)}")
+            self._current_step(device, time).actions.append(f"fails: {_one_line(subject.problem)}")
 
     def on_send(self, event: RawEvent) -> None:
-        """Add a message to the step of its sender; a made-up one is told where it arrives."""
+        """Add a message to its sender's step. A forged one is mentioned only where it arrives."""
         _, time, device, envelope = event
         if type(envelope) is ForgedEnvelope:
-            self._sent[envelope[1]] = envelope, self._when(time)
-            return
-        step = self._step_of(device, time)
-        step.deeds.append(envelope)
-        self._sent[envelope[1]] = envelope, step.when
+            when = self._format_time(time)
+        else:
+            step = self._current_step(device, time)
+            step.actions.append(envelope)
+            when = step.when
+        self._sent[serial_of(envelope)] = (envelope, when)
 
     def on_switch(self, event: RawEvent) -> None:
-        """Add a switch between threads to the step of their device, with its line."""
+        """Add a thread switch to the step of its device, with the line at which it happens."""
         assert self._run is not None
-        step, place = self._step_of(event[2], event[1]), self._run.diagnostics.current_location()
-        step.deeds.append(_deed(event) + (f" (line {place.line})" if place else ""))
+        _, time, device, _ = event
+        step = self._current_step(device, time)
+        location = self._run.diagnostics.current_location()
+        text = _describe_action(event)
+        if location is not None:
+            text += f" (line {location.line})"
+        step.actions.append(text)
         step.has_fault = True
 
-    def _original(self, serial: int) -> int:
+    def _record_receipt(self, device: int, time: int, envelope: RawEnvelope) -> None:
+        """Begin a step in which a device receives a message, with the faults that have hit it."""
+        self._record_state_change(device, time)  # any change so far belongs to the previous step
+        text = f"receives {_one_line(describe_message(envelope))}"
+        faults = self._describe_message_faults(envelope)
+        if faults:
+            text += f" ({'; '.join(faults)})"
+        self._received.add(self._original_serial(serial_of(envelope)))
+        step = self._begin_step(device, time, text)
+        step.has_fault = bool(faults)
+
+    def _describe_message_faults(self, envelope: RawEnvelope) -> list[str]:
+        """Return a phrase for each fault that has hit a message that is arriving."""
+        serial = self._original_serial(serial_of(envelope))
+        original, sent_when = self._sent[serial]
+        phrases = []
+        if serial in self._received:
+            phrases.append("again")
+        elif serial != serial_of(envelope):
+            phrases.append(f"a copy, from {sent_when}" if sent_when else "a copy")
+        if type(original) is ForgedEnvelope:
+            phrases.append("a lie: made up")
+        phrases.extend(_describe_changed_fields(fields_of(original), fields_of(envelope)))
+        if self._is_held(serial):
+            preposition = "in" if self._round else "at"
+            phrases.append(f"late: sent {preposition} {sent_when}")
+        return phrases
+
+    def _original_serial(self, serial: int) -> int:
+        """Return the serial number of the first copy of a message, which may be its own."""
         return self._originals.get(serial, serial)
 
-    def _reception(self, envelope: RawEnvelope) -> tuple[str, list[str]]:
-        """Return in words that a message is received, and the faults that have hit it."""
-        serial, text = self._original(envelope[1]), _one_line(describe_message(envelope))
-        sent, when = self._sent[serial]
-        is_first_copy = serial != envelope[1] and serial not in self._received
-        notes = [
-            *["again"] * (serial in self._received),
-            *[f"a copy, from {when}" if when else "a copy"] * is_first_copy,
-            *["a lie: made up"] * (type(sent) is ForgedEnvelope),
-            *_lies(sent[5], envelope[5]),
-            *[f"late: sent {'in' if self._round else 'at'} {when}"] * self._is_held(serial),
-        ]
-        self._received.add(serial)
-        return f"receives {text}", notes
-
     def _is_held(self, serial: int) -> bool:
-        injector = self._run.attack_injector if self._run else None
-        return injector is not None and injector.message_names[serial] in self._held
+        """Return whether the attack has held a message back."""
+        if self._run is None or self._run.attack_injector is None:
+            return False
+        return self._run.attack_injector.message_names[serial] in self._held_names
 
-    def story(self) -> RunNarrative:
-        """Return the story of the run, which is over."""
+    # -- after the run
+
+    def build_narrative(self) -> RunNarrative:
+        """Return the narrative of the run, which must be over."""
         assert self._run is not None
-        scheduler, lines = self._run.scheduler, []
-        if self._woken is not None and scheduler.stop_reason == "moves":  # the flaw needs no event
-            self._step_of(self._woken, scheduler.now)
-        for step in self._steps:
-            who = (
-                ""
-                if step.device is None
-                else f"device {format_device_index(step.device, self._run.liars)} "
-            )
-            deeds = ", ".join(self._words(step.deeds)) or "continues"
-            fates = (self._fate(deed[1]) for deed in step.deeds if not isinstance(deed, str))
-            has_fault = step.has_fault or not {_LOST, _HELD}.isdisjoint(fates)
-            lines.append(
-                NarrativeLine(step.when, step.device, f"{who}{deeds}", step.state, has_fault)
-            )
-        return RunNarrative(lines, len(self._sent.keys() - self._received))
+        scheduler = self._run.scheduler
+        if self._last_device is not None and scheduler.stop_reason == "moves":
+            # The last device may have caused the defect without any event, and still needs a line.
+            self._current_step(self._last_device, scheduler.now)
+        lines = [self._build_line(step) for step in self._steps]
+        return RunNarrative(lines, unreceived=len(self._sent.keys() - self._received))
 
-    def _words(self, deeds: list[str | RawEnvelope]) -> Iterator[str]:
-        for is_text, alike in groupby(deeds, key=lambda deed: isinstance(deed, str)):
-            row: list[Any] = [*alike]
-            yield from row if is_text else [self._sends(row)]
+    def _build_line(self, step: _Step) -> NarrativeLine:
+        """Put a step into words, now that the fates of its messages are known."""
+        assert self._run is not None
+        text = ", ".join(self._describe_actions(step.actions)) or "continues"
+        if step.device is not None:
+            text = f"device {format_device_index(step.device, self._run.liars)} {text}"
+        sends = [action for action in step.actions if not isinstance(action, str)]
+        has_faulty_send = any(self._fate_of(serial_of(sent)) in (_LOST, _HELD) for sent in sends)
+        has_fault = step.has_fault or has_faulty_send
+        return NarrativeLine(step.when, step.device, text, step.state, has_fault)
 
-    def _fate(self, serial: int) -> str | None:
-        """Return what to say of a message where it is sent; None if it is only counted."""
+    def _describe_actions(self, actions: list[str | RawEnvelope]) -> Iterator[str]:
+        """Yield the phrases of a step. Consecutive sends are combined into one phrase."""
+        sends: list[RawEnvelope] = []
+        for action in actions:
+            if not isinstance(action, str):
+                sends.append(action)
+                continue
+            if sends:
+                yield self._describe_sends(sends)
+                sends = []
+            yield action
+        if sends:
+            yield self._describe_sends(sends)
+
+    def _fate_of(self, serial: int) -> str | None:
+        """Return the suffix that tells what became of a sent message, empty if it was received.
+
+        The result is None for a message that is simply still in transit, and is only counted.
+        """
         if serial in self._received:
             return ""
-        if (reason := self._lost.get(serial)) is not None:
+        reason = self._loss_reasons.get(serial)
+        if reason is not None:
             return _LOST if reason in ("", "on its way") else f" (lost: {reason})"
         return _HELD if self._is_held(serial) else None
 
-    def _sends(self, envelopes: list[RawEnvelope]) -> str:
-        """Return who gets which kind of message."""
-        groups: dict[tuple[str, str], list[int]] = {}
-        for _, serial, _, destination, kind, *_ in envelopes:
-            if (fate := self._fate(serial)) is not None:
-                groups.setdefault((kind.__name__, fate), []).append(int(destination))
-        named = (
-            f"{name} to {', '.join(map(str, to))}{fate.replace('(', '(each ', len(to) > 1)}"
-            for (name, fate), to in groups.items()
-        )
-        rest = len(envelopes) - sum(map(len, groups.values()))
+    def _describe_sends(self, envelopes: list[RawEnvelope]) -> str:
+        """Return a phrase such as ``sends Vote to 1, 2 and Ack to 0 (lost) (+1 not received)``."""
+        groups: dict[tuple[str, str], list[int]] = {}  # destinations, by class name and fate
+        in_transit = 0
+        for envelope in map(as_envelope, envelopes):
+            fate = self._fate_of(envelope.serial)
+            if fate is None:
+                in_transit += 1
+            else:
+                destinations = groups.setdefault((envelope.cls.__name__, fate), [])
+                destinations.append(int(envelope.destination))
         if not groups:
-            return f"sends {rest} message{'s' * (rest > 1)} (not received)"
-        return f"sends {listed(named)}" + f" (+{rest} not received)" * bool(rest)
+            noun = "message" if in_transit == 1 else "messages"
+            return f"sends {in_transit} {noun} (not received)"
+
+        phrases = [
+            _format_send_group(class_name, destinations, fate)
+            for (class_name, fate), destinations in groups.items()
+        ]
+        text = f"sends {listed(phrases)}"
+        if in_transit:
+            text += f" (+{in_transit} not received)"
+        return text
 
 
-def _deed(event: RawEvent) -> str:
-    return _one_line(describe_event(event).removeprefix(f"device {event[2]} "))
+def _format_send_group(class_name: str, destinations: list[int], fate: str) -> str:
+    """Return a phrase such as ``Vote to 1 (lost)`` or ``Vote to 1, 2 (each lost)``."""
+    if len(destinations) > 1:
+        fate = fate.replace("(", "(each ", 1)
+    return f"{class_name} to {', '.join(map(str, destinations))}{fate}"
 
 
-def _lies(sent: dict[str, Any], arrived: dict[str, Any]) -> Iterator[str]:
-    """Return what the fields were that have been changed on the way."""
+def _describe_action(event: RawEvent) -> str:
+    """Describe an event in one line, without the device, with which its step's line begins."""
+    _, _, device, _ = event
+    return _one_line(describe_event(event).removeprefix(f"device {device} "))
+
+
+def _describe_changed_fields(sent: dict[str, Any], received: dict[str, Any]) -> Iterator[str]:
+    """Yield a phrase with the original value of each field that was changed in transit."""
     for name, value in sent.items():
-        if arrived.get(name) is not value:
+        if received.get(name) is not value:
             yield f"a lie: {name.lstrip('_')} was {_one_line(safe_str(value))}"
 
 
 def _one_line(text: str) -> str:
+    """Collapse all whitespace in a text, and shorten it with an ellipsis if it is too long."""
     text = " ".join(text.split())
-    return text if len(text) <= _LONGEST_MESSAGE else f"{text[: _LONGEST_MESSAGE - 3]}..."
+    if len(text) <= _MAX_TEXT_LENGTH:
+        return text
+    return text[: _MAX_TEXT_LENGTH - len("...")] + "..."
 
 
-def _in_words(appearance: object) -> str:
-    """Return the role, the values and the cells of a device; final cells stand before a bar."""
+def _format_appearance(appearance: object) -> str:
+    """Return the role, the values and the cells of a device's `appearance` as text."""
     parts = []
     for mark in marks_of(appearance):
-        if mark.kind in ("role", "values"):
-            parts.append(mark.text if mark.kind == "role" else f"{mark.name} {mark.text}")
+        if mark.kind == "role":
+            parts.append(mark.text)
+        elif mark.kind == "values":
+            parts.append(f"{mark.name} {mark.text}")
         elif mark.kind == "cells" and mark.cells:
-            texts = [cell.text for cell in mark.cells]
-            if (final := sum(mark.numbers) - mark.skipped) > 0:
-                texts.insert(final, "|")
-            parts.append(" ".join(filter(None, (mark.name, *texts))))
+            parts.append(_format_cells(mark))
     return ", ".join(parts)
+
+
+def _format_cells(mark: Mark) -> str:
+    """Return a row of cells, such as ``log a b | c``. The cells before the bar are final."""
+    texts = [cell.text for cell in mark.cells]
+    final_cells_shown = sum(mark.numbers) - mark.skipped
+    if final_cells_shown > 0:
+        texts.insert(final_cells_shown, "|")
+    return " ".join(text for text in [mark.name, *texts] if text)

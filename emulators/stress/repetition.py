@@ -1,8 +1,11 @@
-"""Repetition: a stretch of a run in which the devices only do what they have done before.
+"""Truncates a long liveness counterexample where its devices start to repeat themselves.
 
-A run that violates liveness is truncated there. Its recording keeps the verdict of the whole run
-for this program. A replay checks no other end-of-run property on it, so a correct program causes no
-false alarm.
+Messages cannot be removed from a run that violates liveness, because a correct program would then
+fail too. But such a run usually ends in a long stretch in which nothing new happens, and a reader
+needs to see only the start of that stretch.
+
+The recording of a truncated run stores the verdict of the whole run, for this program only. A
+replay checks no other end-of-run property on it, so a correct program causes no false alarm.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from dataclasses import replace
 from itertools import pairwise
 from typing import NamedTuple
 
+from emulators.events.envelopes import as_envelope
 from emulators.events.model import RawEvent, Trace
 from emulators.properties.property import frozen
 from emulators.properties.subjects import IGNORED, MESSAGE, VALUE
@@ -28,122 +32,189 @@ from emulators.stress.shrink import FailingRun
 from emulators.stress.size import MAX_READABLE_MESSAGES
 from emulators.stress.trial import Trial
 
-_OF_MESSAGES = ("send", "receive", "undeliverable")
-_OF_DEVICES = ("ask", "enter", "leave", "log")
-_NO_DEEDS = ("round", "lose", "delay", "duplicate", "corrupt")
-"""Kinds of events that only show in what the devices do next. Any other kind is always news."""
-_FEW_VALUES = 8
-_LONG, _SHOWN = 12, 3
-"""Messages that are received in a long stretch, and those after which it can be seen."""
-_MOST = 4
+_MESSAGE_EVENTS = ("send", "receive", "undeliverable")
+_DEVICE_EVENTS = ("ask", "enter", "leave", "log")
+_IGNORED_EVENTS = ("round", "lose", "delay", "duplicate", "corrupt")
+"""These matter only through what the devices do next. Any kind not listed here is always new."""
+_MAX_VALUES_OF_NON_COUNTER = 8
+_MIN_RECEIPTS = 12
+"""A stretch counts as a repetition only if it has this many received messages."""
+_SHOWN_RECEIPTS = 3
+"""This many of them stay in the truncated run, so that the reader can see the pattern."""
+_MAX_REPETITIONS = 4
 REPETITION_NOTE = ", after which it repeats itself and the violation remains"
-"""What is said of a run that ends at a repetition."""
+"""Follows the size of a truncated run in a report."""
 
 MessageField = tuple[type, str]
 """A class of messages, and the name of one of its fields."""
 
 
 class Repetition(NamedTuple):
-    """A stretch of a run without news, which can be seen at a `time`. It may go on `lasts_to_end`."""
+    """A stretch of a run in which nothing new happens."""
 
     time: int
+    """The time at which a reader has seen enough of it."""
     lasts_to_end: bool
+    """Whether it continues until the run ends."""
 
 
 def find_repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> list[Repetition]:
-    """Return the first long stretches without news, `since` a time, of a run up to its `end`.
+    """Return the first few long stretches between `since` and `end` in which nothing new happens.
 
-    It is news when something happens for the first time, or for the last time long before the end.
-    A field that counts up to the end, such as the number of a heartbeat, makes no news.
+    `end` is the time at which the run ends. All times are in ticks.
     """
-    late = end - end // 4
-    counters = _counters(events, late)
-    first: dict[Hashable, int] = {}
-    last: dict[Hashable, int] = {}
-    for place, event in enumerate(events):
-        if event[0] not in _NO_DEEDS:
-            deed = _deed(event, counters) or (place,)
-            first.setdefault(deed, event[1])
-            last[deed] = event[1]
-    news = {*first.values(), *(time for time in last.values() if time < late)}
-    times = [since, *sorted(time for time in news if time > since), end + 1]
-    receipts = [event[1] for event in events if event[0] == "receive"]
-    stretches = (
-        (receipts[bisect_right(receipts, began) : bisect_left(receipts, ended)], ended > end)
-        for began, ended in pairwise(times)
-    )
-    return [
-        Repetition(within[_SHOWN - 1], is_last and within[-1] >= late)
-        for within, is_last in stretches
-        if len(within) >= _LONG
-    ][:_MOST]
+    last_quarter = end - end // 4
+    novel_times = sorted(time for time in _novel_times(events, last_quarter) if time > since)
+    receipt_times = [time for kind, time, _, _ in events if kind == "receive"]
+    repetitions = []
+    for start, stop in pairwise([since, *novel_times, end + 1]):
+        within = receipt_times[
+            bisect_right(receipt_times, start) : bisect_left(receipt_times, stop)
+        ]
+        if len(within) >= _MIN_RECEIPTS:
+            lasts_to_end = stop > end and within[-1] >= last_quarter
+            repetitions.append(Repetition(within[_SHOWN_RECEIPTS - 1], lasts_to_end))
+    return repetitions[:_MAX_REPETITIONS]
 
 
-def is_same_violation(early: Violation, final: Violation, is_endless: bool) -> bool:
-    """Return whether what is missing at a repetition is what is missing when the run is over.
+def _novel_times(events: Sequence[RawEvent], last_quarter: int) -> set[int]:
+    """Return the times at which a run changes its behavior.
 
-    Both have to say the same; a wrong value may still grow in a run that `is_endless`. In any other
-    run they have to name the same events or messages, too: else the cause may come later.
+    It does so when something happens for the first time, or for the last time before the
+    `last_quarter` of the run begins. Counters, such as the number of a heartbeat, are ignored.
     """
-    words = [violation.reason.partition("\n")[0] for violation in (early, final)]
-    if is_endless:
-        is_one_value = any(one.kind == VALUE and one in early.about for one in final.about[:1])
-        return len({re.sub(r"\d+", "", text) if is_one_value else text for text in words}) == 1
-    events = [[*map(event_key, violation.events)] for violation in (early, final)]
-    names_message = any(subject.kind in (MESSAGE, IGNORED) for subject in final.about)
-    has_evidence = (final.events and events[0] == events[1]) or (
-        names_message and early.about == final.about
-    )
-    return words[0] == words[1] and bool(has_evidence)
+    counters = _find_counter_fields(events, last_quarter)
+    novel_times = set()
+    last_seen: dict[Hashable, int] = {}
+    for event in events:
+        kind, time, _, _ = event
+        if kind in _IGNORED_EVENTS:
+            continue
+        signature = _event_signature(event, counters)
+        if signature not in last_seen:
+            novel_times.add(time)
+        if signature is not None:
+            last_seen[signature] = time
+    novel_times.update(time for time in last_seen.values() if time < last_quarter)
+    return novel_times
 
 
-def _counters(events: Iterable[RawEvent], late: int) -> set[MessageField]:
-    """Return the fields that have many values, and still get new ones at a `late` time."""
-    values: dict[MessageField, set[Hashable]] = defaultdict(set)
+def _find_counter_fields(events: Iterable[RawEvent], last_quarter: int) -> set[MessageField]:
+    """Return the fields that have had many values, and still get new ones in the last quarter."""
+    values_by_field: dict[MessageField, set[Hashable]] = defaultdict(set)
     counters = set()
-    for _, time, _, envelope in (event for event in events if event[0] == "send"):
-        for name, value in envelope[5].items():
-            known = values[envelope[4], name]
-            if (held := frozen(value)) not in known:
-                known.add(held)
-                if time >= late and len(known) > _FEW_VALUES:
-                    counters.add((envelope[4], name))
+    for kind, time, _, subject in events:
+        if kind != "send":
+            continue
+        envelope = as_envelope(subject)
+        for name, value in envelope.fields.items():
+            seen_values = values_by_field[envelope.cls, name]
+            hashable_value = frozen(value)
+            if hashable_value not in seen_values:
+                seen_values.add(hashable_value)
+                if time >= last_quarter and len(seen_values) > _MAX_VALUES_OF_NON_COUNTER:
+                    counters.add((envelope.cls, name))
     return counters
 
 
-def _deed(event: RawEvent, counters: Collection[MessageField]) -> tuple[Hashable, ...]:
-    """Return what is equal for events in which a device does the same, or else nothing."""
+def _event_signature(event: RawEvent, counters: Collection[MessageField]) -> Hashable | None:
+    """Return a key that is equal for two events if they differ only in counters.
+
+    The result is None for the kinds of events that never count as a repetition.
+    """
     kind, _, device, subject = event
-    if kind in _OF_MESSAGES:
-        fields = subject[5].items()
-        content = frozen([value for name, value in fields if (subject[4], name) not in counters])
-        return kind, device, subject[2], subject[4], content, frozen(subject[3])
-    return (kind, device, re.sub(r"\d+", "", str(subject))) if kind in _OF_DEVICES else ()
+    if kind in _MESSAGE_EVENTS:
+        envelope = as_envelope(subject)
+        values = [
+            value for name, value in envelope.fields.items() if (envelope.cls, name) not in counters
+        ]
+        destination = frozen(envelope.destination)
+        return (kind, device, envelope.sender, envelope.cls, frozen(values), destination)
+    if kind in _DEVICE_EVENTS:
+        return (kind, device, _without_numbers(str(subject)))
+    return None
+
+
+def _without_numbers(text: str) -> str:
+    return re.sub(r"\d+", "", text)
+
+
+def is_same_violation(early: Violation, final: Violation, is_endless: bool) -> bool:
+    """Return whether the violation of a truncated run is the same as that of the whole run.
+
+    The first lines of their reasons must be equal. If the run `is_endless`, which means that it
+    repeats itself until it hits a limit, a wrong value may still grow in between. In any other run,
+    both must also name the same events or messages, because otherwise the cause may come later.
+    """
+    early_reason, _, _ = early.reason.partition("\n")
+    final_reason, _, _ = final.reason.partition("\n")
+    if is_endless:
+        if _are_about_same_value(early, final):
+            return _without_numbers(early_reason) == _without_numbers(final_reason)
+        return early_reason == final_reason
+    return early_reason == final_reason and _have_same_evidence(early, final)
+
+
+def _are_about_same_value(early: Violation, final: Violation) -> bool:
+    """Return whether the final violation is mainly about a value that the early one names too."""
+    if not final.about:
+        return False
+    main_subject = final.about[0]
+    return main_subject.kind == VALUE and main_subject in early.about
+
+
+def _have_same_evidence(early: Violation, final: Violation) -> bool:
+    """Return whether two violations point to the same events, or to the same messages."""
+    early_events = [event_key(event) for event in early.events]
+    final_events = [event_key(event) for event in final.events]
+    if final_events and early_events == final_events:
+        return True
+    names_message = any(subject.kind in (MESSAGE, IGNORED) for subject in final.about)
+    return names_message and early.about == final.about
 
 
 def truncate_config(config: RunConfig, time: int) -> RunConfig:
-    """Return the configuration of the beginning of a run, up to a time."""
-    return replace(config, attack=(config.attack or Attack())._replace(end=time))
+    """Return a configuration whose run is cut off after `time` ticks."""
+    attack = config.attack or Attack()
+    return replace(config, attack=attack._replace(end=time))
 
 
-def truncate_at_repetition(find: StressCounterexample) -> StressCounterexample:
-    """Return a long failure of progress as far as it has news; its recording keeps the verdict."""
-    config, flaw, size = find.run
-    if not flaw.violation.at_end or size.messages <= MAX_READABLE_MESSAGES or config.has_own_clocks:
-        return find
-    config, program, trace = replace(config, checks=find.checks), ProgramCode(), Trace()
-    whole = Trial(config, program, observers=[trace]).build()
-    whole.run()
-    for time, to_the_end in find_repetitions([*trace], whole.scheduler.now):
-        part = Trial(truncate_config(config, time), program).build()
-        part.run()
-        is_endless = to_the_end and bool(whole.emulator.stopped_by)
-        for early in filter(None, (guard.checker.violation for guard in part.emulator.properties)):
-            if is_same_violation(early, flaw.violation, is_endless):
-                short = replace(
-                    truncate_config(find.run.config, time),
-                    finding=serialize_violation(early, program_digest(config)),
-                )
-                run = FailingRun(short, flaw._replace(violation=early), part.size)
-                return StressCounterexample(run, find.original_size, is_truncated=True)
-    return find
+def truncate_at_repetition(counterexample: StressCounterexample) -> StressCounterexample:
+    """Cut a long liveness counterexample where it starts to repeat. Any other is left as it is.
+
+    The shortened recording stores the violation, because a replay would end too early to find it.
+    """
+    original_config, defect, size = counterexample.run
+    is_long = size.messages > MAX_READABLE_MESSAGES
+    if not defect.violation.at_end or not is_long or original_config.has_own_clocks:
+        return counterexample
+
+    config = replace(original_config, checks=counterexample.checks)
+    program = ProgramCode()
+    trace = Trace()
+    whole_trial = Trial(config, program, observers=[trace]).build()
+    whole_trial.run()
+    has_hit_limit = bool(whole_trial.emulator.stopped_by)
+
+    for repetition in find_repetitions(list(trace), whole_trial.scheduler.now):
+        short_trial = Trial(truncate_config(config, repetition.time), program).build()
+        short_trial.run()
+        is_endless = repetition.lasts_to_end and has_hit_limit
+        violation = _find_same_violation(short_trial, defect.violation, is_endless)
+        if violation is not None:
+            short_config = replace(
+                truncate_config(original_config, repetition.time),
+                finding=serialize_violation(violation, program_digest(config)),
+            )
+            run = FailingRun(short_config, defect._replace(violation=violation), short_trial.size)
+            return StressCounterexample(run, counterexample.original_size, is_truncated=True)
+    return counterexample
+
+
+def _find_same_violation(trial: Trial, final: Violation, is_endless: bool) -> Violation | None:
+    """Return the violation of a truncated trial that matches the `final` one of the whole run."""
+    for guard in trial.emulator.properties:
+        violation: Violation | None = guard.checker.violation
+        if violation is not None and is_same_violation(violation, final, is_endless):
+            return violation
+    return None

@@ -1,9 +1,14 @@
-"""Random draws of a run, grouped by owner, so that leaving out a step does not shift the others."""
+"""Records the random draws of a run by owner, so that removing a step does not shift the others.
+
+With a single sequence of draws, leaving out one step would hand its draws to whatever comes next,
+and the rest of the run would change completely.
+"""
 
 from __future__ import annotations
 
 from collections import defaultdict, deque
 from collections.abc import Callable, Hashable, Iterable, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from emulators.kernel.decisions import Decision, DecisionSource, Seeded
@@ -12,80 +17,101 @@ from emulators.scenarios.attack import MessageName
 if TYPE_CHECKING:
     from emulators.kernel.scheduler import Scheduler
     from emulators.simulation.simulation import Simulation
-
 DrawsByKind = dict[Hashable, list[Any]]
-"""The results of some draws, by their kind: a range of durations, a number, a choice, bits."""
-_LUCKY = 0.99
-"""What a channel draws for a message that is to be neither lost, repeated, changed nor late."""
+"""The results of some draws, by kind: a range of durations, "below", "random" or "bits"."""
+_HARMLESS_DRAW = 0.99
+"""A result of `random` with which a message is not lost, duplicated, changed or delayed."""
 
 
 class ReplayableDraws:
-    """Source of decisions that notes each one under its owner, and in one `sequence`.
+    """A source of decisions that records each draw under its owner, and can replay earlier draws.
 
-    An owner is a device, a device in its constructor, a message in its channel, or None. It gets
-    what is `given` for it; then a message gets harmless values, and others ask `source`.
+    An owner is the index of a device, the pair ``("constructor", index)``, the `MessageName` of a
+    message that is being sent, or None. To replay a run, pass its draws by owner as `given`. Once
+    an owner has used up its draws, further ones come from `source`. The exception is a message in
+    a replay, which gets values that cause no fault.
     """
 
     def __init__(
         self, source: DecisionSource, given: Mapping[Hashable, DrawsByKind] | None = None
     ) -> None:
-        self._source, self._is_original = source, given is None
-        self._given: dict[Hashable, dict[Hashable, deque[Any]]] = {}
-        for owner, drawn in (given or {}).items():
-            self.queue_draws(owner, [drawn])
+        self._source = source
+        self._is_replay = given is not None
+        self._queues: dict[Hashable, dict[Hashable, deque[Any]]] = {}
+        if given is not None:
+            for owner, draws in given.items():
+                self.queue_draws(owner, [draws])
         self.by_owner: dict[Hashable, DrawsByKind] = defaultdict(dict)
+        """The draws that have been made, except those that `move_to` has taken."""
         self.sequence: list[Decision] = []
+        """All draws in order, as a configuration needs them to repeat the run."""
         self.scheduler: Scheduler | None = None
+        """Set this before the devices are constructed."""
         self.run: Simulation | None = None
+        """Set this after the devices are constructed."""
 
     @classmethod
     def replaying(cls, given: Mapping[Hashable, DrawsByKind], seed: int) -> ReplayableDraws:
-        """Return a source that repeats the draws of an earlier run."""
+        """Return a source that repeats the draws of an earlier run, and uses `seed` beyond them."""
         return cls(Seeded(seed), given)
 
     def queue_draws(self, owner: Hashable, drawn: Iterable[DrawsByKind]) -> None:
-        """Set the next draws of an owner."""
-        queues = self._given[owner] = defaultdict(deque)
-        for some in drawn:
-            for kind, values in some.items():
-                queues[kind] += values
+        """Make `drawn` the next draws of an owner, discarding any that are still queued."""
+        queues: dict[Hashable, deque[Any]] = defaultdict(deque)
+        for draws in drawn:
+            for kind, values in draws.items():
+                queues[kind].extend(values)
+        self._queues[owner] = queues
 
     def move_to(self, drawn: DrawsByKind, owner: Hashable) -> None:
-        """Take away what an owner has drawn so far, and add it to other draws."""
+        """Remove the draws that an owner has made so far from `by_owner`, and append to `drawn`."""
         for kind, values in self.by_owner.pop(owner, {}).items():
             drawn.setdefault(kind, []).extend(values)
 
-    def _owner(self) -> Hashable:
-        port = self.scheduler and self.scheduler.current_owner()
+    def _current_owner(self) -> Hashable:
+        """Return the owner of a draw that is made right now."""
+        port = None if self.scheduler is None else self.scheduler.current_owner()
         if self.run is None:
-            return port and ("constructor", port.index)
+            return None if port is None else ("constructor", port.index)
         injector = self.run.attack_injector
-        return (injector and injector.current_message) or (port and port.index)
+        if injector is not None and injector.current_message is not None:
+            return injector.current_message
+        return None if port is None else port.index
 
-    def _draw(self, kind: Hashable, fresh: Callable[[], Any], lucky: Any, below: float) -> Any:
-        owner = self._owner()
-        queue = self._given[owner].get(kind) if owner in self._given else None
+    def _draw(
+        self, kind: Hashable, draw_fresh: Callable[[], Any], harmless: Any, limit: float
+    ) -> Any:
+        """Make and record a draw: a queued value if there is one, else a harmless or a fresh one.
+
+        A queued value may have been drawn for a larger range, so it is reduced modulo `limit`.
+        """
+        owner = self._current_owner()
+        queue = self._queues[owner].get(kind) if owner in self._queues else None
         if queue:
-            value = queue.popleft() % below
+            value = queue.popleft() % limit
+        elif self._is_replay and type(owner) is MessageName:
+            value = harmless
         else:
-            value = lucky if type(owner) is MessageName and not self._is_original else fresh()
+            value = draw_fresh()
         self.by_owner[owner].setdefault(kind, []).append(value)
         self.sequence.append(value)
         return value
 
     def between(self, low: int, high: int) -> Callable[[], int]:
-        """Return a function that draws a duration in ticks from `low` to below `high`."""
-        fresh = self._source.between(low, high)
-        return lambda: self._draw((low, high), fresh, low, max(high, low + 1))
+        """Return a function that draws a duration in ticks, from `low` to just below `high`."""
+        draw_fresh = self._source.between(low, high)
+        return lambda: self._draw((low, high), draw_fresh, harmless=low, limit=max(high, low + 1))
 
     def below(self, count: int) -> int:
         """Return an integer from 0 to `count` - 1."""
-        return int(self._draw("below", lambda: self._source.below(count), 0, max(count, 1)))
+        draw_fresh = partial(self._source.below, count)
+        return int(self._draw("below", draw_fresh, harmless=0, limit=max(count, 1)))
 
     def random(self) -> float:
-        """Return a number from 0.0 up to, not including, 1.0."""
-        return float(self._draw("random", self._source.random, _LUCKY, 1.0))
+        """Return a number from 0.0 up to, but not including, 1.0."""
+        return float(self._draw("random", self._source.random, harmless=_HARMLESS_DRAW, limit=1.0))
 
     def bits(self, count: int) -> int:
         """Return an integer made of `count` random bits."""
-        return int(self._draw("bits", lambda: self._source.bits(count), 0, 1 << count))
+        draw_fresh = partial(self._source.bits, count)
+        return int(self._draw("bits", draw_fresh, harmless=0, limit=1 << count))

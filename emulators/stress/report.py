@@ -1,10 +1,9 @@
-"""Answer of `stress` in words, and for JSON: what was found, or else what was tried."""
+"""Formats the outcome of a search as text and as JSON: what was found, or else what was tried."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterable, Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
@@ -12,7 +11,7 @@ from emulators.explanation.answer import Why
 from emulators.explanation.reporting import has_chain, indented, lacks_faults
 from emulators.kernel.time_units import seconds
 from emulators.properties.property_verdict import BAD, GOOD, OPEN
-from emulators.runs.config import NO_CHECKS
+from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack
 from emulators.scenarios.corners import NO_MIX, format_mix
@@ -21,101 +20,124 @@ from emulators.stress.narrative import LOCAL_WAIT_TEXT, RunNarrative
 from emulators.stress.repetition import REPETITION_NOTE
 from emulators.stress.search import StressOutcome
 from emulators.stress.series import FoundFailure
-from emulators.stress.size import RunSize, format_fault_counts
+from emulators.stress.size import RunSize, format_count, format_fault_counts
 from emulators.stress.trial import EFFORT_PROPERTY, NO_FAILURE_PROPERTY
 
-BROKEN, NOT_BROKEN, UNKNOWN = "broken", "not broken", "cannot tell"
+BROKEN = "broken"
+NOT_BROKEN = "not broken"
+UNKNOWN = "cannot tell"
 SEVERITY_BY_VERDICT = {BROKEN: BAD, NOT_BROKEN: GOOD, UNKNOWN: OPEN}
 
 
+class _PropertyCoverage(NamedTuple):
+    """In how many `runs` a property had something to check, and `why_not` if there were none."""
+
+    runs: int
+    why_not: str
+
+
 def verdict_of(answer: StressOutcome) -> str:
-    """Return `BROKEN`, `NOT_BROKEN`, or `UNKNOWN` if nothing could be judged."""
+    """Return `BROKEN` or `NOT_BROKEN`, or `UNKNOWN` if the search could not check anything."""
     if answer.found is not None or answer.lost_worker is not None:
         return BROKEN
     tally = answer.tally
-    is_idle = bool(_checks(answer)) and not tally.judged
-    return UNKNOWN if tally.todos or not tally.runs or is_idle or _is_empty(answer) else NOT_BROKEN
+    if tally.todos or not tally.runs or _is_vacuous(answer):
+        return UNKNOWN
+    if _requested_checks(answer) and not tally.judged:
+        return UNKNOWN
+    return NOT_BROKEN
 
 
-def _is_empty(answer: StressOutcome) -> bool:
-    """Return whether the search had no property and no fault, and nobody said ``--check none``."""
-    model = answer.models[0]
+def _is_vacuous(outcome: StressOutcome) -> bool:
+    """Return whether the search had neither properties nor faults, without ``--check none``."""
+    model = outcome.models[0]
     return not model.config.checks and not model.faults
 
 
 def severity_of(answer: StressOutcome) -> str:
-    """Return the tone of the last line: `GOOD` only if there were promises, and all were judged."""
+    """Return the severity of the summary. `GOOD` requires properties, all of them checked."""
     verdict = verdict_of(answer)
-    is_open = verdict == NOT_BROKEN and (not _checks(answer) or _unjudged(answer))
-    return OPEN if is_open else SEVERITY_BY_VERDICT[verdict]
+    if verdict == NOT_BROKEN and (not _requested_checks(answer) or _unchecked_properties(answer)):
+        return OPEN
+    return SEVERITY_BY_VERDICT[verdict]
 
 
 def format_summary(answer: StressOutcome) -> str:
-    """Return the answer in one line."""
-    tally, verdict = answer.tally, verdict_of(answer)
+    """Return the outcome of a search in one line."""
     if answer.found is not None:
-        if answer.find is not None:
-            return summarize_counterexample(
-                answer.find, f"Broken after {_runs(answer.found.run_number)}"
-            )
+        return _summarize_failure(answer.found, answer.find)
+    lost_worker = answer.lost_worker
+    if lost_worker is not None:
+        if lost_worker.location is not None:
+            return format_endless_loop(lost_worker.location)
+        return f"Broken: a run does not finish, even on a second try: {lost_worker}."
+    if answer.tally.todos:
+        return f"Not implemented yet: {'; '.join(answer.tally.todos)}"
+    if verdict_of(answer) == UNKNOWN:
+        return f"Cannot tell: {_explain_unknown(answer)}."
+
+    runs = format_count(answer.tally.runs, "run")
+    summary = f"Not broken in {runs}. That proves nothing: other runs may fail."
+    if not _requested_checks(answer):
+        return f"{summary} Only failures and deadlocks were checked."
+    if unchecked := _unchecked_properties(answer):
+        return f"{summary} Never checked: {listed(unchecked)}."
+    return summary
+
+
+def _summarize_failure(failure: FoundFailure, counterexample: StressCounterexample | None) -> str:
+    """Summarize a failed search. It has no `counterexample` if the run did not fail again."""
+    if counterexample is None:
         return (
-            f"{format_unshrunk_failure(answer.found)}, but not when that run is repeated: "
+            f"{format_unshrunk_failure(failure)}, but not when that run is repeated: "
             "the program is not deterministic."
         )
-    if (lost := answer.lost_worker) is not None:
-        if lost.location is not None:
-            return format_endless_loop(lost.location)
-        return f"Broken: a run does not finish, even on a second try: {lost}."
-    if tally.todos:
-        return f"Not implemented yet: {'; '.join(tally.todos)}"
-    if verdict == UNKNOWN:
-        return f"Cannot tell: {_why_unknown(answer)}."
-    notes = ["That proves nothing: other runs may fail."]
-    if not _checks(answer):
-        notes.append("Only failures and deadlocks were checked.")
-    elif unjudged := _unjudged(answer):
-        notes.append(f"Never checked: {listed(unjudged)}.")
-    return " ".join([f"Not broken in {_runs(tally.runs)}.", *notes])
+    runs = format_count(failure.run_number, "run")
+    return summarize_counterexample(counterexample, f"Broken after {runs}")
 
 
-def _why_unknown(answer: StressOutcome) -> str:
-    runs = answer.tally.runs
-    if not runs:
+def _explain_unknown(outcome: StressOutcome) -> str:
+    """Return the reason why a search could not check anything."""
+    if not outcome.tally.runs:
         return "there was no time for a single run"
-    if _is_empty(answer):
+    runs = format_count(outcome.tally.runs, "run")
+    if _is_vacuous(outcome):
         return (
-            f"no property was checked, and no fault was tried, in {_runs(runs)}. Choose some with "
+            f"no property was checked, and no fault was tried, in {runs}. Choose some with "
             "--check and --faults, or give the --lecture that the file belongs to"
         )
-    return f"in {_runs(runs)} no property had anything to judge"
+    return f"in {runs} no property had anything to judge"
 
 
-def format_unshrunk_failure(found: FoundFailure) -> str:
-    """Return what is known of a failing run before it is repeated."""
-    return f"Broken after {_runs(found.run_number)} ({_cause(found.signature)})"
+def format_unshrunk_failure(failure: FoundFailure) -> str:
+    """Return the summary of a failing run that has not been repeated and shrunk."""
+    property_name = failure.signature[0]
+    if property_name == NO_FAILURE_PROPERTY:
+        cause = f"a device fails: {failure.signature[-1]}"
+    else:
+        cause = f"{property_name} is violated"
+    return f"Broken after {format_count(failure.run_number, 'run')} ({cause})"
 
 
-def format_endless_loop(place: SourceLocation) -> str:
-    """Return the answer for code that catches even what ends an endless loop."""
-    return f"Broken: the code at {place} does not end, and cannot be interrupted."
-
-
-def _cause(kind: tuple[str, ...]) -> str:
-    return (
-        f"a device fails: {kind[-1]}"
-        if kind[0] == NO_FAILURE_PROPERTY
-        else f"{kind[0]} is violated"
-    )
+def format_endless_loop(location: SourceLocation) -> str:
+    """Return the summary for an endless loop that even catches the exception meant to end it."""
+    return f"Broken: the code at {location} does not end, and cannot be interrupted."
 
 
 def summarize_counterexample(find: StressCounterexample, beginning: str = "Broken") -> str:
-    """Return in one line what is wrong with a run, and how much shorter it was made."""
+    """Return one line that says what is wrong with a run, and how far the run was shrunk."""
     violation = find.run.defect.violation
-    first, _, _ = violation.reason.strip().partition("\n")
-    first = re.sub("^it(?= )", lambda _: violation.property, first)  # no name stands before it
-    size, before = find.run.size, find.original_size
-    length = f"Shrunk from {before} to" if find.shrink_summary else "The run has"
-    return f"{beginning}: {first.rstrip('.:; ')}. {length} {size}{REPETITION_NOTE * find.is_truncated}."
+    reason, _, _ = violation.reason.strip().partition("\n")
+    # A leading "it" refers to the property, whose name does not come before it in this line.
+    if reason.startswith("it "):
+        reason = violation.property + reason.removeprefix("it")
+    if find.shrink_summary:
+        size = f"Shrunk from {find.original_size} to {find.run.size}"
+    else:
+        size = f"The run has {find.run.size}"
+    if find.is_truncated:
+        size += REPETITION_NOTE
+    return f"{beginning}: {reason.rstrip('.:; ')}. {size}."
 
 
 def describe_counterexample(
@@ -124,48 +146,72 @@ def describe_counterexample(
     in_full: bool = False,
     why: Why | None = None,
 ) -> Iterator[str]:
-    """Return what a property says about a failing run, and the chain that leads to it.
+    """Yield the lines that describe a counterexample: its run, its violation, and the cause.
 
-    Its whole story is told `in_full`, or if there is no chain; else only the faults, unless the
-    chain has them all.
+    `story` has the steps of the run, which is not described without it. `why` is the chain of
+    causes that leads to the violation. If there is such a chain, it takes the place of the steps,
+    unless `in_full` is set.
     """
-    config, violation = find.run.config, find.run.defect.violation
+    violation = find.run.defect.violation
     if story is not None:
-        settings = (f"{name}={value!r}" for name, value in config.settings.items())
-        sizes = listed([f"{config.devices} devices", *settings])
-        sizes += f" ({mix})" if (mix := format_mix(config.mix)) else ""
-        is_told, faults = in_full or not has_chain(why), story.format_fault_lines()
-        steps = f"{len(story.lines):,} step{'s' * (len(story.lines) != 1)}"
-        length = ":" if is_told else f", has {steps} (see --show-all)."
-        yield f"The run, with {sizes}{length}"
-        if config.has_own_clocks:
-            yield "  (each device has its own clock, and a message may take any time)"
-        yield from _conditions(config.attack or Attack())
-        if is_told:
-            yield from story.format_lines(in_full)
-        elif lacks_faults(why, len(faults)):
-            yield from ("  The steps with a fault:", *faults)
-        if config.has_own_clocks and any(LOCAL_WAIT_TEXT in line.text for line in story.lines):
-            yield (
-                "  If the algorithm may assume bounded delays and clocks that do not drift: "
-                "--longest-delay"
-            )
-        if story.unreceived and is_told:
-            yield f"  Messages not received in this run: {story.unreceived:,}"
-    is_failure = violation.property in (NO_FAILURE_PROPERTY, EFFORT_PROPERTY)
-    yield (
-        "The run fails:"
-        if is_failure
-        else f"{violation.property} is violated: {violation.sentence}"
-    )
-    yield from (f"  {line}" for line in violation.reason.splitlines())
-    yield from indented(why.text() if why else ())
+        yield from _describe_run(find.run.config, story, in_full, why)
+    if violation.property in (NO_FAILURE_PROPERTY, EFFORT_PROPERTY):
+        yield "The run fails:"
+    else:
+        yield f"{violation.property} is violated: {violation.sentence}"
+    for line in violation.reason.splitlines():
+        yield f"  {line}"
+    if why is not None:
+        yield from indented(why.text())
     if violation.hint:
         yield f"  try: {violation.hint}"
 
 
-def _conditions(attack: Attack) -> Iterator[str]:
-    """Return what an attack does to a run that none of its steps shows."""
+def _describe_run(
+    config: RunConfig, narrative: RunNarrative, in_full: bool, why: Why | None
+) -> Iterator[str]:
+    """Yield the setup and the steps of a run.
+
+    If `why` has a chain of causes and `in_full` is not set, the steps are omitted. Only those with
+    a fault are then listed, and only if the chain misses some of them.
+    """
+    shows_steps = in_full or not has_chain(why)
+    if shows_steps:
+        yield f"The run, with {_format_setup(config)}:"
+    else:
+        steps = format_count(len(narrative.lines), "step")
+        yield f"The run, with {_format_setup(config)}, has {steps} (see --show-all)."
+    if config.has_own_clocks:
+        yield "  (each device has its own clock, and a message may take any time)"
+    yield from _describe_timing(config.attack or Attack())
+
+    fault_lines = narrative.format_fault_lines()
+    if shows_steps:
+        yield from narrative.format_lines(in_full)
+    elif lacks_faults(why, len(fault_lines)):
+        yield "  The steps with a fault:"
+        yield from fault_lines
+
+    if config.has_own_clocks and any(LOCAL_WAIT_TEXT in line.text for line in narrative.lines):
+        yield (
+            "  If the algorithm may assume bounded delays and clocks that do not drift: "
+            "--longest-delay"
+        )
+    if narrative.unreceived and shows_steps:
+        yield f"  Messages not received in this run: {narrative.unreceived:,}"
+
+
+def _format_setup(config: RunConfig) -> str:
+    """Return the number of devices of a run, its constants, and the edge cases of its workload."""
+    settings = [f"{name}={value!r}" for name, value in config.settings.items()]
+    setup = listed([f"{config.devices} devices", *settings])
+    if mix := format_mix(config.mix):
+        setup += f" ({mix})"
+    return setup
+
+
+def _describe_timing(attack: Attack) -> Iterator[str]:
+    """Yield notes on the parts of an attack that no step shows: fixed latency and recovery time."""
     if attack.healed is None:
         return
     healed = f"{seconds(attack.healed):.2f} s"
@@ -179,13 +225,16 @@ def _conditions(attack: Attack) -> Iterator[str]:
 
 
 def describe_coverage(answer: StressOutcome) -> Iterator[str]:
-    """Return what a search has tried: sizes, faults and their bounds, and what was judged."""
-    tally, model = answer.tally, answer.models[-1]
+    """Yield the lines that say what a search has tried: sizes, faults, bounds and properties."""
+    tally = answer.tally
     if not tally.runs or tally.todos:
         return
+    largest_model = answer.models[-1]
     yield "Tried:"
-    received = f"{tally.messages:,} messages received"
-    yield f"  {_runs(tally.runs)} of {format_range(tally.sizes)} devices, with {received}"
+    yield (
+        f"  {format_count(tally.runs, 'run')} of {format_range(tally.sizes)} devices, "
+        f"with {tally.messages:,} messages received"
+    )
     if tally.own_clocks:
         yield f"  in {tally.own_clocks:,} of them each device had its own clock"
     if tally.eased:
@@ -193,17 +242,21 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
             f"  in {tally.eased:,} of them the adversary eased off so that there was something to "
             "judge"
         )
-    if model.faults or tally.faults:
+    if largest_model.faults or tally.faults:
         yield f"  faults: {', '.join(format_fault_counts(tally.faults)) or 'none'}"
-    if corners := sorted(tally.corners.keys() - {NO_MIX}):
-        yield "  " + format_mix(f"{name} in {tally.corners[name]:,}" for name in corners)
-    if bounds := "; ".join(_bounds(model)):
-        yield f"  bounds, with {model.config.devices} devices: {bounds}"
-    for name, (runs, why) in _properties(answer).items():
-        yield f"  {name}: " + (f"held in {_runs(runs)}" if runs else f"never checked: {why}")
+    if edge_cases := sorted(tally.corners.keys() - {NO_MIX}):
+        yield "  " + format_mix(f"{name} in {tally.corners[name]:,}" for name in edge_cases)
+    if bounds := "; ".join(_describe_bounds(largest_model)):
+        yield f"  bounds, with {largest_model.config.devices} devices: {bounds}"
+    for name, coverage in _coverage_by_property(answer).items():
+        if coverage.runs:
+            yield f"  {name}: held in {format_count(coverage.runs, 'run')}"
+        else:
+            yield f"  {name}: never checked: {coverage.why_not}"
 
 
-def _bounds(model: FailureModel) -> Iterator[str]:
+def _describe_bounds(model: FailureModel) -> Iterator[str]:
+    """Yield a phrase for each bound of a model that applies to one of its faults."""
     faults = model.faults
     if faults & {"partition", "crash", "restart", "byzantine"}:
         yield f"victims {','.join(map(str, model.victims)) or 'none'}"
@@ -223,38 +276,46 @@ def _bounds(model: FailureModel) -> Iterator[str]:
         yield f"no fault after {model.faults_until:g} s"
 
 
-def _checks(answer: StressOutcome) -> list[str]:
-    return [name for name in answer.models[0].config.checks if name != NO_CHECKS]
+def _requested_checks(outcome: StressOutcome) -> list[str]:
+    """Return the names of the properties that the search was asked to check."""
+    return [name for name in outcome.models[0].config.checks if name != NO_CHECKS]
 
 
-def _properties(answer: StressOutcome) -> dict[str, tuple[int, str]]:
-    """Return for each property in how many runs it had something to judge, and why not."""
-    tally = answer.tally
-    names = dict.fromkeys([*tally.judged, *tally.unjudged])
-    names |= dict.fromkeys(name for name in _checks(answer) if name.partition("=")[0] not in names)
+def _coverage_by_property(outcome: StressOutcome) -> dict[str, _PropertyCoverage]:
+    """Return how well the search has covered each property, sorted by name."""
+    tally = outcome.tally
+    reported = tally.judged.keys() | tally.unjudged.keys()
+    # A check may have an argument, as in ``name=3``, and be reported without it.
+    unreported = {
+        check for check in _requested_checks(outcome) if check.partition("=")[0] not in reported
+    }
     return {
-        name: (tally.judged[name], tally.unjudged.get(name, "no run finished"))
-        for name in sorted(names)
+        name: _PropertyCoverage(tally.judged[name], tally.unjudged.get(name, "no run finished"))
+        for name in sorted(reported | unreported)
     }
 
 
-def _unjudged(answer: StressOutcome) -> list[str]:
-    return [name for name, (runs, _) in _properties(answer).items() if not runs]
-
-
-def _runs(count: int) -> str:
-    return f"{count:,} run{'s' * (count != 1)}"
+def _unchecked_properties(outcome: StressOutcome) -> list[str]:
+    """Return the names of the properties that had nothing to check in any run."""
+    return [name for name, coverage in _coverage_by_property(outcome).items() if not coverage.runs]
 
 
 def format_range(numbers: Iterable[int]) -> str:
-    """Return the smallest and the largest of some numbers, as in ``3 to 5``."""
+    """Return the range of some numbers, such as ``3 to 5``, or just ``3`` if they are all equal."""
     ordered = sorted(numbers)
-    return " to ".join(map(str, sorted({ordered[0], ordered[-1]})))
+    low = ordered[0]
+    high = ordered[-1]
+    return str(low) if low == high else f"{low} to {high}"
 
 
 def outcome_to_json(answer: StressOutcome) -> dict[str, Any]:
-    """Return what a search has tried as a dictionary for JSON."""
+    """Return what a search has tried, as a dictionary for JSON."""
     tally = answer.tally
+    fault_kinds = sorted(tally.faults.keys() | answer.models[0].faults)
+    properties = [
+        {"name": name, "judged": runs, "why_not": "" if runs else why_not}
+        for name, (runs, why_not) in _coverage_by_property(answer).items()
+    ]
     return {
         "seed": answer.seed,
         "runs": tally.runs if answer.found is None else answer.found.run_number,
@@ -262,33 +323,29 @@ def outcome_to_json(answer: StressOutcome) -> dict[str, Any]:
         "eased": tally.eased,
         "devices": sorted(tally.sizes),
         "messages": tally.messages,
-        "faults": {
-            kind: tally.faults[kind] for kind in sorted({*tally.faults, *answer.models[0].faults})
-        },
-        "properties": [
-            {"name": name, "judged": runs, "why_not": "" if runs else why}
-            for name, (runs, why) in _properties(answer).items()
-        ],
+        "faults": {kind: tally.faults[kind] for kind in fault_kinds},
+        "properties": properties,
         "todos": tally.todos,
         "corners": {name: runs for name, runs in sorted(tally.corners.items()) if name != NO_MIX},
     }
 
 
 def counterexample_to_json(find: StressCounterexample, story: RunNarrative) -> dict[str, Any]:
-    """Return a failing run as a dictionary for JSON."""
-    config, violation = find.run.config, find.run.defect.violation
+    """Return a counterexample and the steps of its run, as a dictionary for JSON."""
+    violation = find.run.defect.violation
     return {
         "property": violation.property,
         "sentence": violation.sentence,
         "reason": violation.reason,
         "hint": violation.hint,
-        "checks": [*find.checks],
-        "own_clocks": config.has_own_clocks,
-        "before": _size_as_dict(find.original_size),
-        "size": _size_as_dict(find.run.size),
+        "checks": list(find.checks),
+        "own_clocks": find.run.config.has_own_clocks,
+        "before": _size_to_json(find.original_size),
+        "size": _size_to_json(find.run.size),
         "steps": [line._asdict() for line in story.lines],
     }
 
 
-def _size_as_dict(size: RunSize) -> dict[str, Any]:
-    return {**size._asdict(), "faults": dict(sorted(size.faults.items()))}
+def _size_to_json(size: RunSize) -> dict[str, Any]:
+    faults = dict(sorted(size.faults.items()))
+    return {"messages": size.messages, "faults": faults, "devices": size.devices}

@@ -1,19 +1,18 @@
-"""Traits: what only some runs have, beside their usual faults.
+"""Optional features that only some runs have, in addition to their usual faults.
 
-Each is drawn from a generator of its own, so a run without it does not depend on it.
-
-Equal latencies end with the faults, because a correct program may need random latencies to break a
-symmetry.
+Each feature is drawn from its own random number generator, so it does not affect the runs that lack
+it.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Hashable
+from collections.abc import Callable
 from random import Random
 from typing import TYPE_CHECKING
 
-from emulators.events.model import RawEvent
+from emulators.events.envelopes import as_envelope
+from emulators.events.model import RawEvent, as_event
 from emulators.kernel.time_units import ticks
 from emulators.runs.failure_model import FailureModel
 from emulators.simulation.faults.adversary import Adversary
@@ -22,7 +21,6 @@ from emulators.stress.calibration import Calibration
 if TYPE_CHECKING:
     from emulators.simulation.faults.attack_injector import AttackInjector
     from emulators.simulation.simulation import Simulation
-
 _FEATURE_PROBABILITIES = {
     "long outage": 0.12,
     "slow faults": 0.2,
@@ -33,134 +31,178 @@ _FEATURE_PROBABILITIES = {
     "random walk": 0.15,
     "full length": 0.1,
 }
-"""How many of the runs have each trait, where their model allows it."""
+"""The share of runs that have each feature, if their model allows it. The keys seed generators."""
+_RECENT_REPLIES = 20
+_MAX_STALE_REPLIES = 3
 
 
-def feature_rng(trait: str, seed: int, weight: float = 1) -> Random | None:
-    """Return the generator of a trait in the run with a seed; None if that run does not have it."""
-    luck = Random(f"{trait} {seed}")
-    return luck if luck.random() < weight * _FEATURE_PROBABILITIES[trait] else None
+def feature_rng(feature: str, seed: int, weight: float = 1) -> Random | None:
+    """Return the generator of a feature in the run with this seed, or None if the run lacks it.
+
+    `weight` multiplies the probability of the feature.
+    """
+    rng = Random(f"{feature} {seed}")
+    return rng if rng.random() < weight * _FEATURE_PROBABILITIES[feature] else None
 
 
 def draw_fixed_latency(model: FailureModel, seed: int) -> int:
-    """Return the ticks that all messages of a run take, so that times are equal; mostly 0."""
+    """Return a latency in ticks for all messages of a run, or 0 to keep latencies random.
+
+    A fixed latency makes events coincide. It ends with the faults, because a correct program may
+    need random latencies to break a symmetry.
+    """
     config = model.config
-    is_drawn = config.type == "async" and not (config.network and config.network.latency)
-    if not is_drawn or (luck := feature_rng("equal times", seed)) is None:
+    has_custom_latency = config.network is not None and config.network.latency
+    if config.type != "async" or has_custom_latency:
+        return 0
+    rng = feature_rng("equal times", seed)
+    if rng is None:
         return 0
     low, high = config.latency
-    return ticks(low + (high - low) * luck.choice((0.2, 0.5, 0.5, 0.8)))
+    return ticks(low + (high - low) * rng.choice((0.2, 0.5, 0.5, 0.8)))
 
 
 def draw_outage_factor(seed: int) -> int:
-    """Return how many times longer than usual the outages of a run, and their pauses, last.
+    """Return the factor by which a run stretches its outages and the pauses between them.
 
-    The survey sees no timeout after which a device sends nothing, as that of a failure detector.
+    Calibration cannot see a timeout after which a device sends nothing, such as that of a failure
+    detector. Some runs therefore have outages that are longer than the measured timeouts suggest.
     """
-    luck = feature_rng("slow faults", seed)
-    return 1 if luck is None else luck.choice((3, 3, 6))
+    rng = feature_rng("slow faults", seed)
+    return 1 if rng is None else rng.choice((3, 3, 6))
 
 
-def uses_random_walk(model: FailureModel, survey: Calibration, seed: int) -> bool:
-    """Return whether a walk is a random one. Episodes do better with roles or clients."""
-    has_parts = survey.role_attributes or len(model.victims) < model.config.devices
-    return feature_rng("random walk", seed, 1 if has_parts else 3) is not None
+def uses_random_walk(model: FailureModel, calibration: Calibration, seed: int) -> bool:
+    """Return whether the step adversary takes a random walk in this run, instead of episodes.
+
+    Episodes do better if the program has roles or clients. Without those, walks are more frequent.
+    """
+    has_clients = len(model.victims) < model.config.devices
+    weight = 1 if calibration.role_attributes or has_clients else 3
+    return feature_rng("random walk", seed, weight) is not None
 
 
 def draw_side_adversaries(
-    model: FailureModel, survey: Calibration, seed: int
+    model: FailureModel, calibration: Calibration, seed: int
 ) -> list[SideAdversary]:
-    """Return the traits of a run that cause faults of their own."""
-    allowed = {
-        "early timeouts": (
-            EarlyTimeoutAdversary,
-            model.is_asynchronous and survey.tolerates_early_timeouts,
-        ),
-        "stale answers": (StaleReplyAdversary, "duplicate" in model.faults),
-    }
-    return [
-        kind(model, survey, luck)
-        for name, (kind, is_allowed) in allowed.items()
-        if is_allowed and (luck := feature_rng(name, seed))
-    ]
+    """Return the additional adversaries of the timed run with this seed."""
+    adversaries: list[SideAdversary] = []
+    if model.is_asynchronous and calibration.tolerates_early_timeouts:
+        rng = feature_rng("early timeouts", seed)
+        if rng is not None:
+            adversaries.append(EarlyTimeoutAdversary(model, calibration, rng))
+    if "duplicate" in model.faults:
+        rng = feature_rng("stale answers", seed)
+        if rng is not None:
+            adversaries.append(StaleReplyAdversary(model, calibration, rng))
+    return adversaries
 
 
 class SideAdversary(Adversary):
-    """Base class of adversaries that act beside the one of a timed run."""
+    """The base class of adversaries that act alongside the timed adversary of a run."""
 
-    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
-        self._model, self._survey, self._luck = model, survey, luck
+    def __init__(self, model: FailureModel, calibration: Calibration, rng: Random) -> None:
+        self._model = model
+        self._calibration = calibration
+        self._rng = rng
 
     def join_run(
-        self, run: Simulation, injector: AttackInjector, is_time: Callable[[], bool]
+        self, run: Simulation, injector: AttackInjector, may_start_fault: Callable[[], bool]
     ) -> None:
-        """Take part in a run; `is_time` says whether a fault may begin."""
+        """Start observing a run. Faults are caused only while `may_start_fault` returns True."""
         self.attach_to(run, injector)
-        self._is_time = is_time
+        self._may_start_fault = may_start_fault
         run.observe(self)
 
 
 class EarlyTimeoutAdversary(SideAdversary):
-    """A few early timeouts, each for a device that has just sent a message."""
+    """Causes a few early timeouts, each for a device that has just sent a message."""
 
-    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
-        super().__init__(model, survey, luck)
-        self._left = luck.choice((1, 2, 3))
-        self._blind = self._left / min(survey.messages, 200)
-        self._at_first = luck.choice((0, 0.2, 0.5))
-        self._seen: set[Hashable] = set()
+    def __init__(self, model: FailureModel, calibration: Calibration, rng: Random) -> None:
+        super().__init__(model, calibration, rng)
+        self._timeouts_left = rng.choice((1, 2, 3))
+        self._base_rate = self._timeouts_left / min(calibration.messages, 200)
+        self._first_send_bonus = rng.choice((0, 0.2, 0.5))
+        self._senders_and_classes: set[tuple[int, type]] = set()
 
     def on_send(self, event: RawEvent) -> None:
-        """Perhaps let the sender time out: at once, or while the answers come in.
+        """Sometimes make the sender time out, either at once or while the replies are coming in.
 
-        That is likelier after its first message of a kind. It gains about as much time as the
-        adversary may hold a message back for.
+        That is more likely after its first message of a class. Its clock gains about as much time
+        as the timed adversary may delay a message.
         """
-        if not (self._left and self._is_time()):
+        if not self._timeouts_left or not self._may_start_fault():
             return
-        luck, survey, device = self._luck, self._survey, event[2]
-        is_first = (device, event[3][4]) not in self._seen
-        self._seen.add((device, event[3][4]))
-        if luck.random() < self._blind + self._at_first * is_first:
-            self._left -= 1
-            most = max(4 * survey.timeout, survey.wake_delay_of(self.run.device_at(device)))
-            wait = survey.latency * luck.choice((0, 0, luck.uniform(1, 3)))
-            self.after(wait, lambda: self.time_out(device, most))
+        _, _, sender, envelope = event
+        rate = self._base_rate
+        key = (sender, as_envelope(envelope).cls)
+        if key not in self._senders_and_classes:
+            self._senders_and_classes.add(key)
+            rate += self._first_send_bonus
+        if self._rng.random() >= rate:
+            return
+        self._timeouts_left -= 1
+        calibration = self._calibration
+        wake_delay = calibration.wake_delay_of(self.run.device_at(sender))
+        max_gain = max(4 * calibration.timeout, wake_delay)
+        wait = calibration.latency * self._rng.choice((0, 0, self._rng.uniform(1, 3)))
+        self.after(wait, lambda: self.time_out(sender, max_gain))
 
 
 class StaleReplyAdversary(SideAdversary):
-    """A request is lost, and copies of the answers to earlier ones of its class come instead.
+    """Drops a request, and delivers copies of the replies to earlier such requests instead.
 
-    An answer is what a device sends back to the sender of the last message that it has received.
+    A message counts as a reply if it goes to the sender of the last message that its own sender has
+    received. Any message may count as a request.
     """
 
-    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
-        super().__init__(model, survey, luck)
-        self._last: dict[int, tuple[int, type]] = {}
-        self._answers: dict[tuple[int, type], list[RawEvent]] = defaultdict(list)
-        self._left: dict[type, int] = defaultdict(lambda: luck.choice((0, 3, 10)))
-        self._rate = luck.choice((0.2, 0.5))
+    def __init__(self, model: FailureModel, calibration: Calibration, rng: Random) -> None:
+        super().__init__(model, calibration, rng)
+        # A request is described by its sender and its class.
+        self._unanswered_request: dict[int, tuple[int, type]] = {}  # by the device that got it
+        self._replies: dict[tuple[int, type], list[RawEvent]] = defaultdict(list)
+        self._attacks_left: dict[type, int] = defaultdict(lambda: rng.choice((0, 3, 10)))
+        self._attack_rate = rng.choice((0.2, 0.5))
 
     def on_receive(self, event: RawEvent) -> None:
-        """Note what a device may answer next."""
-        self._last[event[2]] = event[3][2], event[3][4]
+        """Remember the message as the request that the device may answer next."""
+        _, _, device, envelope = event
+        _, _, sender, _, message_class, _, _, _ = envelope  # hot path
+        self._unanswered_request[device] = (sender, message_class)
 
     def on_send(self, event: RawEvent) -> None:
-        """Keep an answer, or treat a request."""
-        _, now, sender, envelope = event
-        if not self._is_time() or sender == envelope[3]:
+        """Store the message if it is a reply, and sometimes answer it with stale replies."""
+        _, _, sender, envelope = event
+        _, _, _, destination, message_class, _, _, _ = envelope  # hot path
+        if not self._may_start_fault() or sender == destination:
             return
-        asker, request = self._last.get(sender, (sender, object))
-        if asker == envelope[3]:
-            del self._last[sender]
-            if not self.run.is_fifo_channel(sender, asker):
-                self._answers[asker, request].append(event)
-        luck, model, kind = self._luck, self._model, envelope[4]
-        if self._left[kind] and luck.random() < self._rate:
-            since = -1 if model.longest_delay is None else now - ticks(model.longest_delay)
-            old = [answer for answer in self._answers[sender, kind][-20:] if answer[1] > since]
-            self._left[kind] -= bool(old)
-            for answer in luck.sample(old, min(3, len(old))):
-                self.repeat(answer)
-            if old and "loss" in model.faults and model.most_losses is None:
-                self.lose(event)
+        self._store_if_reply(event, sender, destination)
+        if self._attacks_left[message_class] and self._rng.random() < self._attack_rate:
+            self._answer_with_stale_replies(event, message_class)
+
+    def _store_if_reply(self, event: RawEvent, sender: int, destination: int) -> None:
+        """Store a send event if it answers the sender's last request and may be repeated later."""
+        request = self._unanswered_request.get(sender)
+        if request is None:
+            return
+        requester, _ = request
+        if requester == destination:
+            del self._unanswered_request[sender]
+            if not self.run.is_fifo_channel(sender, requester):
+                self._replies[request].append(event)
+
+    def _answer_with_stale_replies(self, request: RawEvent, request_class: type) -> None:
+        """Repeat a few replies to earlier requests of this class, and drop this one if allowed."""
+        _, now, requester, _ = request
+        model = self._model
+        replies = self._replies[requester, request_class][-_RECENT_REPLIES:]
+        if model.longest_delay is not None:
+            too_old = now - ticks(model.longest_delay)
+            replies = [reply for reply in replies if as_event(reply).time > too_old]
+        if not replies:
+            return
+        self._attacks_left[request_class] -= 1
+        for reply in self._rng.sample(replies, min(_MAX_STALE_REPLIES, len(replies))):
+            self.repeat(reply)
+        if "loss" in model.faults and model.most_losses is None:
+            self.lose(request)

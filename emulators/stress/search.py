@@ -1,4 +1,4 @@
-"""Search: series of runs, up to the first that fails, and what they have shown."""
+"""The entry point of stress testing: runs series until one run fails, and collects the outcome."""
 
 from __future__ import annotations
 
@@ -25,24 +25,26 @@ from emulators.workers.local import ElasticPool
 from emulators.workers.pool import ClusterErrorText, Pool, WorkerLost
 
 WORKER_DELAY_SECONDS = 0.5
-"""Seconds for which a search works alone, where a worker needs as long to start."""
-_PURPOSE = ClusterErrorText("search", "docs/how-to/cluster.md")
+"""How long a search works alone first, on systems where a worker takes about as long to start."""
+_CLUSTER_ERROR_TEXT = ClusterErrorText("search", "docs/how-to/cluster.md")
 
 
 @dataclass
 class StressOutcome:
-    """What a search in some `models` has tried, and the first run that has failed, if any.
-
-    `find` is that run after shrinking. It is None if the run has not failed again. `lost_worker` says
-    how the runs after those of the `tally` have ended their worker process, if they have.
-    """
+    """What a search has tried, and the first run that failed, if any."""
 
     models: Sequence[FailureModel]
+    """The failure models that were searched."""
     seed: int
+    """The seed that repeats the search."""
     tally: StressTally = field(default_factory=StressTally)
+    """The totals of all runs."""
     found: FoundFailure | None = None
+    """The first run that failed."""
     find: StressCounterexample | None = None
+    """That run after shrinking. It is None if the run did not fail again, or was not shrunk."""
     lost_worker: WorkerLost | None = None
+    """How a run after those in the `tally` has ended its worker process, if one has."""
 
 
 def stress(
@@ -56,136 +58,187 @@ def stress(
     cluster: str = "",
     go_on: Callable[[int], bool] = lambda runs: True,
 ) -> StressOutcome:
-    """Attack an algorithm, in so many `runs` or real `seconds`. Raises `UsageError`.
+    """Attack an algorithm until a run fails, for at most so many `runs` or real `seconds`.
 
-    `effort` is what it may cost to shrink a find; with 0 that is not tried. The runs are done
-    by `jobs` processes, or on the Dask `cluster` at an address; the answer is the same. `go_on` is
-    told now and then how many runs there have been, and ends the search by returning False.
+    `effort` limits the work of shrinking a failing run; with 0, it is not shrunk. The runs are
+    performed by `jobs` processes, or by the Dask `cluster` at the given address, with the same
+    outcome. `go_on` is called now and then with the number of runs so far, and can end the search
+    by returning False. Raises `UsageError` if the program or a property cannot be run.
     """
-    answer, attacker = StressOutcome(models, seed), SeriesRunner(models)
-    with _pool(models[0], jobs, cluster) as pool:
-        pool.capacity()  # the time of the search begins when a cluster has a worker
-        _Search(answer, attacker, pool, split_into_series(models, seed, runs), seconds, go_on).do()
-    if answer.found is not None and effort:
-        answer.find = shrink_failure(answer.found, attacker, effort)
-    return answer
+    outcome = StressOutcome(models, seed)
+    runner = SeriesRunner(models)
+    with _create_pool(models[0], jobs, cluster) as pool:
+        pool.capacity()  # waits for a cluster's first worker, before the search's time starts
+        all_series = split_into_series(models, seed, runs)
+        _Search(outcome, runner, pool, all_series, seconds, go_on).run()
+    if outcome.found is not None and effort:
+        outcome.find = shrink_failure(outcome.found, runner, effort)
+    return outcome
 
 
-def _pool(model: FailureModel, jobs: int, cluster: str) -> Pool:
-    assumes = model.config.declared_algorithm.assumes
-    if assumes and assumes.shares_files:
+def _create_pool(model: FailureModel, jobs: int, cluster: str) -> Pool:
+    """Return the pool for a search. Runs that write to the same files get a single process."""
+    assumptions = model.config.declared_algorithm.assumes
+    if assumptions is not None and assumptions.shares_files:
         return ElasticPool(1, WORKER_DELAY_SECONDS)
     if cluster:
         from emulators.workers.cluster import ClusterPool
 
-        return ClusterPool(cluster, _PURPOSE, lambda series: model.config)
+        return ClusterPool(cluster, _CLUSTER_ERROR_TEXT, lambda series: model.config)
     return ElasticPool(jobs, WORKER_DELAY_SECONDS)
 
 
 class _Search:
-    """Spreads series over a pool, and adds up their reports in order.
+    """Spreads series over a pool, and adds their results to the outcome in the order of the series.
 
-    A series that ends the search, with a find, a missing part or an error, makes all later ones
-    superfluous. The earlier ones are finished, even after the time: they may end it sooner.
-    This process does series while the pool has no room, and those that have raised an error there.
+    A series is *decisive* if it ends the search: with a failing run, an unfinished part of the
+    exercise, or an error. It makes all later series irrelevant. Earlier ones are still finished,
+    even after the deadline, because one of them may be decisive too. That keeps the outcome
+    independent of the number of processes.
+
+    This process performs a series itself while the pool has no capacity, and also repeats any
+    series that has raised an error in a worker.
     """
 
     def __init__(
         self,
-        answer: StressOutcome,
-        attacker: SeriesRunner,
+        outcome: StressOutcome,
+        runner: SeriesRunner,
         pool: Pool,
-        series: Iterator[Series],
+        all_series: Iterator[Series],
         seconds: float | None,
-        go_on: Callable[[int], bool],
+        should_continue: Callable[[int], bool],
     ) -> None:
-        self._answer, self._attacker, self._pool = answer, attacker, pool
-        self._series, self._go_on = series, go_on
-        self._end = float("inf") if seconds is None else time.monotonic() + seconds
+        self._outcome = outcome
+        self._runner = runner
+        self._pool = pool
+        self._unstarted = all_series
+        self._should_continue = should_continue
+        self._deadline = float("inf") if seconds is None else time.monotonic() + seconds
         self._pending: dict[Future[SeriesResult], Series] = {}
-        self._failed: list[tuple[Series, BaseException]] = []
-        self._early: dict[int, StressTally] = {}
-        self._last: SeriesResult | Exception | None = None
-        self._limit = sys.maxsize
+        self._failed_in_worker: list[tuple[Series, BaseException]] = []
+        self._unmerged_tallies: dict[int, StressTally] = {}  # by the offset of their series
+        self._decisive_result: SeriesResult | Exception | None = None
+        self._decisive_offset = sys.maxsize
         self._is_stopped = False
-        self._runs = 0
+        self._local_runs = 0
 
-    def do(self) -> None:
-        """Search, and complete the answer."""
+    def run(self) -> None:
+        """Perform the search, and fill in the outcome."""
         while True:
-            self._look()
-            if self._failed:
-                self._redo(*self._failed[0])
-                del self._failed[0]
-            elif any(series.offset < self._limit for series in self._pending.values()):
+            self._poll()
+            if self._failed_in_worker:
+                # The entry stays in the list meanwhile, which keeps new series from the pool.
+                series, error = self._failed_in_worker[0]
+                self._retry_locally(series, error)
+                del self._failed_in_worker[0]
+            elif any(series.offset < self._decisive_offset for series in self._pending.values()):
                 self._pool.wait(self._pending)
-            elif series := self._next():
-                self._do_here(series)
+            elif (next_series := self._take_series()) is not None:
+                self._run_locally(next_series)
             else:
                 break
-        if isinstance(self._last, WorkerLost):
-            self._answer.lost_worker = self._last
-        elif isinstance(self._last, Exception):
-            raise self._last
-        elif self._last is not None:
-            self._answer.tally.add(self._last.tally)
-            self._answer.found = self._last.failure
+        self._apply_decisive_result()
 
-    def _next(self) -> Series | None:
-        return None if self._is_stopped or self._last else next(self._series, None)
+    def _apply_decisive_result(self) -> None:
+        """Put the result that ended the search, if any, into the outcome, or raise its error."""
+        result = self._decisive_result
+        if isinstance(result, WorkerLost):
+            self._outcome.lost_worker = result
+        elif isinstance(result, Exception):
+            raise result
+        elif result is not None:
+            self._outcome.tally.add(result.tally)
+            self._outcome.found = result.failure
 
-    def _look(self) -> None:
-        """Take the reports of the workers, look whether to stop, and give them new series."""
-        pool = self._pool
-        for future in [future for future in self._pending if future.done()]:
+    def _take_series(self) -> Series | None:
+        """Return the next series to start, or None if no more should be started."""
+        if self._is_stopped or self._decisive_result is not None:
+            return None
+        return next(self._unstarted, None)
+
+    def _poll(self) -> None:
+        """Collect the results of the workers, decide whether to stop, and hand out new series."""
+        self._collect_results()
+        self._stop_if_due()
+        for _ in range(self._pool.capacity() - len(self._pending)):
+            if self._failed_in_worker:
+                break
+            series = self._take_series()
+            if series is None:
+                break
+            self._pending[self._pool.submit(run_series_in_worker, series)] = series
+
+    def _collect_results(self) -> None:
+        """Record the series that the workers have finished, and queue those that have raised."""
+        finished = [future for future in self._pending if future.done()]
+        for future in finished:
             series = self._pending.pop(future)
             if future.cancelled():
                 continue
-            if (error := future.exception()) is None or isinstance(error, WorkerLost):
-                self._note(series, error or future.result())
+            error = future.exception()
+            if error is None:
+                self._record_result(series, future.result())
+            elif isinstance(error, WorkerLost):
+                self._record_result(series, error)
             else:
-                self._failed.append((series, error))
-        is_late = time.monotonic() >= self._end and self._last is None
-        if not self._is_stopped and (
-            not self._go_on(self._runs + pool.checkpoint_count) or is_late
-        ):
+                self._failed_in_worker.append((series, error))
+
+    def _stop_if_due(self) -> None:
+        """Stop the search if the caller asks for that, or if time is up with nothing decided."""
+        if self._is_stopped:
+            return
+        is_overdue = time.monotonic() >= self._deadline and self._decisive_result is None
+        runs = self._local_runs + self._pool.checkpoint_count
+        if not self._should_continue(runs) or is_overdue:
             self._is_stopped = True
-            pool.stop(self._pending)
-        for _ in range(pool.capacity() - len(self._pending)):
-            if not self._failed and (following := self._next()):
-                self._pending[pool.submit(run_series_in_worker, following)] = following
+            self._pool.stop(self._pending)
 
-    def _is_wanted(self, series: Series) -> bool:
-        return not self._is_stopped and series.offset < self._limit
+    def _is_relevant(self, series: Series) -> bool:
+        """Return whether the result of a series can still affect the outcome."""
+        return not self._is_stopped and series.offset < self._decisive_offset
 
-    def _do_here(self, series: Series) -> SeriesResult | Exception:
-        def go_on() -> bool:
-            self._look()
-            self._runs += 1
-            return self._is_wanted(series)
+    def _run_locally(self, series: Series) -> SeriesResult | Exception:
+        """Perform a series in this process, and keep serving the pool between its runs."""
 
-        outcome: SeriesResult | Exception
+        def before_each_run() -> bool:
+            self._poll()
+            self._local_runs += 1
+            return self._is_relevant(series)
+
+        result: SeriesResult | Exception
         try:
-            outcome = self._attacker.run_series(series, go_on)
+            result = self._runner.run_series(series, before_each_run)
         except UsageError as error:
-            outcome = error
-        self._note(series, outcome)
-        return outcome
+            result = error
+        self._record_result(series, result)
+        return result
 
-    def _redo(self, series: Series, error: BaseException) -> None:
-        """Do a series that a worker could not do: an error of the program is told from here."""
-        if self._is_wanted(series) and isinstance(self._do_here(series), SeriesResult):
-            self._pool.fall_back(error)
+    def _retry_locally(self, series: Series, worker_error: BaseException) -> None:
+        """Repeat a series that has raised an error in a worker.
 
-    def _note(self, series: Series, outcome: SeriesResult | Exception) -> None:
-        if series.offset >= self._limit:
+        If the program is at fault, the error occurs again and is reported from this process. If it
+        does not occur again, the worker was at fault, and the pool is told so.
+        """
+        if not self._is_relevant(series):
             return
-        if isinstance(outcome, Exception) or outcome.failure or outcome.tally.todos:
-            self._last, self._limit = outcome, series.offset
-            pending = self._pending.items()
-            self._pool.stop(future for future, later in pending if later.offset > series.offset)
+        result = self._run_locally(series)
+        if isinstance(result, SeriesResult):
+            self._pool.fall_back(worker_error)
+
+    def _record_result(self, series: Series, result: SeriesResult | Exception) -> None:
+        """Take in the result of a series. If it is decisive, cancel all later series."""
+        if series.offset >= self._decisive_offset:
             return
-        self._early[series.offset] = outcome.tally
-        tally = self._answer.tally
-        while tally.runs in self._early:
-            tally.add(self._early.pop(tally.runs))
+        if isinstance(result, Exception) or result.failure is not None or result.tally.todos:
+            self._decisive_result = result
+            self._decisive_offset = series.offset
+            self._pool.stop(
+                future for future, other in self._pending.items() if other.offset > series.offset
+            )
+            return
+        # A tally is merged only once those of all earlier series have been.
+        self._unmerged_tallies[series.offset] = result.tally
+        total = self._outcome.tally
+        while total.runs in self._unmerged_tallies:
+            total.add(self._unmerged_tallies.pop(total.runs))

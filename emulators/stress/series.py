@@ -1,8 +1,7 @@
-"""Series: runs of which each may build on those before. Series are independent of each other.
+"""Divides a search into series of runs, and defines the results that a series produces.
 
-So a search has the same runs, however its series are spread over processes. Within a series, walks
-go on from rare states that earlier ones have reached (Ecoffet and others, "First return, then
-explore", Nature 590, 2021).
+A run may build on the earlier runs of its series, but different series are independent. A search
+therefore has the same runs however its series are spread over processes.
 """
 
 from __future__ import annotations
@@ -10,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from itertools import count
+from itertools import chain, repeat
 from typing import NamedTuple
 
 from emulators.properties.property_verdict import BLOCKED, HOLDS
@@ -18,87 +17,117 @@ from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.stress.trial import Trial
 
-_SHORT, _SHORT_ONES = 16, 12
-"""Runs of a series that learns nothing, and how many of these come first."""
-RUNS_BEFORE_RESUMING = _SHORT * _SHORT_ONES
-_LONG = (512, 512, 1024)
-"""Runs of the series after them, where walks can build on each other. The last length stays."""
+_SHORT_LENGTH = 16
+"""The number of runs in a short series, in which no run resumes from an earlier one."""
+_SHORT_SERIES_COUNT = 12
+"""How many short series a search begins with."""
+RUNS_BEFORE_RESUMING = _SHORT_LENGTH * _SHORT_SERIES_COUNT
+"""After this many runs, the step adversary may resume from states that earlier runs reached."""
+_LONG_LENGTHS = (512, 512, 1024)
+"""The lengths of the series from then on. The last one is used for all remaining series."""
 
 
 class Series(NamedTuple):
-    """The `runs` of a search that follow its `offset` so many."""
+    """A batch of consecutive runs of a search."""
 
     models: Sequence[FailureModel]
     seed: int
+    """The seed of the whole search."""
     offset: int
+    """How many runs of the search come before this series."""
     runs: int
+    """How many runs this series has."""
+
+    @property
+    def run_numbers(self) -> range:
+        """The numbers of its runs. The first run of a search has the number 1."""
+        return range(self.offset + 1, self.offset + self.runs + 1)
 
 
 def split_into_series(
     models: Sequence[FailureModel], seed: int, runs: int | None
 ) -> Iterator[Series]:
-    """Return the series of a search with so many runs, or of one without an end."""
-    first, learns = 0, any(model.is_asynchronous for model in models)
-    for number in count(-_SHORT_ONES):
-        length = _LONG[min(number, len(_LONG) - 1)] if learns and number >= 0 else _SHORT
-        if runs is not None and first >= runs:
-            return
-        yield Series(models, seed, first, length if runs is None else min(length, runs - first))
-        first += length
+    """Yield the series of a search with a total of `runs` runs, or without end if that is None."""
+    lengths: Iterator[int]
+    if any(model.is_asynchronous for model in models):
+        short_lengths = repeat(_SHORT_LENGTH, _SHORT_SERIES_COUNT)
+        lengths = chain(short_lengths, _LONG_LENGTHS, repeat(_LONG_LENGTHS[-1]))
+    else:  # only the step adversary benefits from long series
+        lengths = repeat(_SHORT_LENGTH)
+
+    offset = 0
+    while runs is None or offset < runs:
+        length = next(lengths)
+        if runs is not None:
+            length = min(length, runs - offset)
+        yield Series(models, seed, offset, length)
+        offset += length
 
 
 class FoundFailure(NamedTuple):
-    """A run with a flaw: its number in the search, its model, and what repeats it."""
+    """A failing run as the search found it, before any shrinking."""
 
     run_number: int
     model: FailureModel
     config: RunConfig
+    """The configuration that repeats the run."""
     signature: tuple[str, ...]
+    """The signature of its `Defect`."""
 
 
 @dataclass
 class StressTally:
-    """What some runs have had: received `messages`, and `faults` by kind.
-
-    `judged` counts the runs in which each property has held of something.
-    `corners` counts the runs that have had each corner of the workload, `eased` those in which
-    the adversary has eased off.
-    `unjudged` has a reason for properties that had nothing to judge, `todos` the missing parts.
-    """
+    """The totals of some runs."""
 
     runs: int = 0
     own_clocks: int = 0
+    """The number of runs in which each device had its own clock."""
     sizes: set[int] = field(default_factory=set)
+    """The numbers of devices that were tried."""
     messages: int = 0
+    """The number of messages that were received."""
     faults: Counter[str] = field(default_factory=Counter)
+    """The number of faults of each kind."""
     judged: Counter[str] = field(default_factory=Counter)
+    """For each property, the number of runs in which it had something to check, and held."""
     unjudged: dict[str, str] = field(default_factory=dict)
+    """For each property that had nothing to check in some run, the first reason for that."""
     todos: list[str] = field(default_factory=list)
+    """The unfinished parts of the exercise, from the first run that reached any."""
     corners: Counter[str] = field(default_factory=Counter)
+    """For each edge case of the workload, the number of runs that had it."""
     eased: int = 0
+    """The number of runs in which the adversary was throttled."""
 
     def add_trial(self, trial: Trial, is_at_rest: bool = False) -> None:
-        """Add a run that is over. One that was cut off counts for its end only if it is at rest."""
+        """Add a finished run.
+
+        If the adversary has cut the run off, the properties that are checked only at the end are
+        not counted, unless the run `is_at_rest`.
+        """
         emulator = trial.emulator
-        is_cut_off = emulator.stopped_by == "moves" and not is_at_rest
         self.runs += 1
-        self.own_clocks += emulator.timing.has_own_clocks
+        if emulator.timing.has_own_clocks:
+            self.own_clocks += 1
         self.sizes.add(len(emulator.ids))
         self.messages += trial.size.messages
         self.faults += trial.size.faults
         self.corners.update(emulator.run_options.mix)
-        self.todos = self.todos or emulator.todos
+        if not self.todos:
+            self.todos = emulator.todos
+
+        is_cut_off = emulator.stopped_by == "moves" and not is_at_rest
         for guard in emulator.properties:
             if is_cut_off and guard.checker.is_checked_only_at_end():
                 continue
-            judgement = guard.verdict()
-            if judgement.outcome in (HOLDS, BLOCKED):
+            verdict = guard.verdict()
+            if verdict.outcome in (HOLDS, BLOCKED):
                 self.judged[guard.name] += 1
-            elif judgement.violation is None:
-                self.unjudged.setdefault(guard.name, judgement.detail)
+            elif verdict.violation is None:
+                self.unjudged.setdefault(guard.name, verdict.detail)
 
     def add(self, later: StressTally) -> None:
-        """Add the runs of a later series."""
+        """Add the totals of a later series. The earlier reasons and to-dos take precedence."""
         self.runs += later.runs
         self.own_clocks += later.own_clocks
         self.sizes |= later.sizes
@@ -108,11 +137,12 @@ class StressTally:
         self.eased += later.eased
         self.judged += later.judged
         self.unjudged = {**later.unjudged, **self.unjudged}
-        self.todos = self.todos or later.todos
+        if not self.todos:
+            self.todos = later.todos
 
 
 class SeriesResult(NamedTuple):
-    """Result of a series, which ends at its first find."""
+    """The result of the series with this `offset`. A series ends at its first `failure`."""
 
     offset: int
     tally: StressTally

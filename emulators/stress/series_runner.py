@@ -1,13 +1,20 @@
-"""Performs the runs of a series, each with the adversary that its seed selects."""
+"""Performs the runs of a series, and chooses a model and an adversary for each of them.
+
+Each run has its own random number generator, seeded by the search's seed and the run's number. In
+a long series, the step adversary also returns to rare states that earlier runs have reached, and
+explores from there (Ecoffet and others, "First return, then explore", Nature 590, 2021).
+"""
 
 from __future__ import annotations
 
 import gc
 from collections import Counter, defaultdict
-from collections.abc import Callable, Hashable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
+from operator import attrgetter
 from random import Random
+from typing import NamedTuple
 
 from emulators.runs.failure_model import FailureModel
 from emulators.runs.many_runs import optimized_for_many_runs
@@ -35,172 +42,253 @@ from emulators.stress.step_adversary_variants import (
 from emulators.stress.timed_adversary import TimedAdversary
 from emulators.stress.trial import Defect, Trial
 
-_DEEPEST = 260
-"""Steps of the longest way that is kept."""
-_ENOUGH_SEEN = 150
-"""Episodes of a series after which most walks go on from earlier ones."""
+_MAX_PREFIX_LENGTH = 260
+"""A state that takes more steps than this to reach is not stored."""
+_MAX_PREFIXES_PER_STATE = 8
+_VISITS_BEFORE_RESUMING = 150
+"""The share of runs that resume from a stored state grows until about this many visits."""
+_MIN_FRESH_START_RATE = 0.2
+_RUNS_PER_MINOR_COLLECTION = 8
+_RUNS_PER_FULL_COLLECTION = 128
 
 
 class SeriesRunner:
-    """Makes the runs of series. It keeps the program's code, and a survey for each network.
+    """Performs series of runs, and caches the compiled program and its calibrations between them.
 
-    With `full_length`, no run is cut short because it only repeats itself.
+    With `full_length`, no run is cut short just because it only repeats itself.
     """
 
     def __init__(self, models: Sequence[FailureModel], full_length: bool = False) -> None:
-        self.models, self.program, self._full_length = models, ProgramCode(), full_length
-        self._surveys: dict[str, Calibration] = {}
+        self.models = models
+        self.program = ProgramCode()
+        self._full_length = full_length
+        self._calibrations: dict[str, Calibration] = {}
 
     def calibration_for(self, model: FailureModel) -> Calibration:
-        """Return the survey for a model: that of a middling one with the same type of network."""
-        kind = model.config.type
-        if kind not in self._surveys:
-            alike = [other for other in self.models if other.config.type == kind] or [model]
-            self._surveys[kind] = calibrate(alike[len(alike) // 2], self.program)
-        return self._surveys[kind]
+        """Return the calibration for a model.
+
+        All models with the same type of network share one, which is measured on the middle one.
+        """
+        network_type = model.config.type
+        if network_type not in self._calibrations:
+            similar = [other for other in self.models if other.config.type == network_type]
+            typical = similar[len(similar) // 2] if similar else model
+            self._calibrations[network_type] = calibrate(typical, self.program)
+        return self._calibrations[network_type]
 
     def run_series(self, series: Series, go_on: Callable[[], bool] = lambda: True) -> SeriesResult:
-        """Do the runs of a series, as long as `go_on`, which is called before each."""
+        """Perform a series until a run fails or reaches an unfinished part of the exercise.
+
+        `go_on` is called before each run, and can end the series by returning False.
+        """
         tally = StressTally()
         with optimized_for_many_runs():
-            for number, model, trial, flaw in self.iter_trials(series, tally, go_on):
-                if flaw is not None:
-                    return SeriesResult(
-                        series.offset,
-                        tally,
-                        FoundFailure(number, model, trial.config, flaw.signature),
-                    )
+            for number, model, trial, defect in self.iter_trials(series, tally, go_on):
+                if defect is not None:
+                    failure = FoundFailure(number, model, trial.config, defect.signature)
+                    return SeriesResult(series.offset, tally, failure)
                 if tally.todos:
                     break
-                del trial
+                del trial  # so that the garbage collection between runs can free it
         return SeriesResult(series.offset, tally, None)
 
     def iter_trials(
         self, series: Series, tally: StressTally, go_on: Callable[[], bool] = lambda: True
     ) -> Iterator[tuple[int, FailureModel, Trial, Defect | None]]:
-        """Do the runs of a series one by one; return each with its number, from 1 on."""
-        models = series.models
-        ways: dict[int, _Ways] = defaultdict(_Ways)
-        easing = FaultThrottle()
-        for number in range(series.offset + 1, series.offset + series.runs + 1):
+        """Perform the runs of a series one by one, and add each to `tally`.
+
+        Yields the number of each run, its model, the finished trial, and its defect if it has one.
+        `go_on` is called before each run, and can end the series by returning False.
+        """
+        archives: dict[int, _StateArchive] = defaultdict(_StateArchive)  # by the model's index
+        throttle = FaultThrottle()
+        for number in series.run_numbers:
             if not go_on():
                 return
-            luck, place = _luck_of(series, number)
-            model = models[place]
-            known = self.calibration_for(model)
-            ease = easing.begin_run(f"{series.seed} {number}")
+            rng = Random(f"{series.seed} {number}")
+            model_index = _draw_model_index(rng, len(series.models))
+            model = series.models[model_index]
+            calibration = self.calibration_for(model)
+            level = throttle.begin_run(f"{series.seed} {number}")
+
             adversary = None
-            if is_walk := number > 1 and luck.random() < _step_adversary_probability(model, known):
-                kept = ways[place] if series.offset >= RUNS_BEFORE_RESUMING else None
-                model, trial = self._walk(model, luck, kept, ease, easing)
+            is_first = number == 1
+            if not is_first and rng.random() < _step_adversary_probability(model, calibration):
+                archive = archives[model_index] if series.offset >= RUNS_BEFORE_RESUMING else None
+                model, trial = self._build_step_trial(model, rng, archive, level, throttle)
             else:
-                seed = luck.getrandbits(32)
-                model = model.with_drawn_mix(seed) if number > 1 else model
-                adversary = create_timed_adversary(
-                    model, known, seed, known.checks_liveness, number == 1, ease
-                )
-                if number > 1 and not self._full_length:
-                    adversary.stop_when_idle()
-                trial = Trial(adversary.config, self.program, None, adversary, [easing]).build()
-            flaw, before = trial.run(), tally.judged.total()
-            tally.add_trial(trial, adversary is not None and adversary.has_come_to_rest)
-            tally.eased += bool(ease)
-            if trial.emulator.properties and (known.checks_safety or not is_walk):
-                easing.end_run(tally.judged.total() > before)
-            yield number, model, trial, flaw
+                model, adversary = self._draw_timed_adversary(model, rng, level, is_first)
+                trial = Trial(adversary.config, self.program, None, adversary, [throttle]).build()
+            defect = trial.run()
+
+            checks_before = tally.judged.total()
+            tally.add_trial(trial, is_at_rest=adversary is not None and adversary.has_come_to_rest)
+            if level != ThrottleLevel.NONE:
+                tally.eased += 1
+            # A step adversary checks only safety. If there is none, throttling would not help.
+            if trial.emulator.properties and (adversary is not None or calibration.checks_safety):
+                throttle.end_run(is_checked=tally.judged.total() > checks_before)
+
+            yield number, model, trial, defect
             trial.emulator.observers.clear()
             del trial, adversary  # or the last run would outlive the collection
-            if not number % 8:
-                gc.collect(0 if number % 128 else 2)  # what was in use then has become old
+            _collect_garbage(number)
 
     def timed_adversaries(self, series: Series) -> Iterator[Callable[[], TimedAdversary]]:
-        """Return for each run of a series what makes its adversary.
+        """Yield a function for each run of a series, which creates a timed adversary for that run.
 
-        The run is not cut off, and has no early timeout: whatever judges it may read the clock.
+        These adversaries never cut a run off and cause no early timeouts, because the caller's
+        checks may read the clock.
         """
-        for number in range(series.offset + 1, series.offset + series.runs + 1):
-            luck, place = _luck_of(series, number)
-            model, seed = series.models[place], luck.getrandbits(32)
-            known = replace(self.calibration_for(model), tolerates_early_timeouts=False)
-            yield partial(create_timed_adversary, model.with_drawn_mix(seed), known, seed, True)
+        for number in series.run_numbers:
+            rng = Random(f"{series.seed} {number}")
+            model = series.models[_draw_model_index(rng, len(series.models))]
+            seed = rng.getrandbits(32)
+            calibration = replace(self.calibration_for(model), tolerates_early_timeouts=False)
+            model = model.with_drawn_mix(seed)
+            yield partial(create_timed_adversary, model, calibration, seed, to_the_end=True)
 
     storms = timed_adversaries  # its name in earlier releases
 
-    def _walk(
+    def _draw_timed_adversary(
+        self, model: FailureModel, rng: Random, level: ThrottleLevel, is_first_run: bool
+    ) -> tuple[FailureModel, TimedAdversary]:
+        """Return the model with a random workload, and a timed adversary for it.
+
+        The first run of a search is a plain one: no faults, no edge cases, and its full length.
+        """
+        calibration = self.calibration_for(model)
+        seed = rng.getrandbits(32)
+        if not is_first_run:
+            model = model.with_drawn_mix(seed)
+        adversary = create_timed_adversary(
+            model,
+            calibration,
+            seed,
+            to_the_end=calibration.checks_liveness,
+            calm=is_first_run,
+            throttle_level=level,
+        )
+        if not is_first_run and not self._full_length:
+            adversary.stop_when_idle()
+        return model, adversary
+
+    def _build_step_trial(
         self,
         model: FailureModel,
-        luck: Random,
-        ways: _Ways | None,
-        ease: ThrottleLevel,
-        easing: FaultThrottle,
+        rng: Random,
+        archive: _StateArchive | None,
+        level: ThrottleLevel,
+        throttle: FaultThrottle,
     ) -> tuple[FailureModel, Trial]:
-        seed, first = (ways and ways.choose(luck)) or (luck.getrandbits(32), ())
+        """Return the model with a random workload, and a trial that a step adversary will drive.
+
+        With an `archive`, the run may resume from one of its states, and adds those it reaches.
+        """
+        stored = None if archive is None else archive.choose_prefix(rng)
+        if stored is None:
+            seed = rng.getrandbits(32)
+            prefix = []
+        else:
+            seed = stored.seed
+            prefix = stored.steps[: stored.length]
         model = model.with_drawn_mix(seed)
+        calibration = self.calibration_for(model)
+        if prefix:
+            extras = ExtraStepFaults()
+        else:
+            extras = ExtraStepFaults.from_seed(model, calibration, seed)
 
-        def reached(state: ListComparisons, steps: int) -> None:
-            assert ways is not None
-            ways.note(state, seed, walk.steps_taken, steps)
+        def store_state(state: ListComparisons, length: int) -> None:
+            assert archive is not None
+            archive.add(state, _Prefix(seed, adversary.steps_taken, length))
 
-        known = self.calibration_for(model)
-        extras = ExtraStepFaults() if first else ExtraStepFaults.from_seed(model, known, seed)
-        is_kept = ways and not extras  # a way has only the steps of the walk itself
-        make: Callable[..., StepAdversary] = (
-            partial(ThrottledStepAdversary, ease) if ease else StepAdversary
+        create_adversary: Callable[..., StepAdversary]
+        if level != ThrottleLevel.NONE:
+            create_adversary = partial(ThrottledStepAdversary, level)
+        elif not prefix and uses_random_walk(model, calibration, seed):
+            create_adversary = RandomWalkAdversary
+        else:
+            create_adversary = StepAdversary
+        # A prefix holds only the adversary's own steps, so it could not repeat the extra faults.
+        after_episode = store_state if archive is not None and extras.is_empty else None
+        adversary = create_adversary(
+            extras.remaining_model(model), calibration, seed, rng, prefix, after_episode
         )
-        if not (ease or first) and uses_random_walk(model, known, seed):
-            make = RandomWalkAdversary
-        walk = make(
-            extras.remaining_model(model), known, seed, luck, first, reached if is_kept else None
-        )
-        trial = Trial(
-            walk.config, self.program, observers=[walk, easing, *extras.observers]
-        ).build()
-        assert isinstance(trial.emulator.timing, StepTiming)
-        trial.emulator.timing.steps = extras.apply_to(walk.steps(trial.emulator), trial.emulator)
+
+        observers = [adversary, throttle, *extras.observers]
+        trial = Trial(adversary.config, self.program, observers=observers).build()
+        run = trial.emulator
+        assert isinstance(run.timing, StepTiming)
+        run.timing.steps = extras.apply_to(adversary.steps(run), run)
         return model, trial
 
 
-def _luck_of(series: Series, number: int) -> tuple[Random, int]:
-    """Return the generator of a run, and the place of its model: more often an early one."""
-    luck = Random(f"{series.seed} {number}")
-    return luck, min(luck.randrange(len(series.models)) for _ in range(luck.choice((1, 1, 2))))
+def _draw_model_index(rng: Random, model_count: int) -> int:
+    """Draw the index of a run's model, with a bias toward the first ones, whose runs are short."""
+    draws = rng.choice((1, 1, 2))
+    return min(rng.randrange(model_count) for _ in range(draws))
 
 
-def _step_adversary_probability(model: FailureModel, known: Calibration) -> float:
-    """Return how many runs are walks, which judge safety only."""
+def _step_adversary_probability(model: FailureModel, calibration: Calibration) -> float:
+    """Return the share of runs that use the step adversary, which can check only safety."""
     if not model.is_asynchronous:
         return 0.0
-    if "byzantine" in model.faults and model.most_liars and known.checks_liveness:
-        return 0.15  # liars get further where all devices hear each other
-    return 0.15 if not known.checks_safety else 0.5 if known.checks_liveness else 0.85
+    if not calibration.checks_safety:
+        return 0.15
+    if not calibration.checks_liveness:
+        return 0.85
+    if "byzantine" in model.faults and model.most_liars:
+        return 0.15  # Byzantine devices achieve more where all devices hear each other
+    return 0.5
 
 
-class _Ways:
-    """Short ways to each state that walks have reached, and how common the state is."""
+def _collect_garbage(run_number: int) -> None:
+    """Free finished runs now and then, since automatic collection is tuned down in a series."""
+    if run_number % _RUNS_PER_FULL_COLLECTION == 0:
+        gc.collect()  # whatever was in use during a minor collection has left the young generation
+    elif run_number % _RUNS_PER_MINOR_COLLECTION == 0:
+        gc.collect(0)
+
+
+class _Prefix(NamedTuple):
+    """A way to reach a state: start a run with `seed`, and take the first `length` of `steps`."""
+
+    seed: int
+    steps: list[AttackStep]
+    length: int
+
+
+class _StateArchive:
+    """The states that the step adversary has reached, with short prefixes that lead to each."""
 
     def __init__(self) -> None:
-        self._ways: dict[ListComparisons, list[tuple[int, int, list[AttackStep]]]] = defaultdict(
-            list
-        )
-        self._visits: Counter[Hashable] = Counter()
+        self._prefixes: dict[ListComparisons, list[_Prefix]] = defaultdict(list)
+        self._visits: Counter[ListComparisons] = Counter()
 
-    def note(self, state: ListComparisons, seed: int, steps: list[AttackStep], length: int) -> None:
-        """Note that the first `length` of some steps lead to a state."""
+    def add(self, state: ListComparisons, prefix: _Prefix) -> None:
+        """Count a visit to a state, and keep the prefix if it is among the shortest ones."""
         self._visits[state] += 1
-        if length <= _DEEPEST:
-            ways = sorted([*self._ways[state], (length, seed, steps)], key=lambda way: way[0])
-            shortest = {way[1]: way for way in reversed(ways)}  # of each first run, for variety
-            self._ways[state] = sorted(shortest.values(), key=lambda way: way[0])[:8]
+        if prefix.length > _MAX_PREFIX_LENGTH:
+            return
+        by_length = attrgetter("length")
+        candidates = sorted([*self._prefixes[state], prefix], key=by_length)
+        # For variety, each seed keeps only its shortest prefix, which overwrites the longer ones.
+        shortest_by_seed = {candidate.seed: candidate for candidate in reversed(candidates)}
+        distinct = sorted(shortest_by_seed.values(), key=by_length)
+        self._prefixes[state] = distinct[:_MAX_PREFIXES_PER_STATE]
 
-    def choose(self, luck: Random) -> tuple[int, list[AttackStep]] | None:
-        """Return the seed and the steps that lead to a rare state, or None to begin anew."""
-        is_new = max(0.2, 1 - self._visits.total() / _ENOUGH_SEEN)
-        if len(self._ways) < 2 or luck.random() < is_new:
+    def choose_prefix(self, rng: Random) -> _Prefix | None:
+        """Choose a prefix to resume from, or return None to start from the beginning.
+
+        States with strong conflicts and few visits are preferred. Choosing one counts as a visit.
+        """
+        progress = self._visits.total() / _VISITS_BEFORE_RESUMING
+        fresh_start_rate = max(_MIN_FRESH_START_RATE, 1 - progress)
+        if len(self._prefixes) < 2 or rng.random() < fresh_start_rate:
             return None
-        states = [*self._ways]
-        (state,) = luck.choices(
-            states, [3**state.conflict_score / self._visits[state] for state in states]
-        )
+        states = list(self._prefixes)
+        weights = [3**state.conflict_score / self._visits[state] for state in states]
+        (state,) = rng.choices(states, weights)
         self._visits[state] += 1
-        length, seed, steps = luck.choice(self._ways[state])
-        return seed, steps[:length]
+        return rng.choice(self._prefixes[state])

@@ -1,8 +1,15 @@
-"""Shrinking of a failing run, by delta debugging as in `explore`: it leaves out what it can.
+"""Shrinks a failing run by delta debugging: it removes parts for as long as the run still fails.
 
-Where delays have no bound and safety is violated, the run becomes moves of devices with their own
-clocks, and moves are left out. Any other run keeps its one clock and its latencies, since they may
-carry meaning, and only faults are left out. So each variant is possible wherever the run was.
+The search itself is `minimize`, which the model checker uses too. What is removed depends on the
+run, because every variant must still be possible in the failure model:
+
+- If safety is violated and delays have no bound, the run is rewritten as `moves` of devices with
+  their own clocks, and moves are removed. That also gets rid of heartbeats and waiting.
+- Any other run keeps its shared clock and its latencies, since they may matter. Only its `causes`
+  are removed: faults, user actions and cues.
+
+A variant is never trusted. It is performed, and what really happened in it becomes the new best
+run. The budget is counted in scheduler steps, so the result is the same on every machine.
 """
 
 from __future__ import annotations
@@ -10,7 +17,6 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from dataclasses import replace
 from functools import partial
-from itertools import takewhile
 from typing import Any, NamedTuple
 
 from emulators.events.model import Observer, RawEvent
@@ -29,8 +35,17 @@ from emulators.scenarios.attack import Attack, MessageName
 from emulators.scenarios.network import Network
 from emulators.simulation.timing.own_clocks import StepTiming
 from emulators.stand_ins.loader import ProgramCode
+from emulators.stress.causes import (
+    PLACEHOLDER_CAUSE,
+    Cause,
+    drop_all_causes,
+    items_from,
+    keep_only_causes,
+    list_causes,
+)
 from emulators.stress.channels import UNLIMITED_TIME
 from emulators.stress.move_reductions import (
+    causal_past,
     drop_beginning,
     drop_heartbeats,
     drop_message_groups,
@@ -39,73 +54,89 @@ from emulators.stress.move_reductions import (
     drop_waits,
     keep_causal_past,
 )
-from emulators.stress.moves import Move, MovePlayer, MoveRecorder, cue_calls_of
+from emulators.stress.moves import CONSTRUCTION, Move, MovePlayer, MoveRecorder, cue_calls_of
 from emulators.stress.replayable_draws import DrawsByKind, ReplayableDraws
 from emulators.stress.size import RunSize
 from emulators.stress.trial import NO_FAILURE_PROPERTY, Defect, Trial
 
 DEFAULT_SHRINK_EFFORT = 80_000
-"""Steps of the scheduler that shrinking one run may cost: about ten seconds."""
-_OF_SETUP = 40
-"""What it costs to load a program and construct its devices, in such steps."""
-_TABLES = ("crashes", "partitions", "pauses")
-_START = Move(-1, "wake", -1, 0, {})
-"""Stands for the construction of the devices, which `minimize` never leaves out."""
+"""How many steps of the scheduler the shrinking of one run may cost: about ten seconds."""
+_SETUP_COST = 40
+"""The cost, in such steps, of loading a program and constructing its devices."""
 FailurePredicate = Callable[[RunConfig], bool]
-"""Says whether a run that has the flaw also fails as somebody else wants it to."""
+"""An additional test that a variant must pass to count as failing, such as a suite's own check."""
+_Reduction = Callable[[list[Any]], Iterator[list[Any]]]
+"""Proposes smaller variants of a list of moves or causes."""
 
 
 class FailingRun(NamedTuple):
-    """A run with a flaw. Its `config` repeats it, and ends at a flaw of safety."""
+    """A run with a defect. Its `config` repeats the run, and ends at a violation of safety."""
 
     config: RunConfig
     defect: Defect
     size: RunSize
 
 
-class _Cause(NamedTuple):
-    """Something that may be left out of a run with one clock; `table` says where it stands."""
-
-    device: int
-    table: str
-    item: Any
+# `minimize` never removes the first item of a list, so moves begin with a placeholder.
+_PLACEHOLDER_MOVE = Move(CONSTRUCTION, "wake", device=-1, wait=0, draws={})
 
 
-class _Outcome(NamedTuple):
-    """A failing run, with what is needed to vary it."""
+class _Reproduction(NamedTuple):
+    """A failing run that has just been performed, with what is needed to derive variants."""
 
     run: FailingRun
-    drawn: Mapping[Hashable, DrawsByKind]
+    draws: Mapping[Hashable, DrawsByKind]
+    """Its random draws by owner, except those that belong to `moves`."""
     moves: list[Move]
-    unlucky: list[MessageName]
+    """Its moves, if they were recorded."""
+    faulty_messages: list[MessageName]
+    """The messages that were lost, duplicated or changed."""
+
+    @property
+    def size_in_moves(self) -> tuple[int, ...]:
+        """What the removal of moves minimizes: messages and faults first, and then moves."""
+        return (self.run.size.total, len(self.moves))
+
+    @property
+    def size_in_causes(self) -> tuple[int, ...]:
+        """What the removal of causes minimizes, as the tuple that `minimize` expects."""
+        return (self.run.size.weight,)
 
 
-class _CuedClients(Observer):
-    """Observer that stops a variant in which the operations of one client `overlap`.
+class _OverlapDetector(Observer):
+    """An observer that stops a variant if one client has two operations in progress.
 
-    A cue may come too soon once something else is left out. No program is written for that.
+    Once something is removed, a cue may come before the client's previous operation has finished.
+    No program is written for that, so such a variant must not count as failing.
     """
 
     def __init__(self, scheduler: Scheduler) -> None:
         self._scheduler = scheduler
-        self._callers: dict[int, Task | None] = {}
-        self.overlap = False
+        self._calling_tasks: dict[int, Task | None] = {}
+        self.has_overlap = False
 
     def on_invoke(self, event: RawEvent) -> None:
-        earlier, task = self._callers.get(event[2]), self._scheduler.current_task()
-        if earlier is not None and earlier is not task and earlier.alive:
-            self.overlap = True
+        """Stop the run if another thread of this client is still in an operation."""
+        _, _, client, _ = event
+        earlier_task = self._calling_tasks.get(client)
+        task = self._scheduler.current_task()
+        if earlier_task is not None and earlier_task is not task and earlier_task.alive:
+            self.has_overlap = True
             self._scheduler.stop("interrupted")
-        self._callers[event[2]] = task
+        self._calling_tasks[client] = task
 
     def on_respond(self, event: RawEvent) -> None:
-        self._callers.pop(event[2], None)
+        """Record that the client's operation has finished."""
+        _, _, client, _ = event
+        self._calling_tasks.pop(client, None)
 
 
 class Shrinker:
-    """Shrinks runs that are possible in a `model`; `effort` is what each may cost.
+    """Shrinks failing runs, and keeps them within a failure `model`.
 
-    `go_on` is asked before each variant, and `confirms` about each that has the flaw.
+    `effort` is the budget for each run, in steps of the scheduler. `go_on` is called before each
+    variant, and can end the shrinking by returning False. If `confirms` is given, a variant with
+    the right defect must also pass that test.
     """
 
     def __init__(
@@ -116,225 +147,338 @@ class Shrinker:
         go_on: Callable[[], bool] = lambda: True,
         confirms: FailurePredicate | None = None,
     ) -> None:
-        self._go_on, self._confirms = go_on, confirms
-        self._model, self._program, self._effort = model, program, effort
-        self._left = 0
-        self._kind: tuple[str, ...] | None = None
+        self._model = model
+        self._program = program
+        self._effort = effort
+        self._should_continue = go_on
+        self._confirms = confirms
+        self._budget = 0
+        self._signature: tuple[str, ...] | None = None  # of the defect to keep; None accepts any
 
     def reproduce(self, config: RunConfig) -> FailingRun | None:
-        """Do a run, and return it if it has a flaw."""
-        self._kind = None
-        outcome = self._run(
-            config, ReplayableDraws(config.decision_source(Seeded(config.seed or 0)))
-        )
-        return outcome and outcome.run
+        """Perform a run, and return it if it has any defect."""
+        self._signature = None
+        result = self._try_config(config)
+        return None if result is None else result.run
 
     def shrink(self, failing: FailingRun) -> FailingRun:
-        """Return the shortest variant of a run that was found to fail in the same way."""
-        self._kind, self._left, checks = (
-            failing.defect.signature,
-            self._effort,
-            failing.config.checks,
-        )
-        config = replace(failing.config, checks=checks_that_detect(checks, failing.defect))
+        """Return the smallest variant found that fails in the same way, or else the run itself."""
+        self._signature = failing.defect.signature
+        self._budget = self._effort
+        all_checks = failing.config.checks
+        config = replace(failing.config, checks=checks_that_detect(all_checks, failing.defect))
         if failing.defect.is_costly or config.plan is not None or config.real_run is not None:
             return failing
-        start = self._with_fewer_corners(failing._replace(config=config))
-        found = self._with_less(start)
-        best = found.run if found else start
-        if best.config is config or (
-            failing.size.is_smaller_than(best.size) and not best.size.is_smaller_than(failing.size)
-        ):
+
+        best = self._remove_edge_cases(failing._replace(config=config))
+        reduced = self._remove_moves_or_causes(best)
+        if reduced is not None:
+            best = reduced.run
+        is_unchanged = best.config is config
+        has_grown = failing.size.is_smaller_than(best.size)
+        has_shrunk = best.size.is_smaller_than(failing.size)  # by another measure, perhaps
+        if is_unchanged or (has_grown and not has_shrunk):
             return failing
-        return best._replace(config=replace(best.config, checks=checks))
+        return best._replace(config=replace(best.config, checks=all_checks))
 
     shortened = shrink  # its name in earlier releases
 
-    def _with_fewer_corners(self, run: FailingRun) -> FailingRun:
-        """Return a run without those corners of its workload that its flaw does not need."""
+    def _remove_edge_cases(self, run: FailingRun) -> FailingRun:
+        """Return the run without those edge cases of its workload that its defect does not need."""
         for name in run.config.mix:
             variant = without_edge_case(run.config, name)
-            found = self._first(variant) if variant is not run.config and self._go_on() else None
-            if found is not None and found.run.size.weight <= run.size.weight:
-                run = found.run
+            if variant is run.config or not self._should_continue():
+                continue
+            result = self._try_config(variant)
+            if result is not None and result.run.size.weight <= run.size.weight:
+                run = result.run
         return run
 
-    def _with_less(self, run: FailingRun) -> _Outcome | None:
-        """Leave moves out of a run where its model allows that, and else faults and cues."""
-        best, config = None, run.config
-        if run.defect.is_safety and self._model.is_asynchronous and _is_without_rounds(config):
-            if config.attack and config.attack.cues:  # with one clock, others take a cue's place
-                self._left = self._effort // 3
-                best = self._with_fewer_faults(config)
-                self._left += 2 * self._effort // 3
-            best = self._with_fewer_moves(best.run.config if best else config) or best
-        has_causes = run.size.faults.total() or _causes(_Outcome(run, {}, [], []))[1:]
-        if best is None and has_causes and not config.has_own_clocks and self._left > 0:
-            best = self._with_fewer_faults(config)
-        return best
+    def _remove_moves_or_causes(self, run: FailingRun) -> _Reproduction | None:
+        """Remove moves if the model allows that, and otherwise causes. None if neither worked."""
+        config = run.config
+        if run.defect.is_safety and self._model.is_asynchronous and _has_no_rounds(config):
+            best = self._remove_cues_and_moves(config)
+            if best is not None:
+                return best
+        has_causes = run.size.faults.total() > 0 or list_causes(config, []) != [PLACEHOLDER_CAUSE]
+        if has_causes and not config.has_own_clocks and self._budget > 0:
+            return self._remove_causes(config)
+        return None
 
-    # -- one run
+    def _remove_cues_and_moves(self, config: RunConfig) -> _Reproduction | None:
+        """Remove moves from a run, after spending a third of the effort on its cues, if it has any.
 
-    def _run(
+        Cues are removed while the clock is still shared, because other cues can then take the place
+        of a missing one.
+        """
+        if config.attack is None or not config.attack.cues:
+            return self._remove_moves(config)
+        self._budget = self._effort // 3
+        with_fewer_cues = self._remove_causes(config)
+        self._budget += 2 * self._effort // 3
+        if with_fewer_cues is None:
+            return self._remove_moves(config)
+        return self._remove_moves(with_fewer_cues.run.config) or with_fewer_cues
+
+    # -- performing one variant
+
+    def _try_config(self, config: RunConfig, record_moves: bool = False) -> _Reproduction | None:
+        """Perform a run with the random decisions of its configuration; see `_try_variant`."""
+        return self._try_variant(config, _original_draws(config), record_moves=record_moves)
+
+    def _try_variant(
         self,
         config: RunConfig,
         draws: ReplayableDraws,
         player: MovePlayer | None = None,
-        moves: bool = False,
-    ) -> _Outcome | None:
-        """Do a run; return it if it has the flaw. With `moves` it is written down."""
+        record_moves: bool = False,
+    ) -> _Reproduction | None:
+        """Perform a run and charge it to the budget. Return it if it has the defect to keep.
+
+        A `player` supplies the steps of a run in which each device has its own clock.
+        """
         if config.attack is None and config.plan is None and config.real_run is None:
-            config = replace(config, attack=Attack())
-        cues = player.cues if player else cue_calls_of(config.attack)
-        transcript = MoveRecorder(draws, cues)
-        trial = _trial(config, self._program, draws, transcript if moves else None, player)
-        clients = _CuedClients(trial.scheduler)
-        if self._kind is not None and cues:
-            trial.emulator.observe(clients)
-        flaw, run = trial.run(), trial.emulator
-        self._left -= trial_cost(trial)
-        if flaw is None or self._kind not in (None, flaw.signature) or clients.overlap:
+            config = replace(config, attack=Attack())  # its injector gives the messages names
+        cues = cue_calls_of(config.attack) if player is None else player.cues
+        recorder = MoveRecorder(draws, cues) if record_moves else None
+        trial = _build_trial(config, self._program, draws, recorder, player)
+        overlap_detector = _OverlapDetector(trial.scheduler)
+        if self._signature is not None and cues:
+            trial.emulator.observe(overlap_detector)
+
+        defect = trial.run()
+        self._budget -= trial_cost(trial)
+        if defect is None or overlap_detector.has_overlap:
             return None
-        if moves:
-            transcript.close(trial.last_device)
-            transcript.mark_offending(flaw.violation.events)
-        repeated = replace(trial.config, decisions=tuple(draws.sequence))
-        if run.stopped_by == "moves" and repeated.attack and not repeated.has_own_clocks:
-            repeated = replace(repeated, attack=repeated.attack._replace(end=trial.scheduler.now))
-        if self._confirms is not None and not (moves and player is None):
-            self._left -= trial_cost(trial)
-            if not self._confirms(repeated):
+        if self._signature is not None and defect.signature != self._signature:
+            return None
+
+        moves = []
+        if recorder is not None:
+            recorder.close(trial.last_device)
+            recorder.mark_offending(defect.violation.events)
+            moves = recorder.moves
+        replay_config = _replay_config(trial, draws)
+        only_records_original = record_moves and player is None
+        if self._confirms is not None and not only_records_original:
+            self._budget -= trial_cost(trial)  # the test repeats the run
+            if not self._confirms(replay_config):
                 return None
-        names = run.attack_injector.message_names if run.attack_injector else {}
-        unlucky = [
-            names[serial] for serial in trial.size_observer.faulty_serials if serial in names
-        ]
-        failing = FailingRun(repeated, flaw, trial.size)
-        return _Outcome(failing, draws.by_owner, transcript.moves, [*dict.fromkeys(unlucky)])
+        failing = FailingRun(replay_config, defect, trial.size)
+        return _Reproduction(failing, draws.by_owner, moves, _faulty_messages(trial))
 
-    def _first(self, config: RunConfig, moves: bool = False) -> _Outcome | None:
-        return self._run(
-            config, ReplayableDraws(config.decision_source(Seeded(config.seed or 0))), None, moves
-        )
+    def _may_continue(self) -> bool:
+        """Return whether there is budget left, and the caller still wants more variants."""
+        return self._budget > 0 and self._should_continue()
 
-    def _affordable(self, change: Callable[[Any], Iterator[Any]]) -> Callable[[Any], Iterator[Any]]:
-        return lambda best: takewhile(
-            lambda variant: self._left > 0 and self._go_on(), change(best)
-        )
+    def _within_budget(self, reduction: _Reduction) -> _Reduction:
+        """Return a reduction that stops proposing variants once the shrinker has to stop."""
+
+        def limited_reduction(best: list[Any]) -> Iterator[list[Any]]:
+            for variant in reduction(best):
+                if not self._may_continue():
+                    return
+                yield variant
+
+        return limited_reduction
 
     # -- with a clock for each device
 
-    def _with_fewer_moves(self, config: RunConfig) -> _Outcome | None:
-        original = self._first(config, moves=True)
+    def _remove_moves(self, config: RunConfig) -> _Reproduction | None:
+        """Rewrite a run as moves and minimize them. Return None if it then no longer fails.
+
+        A first pass uses a loose `MovePlayer`, with which large removals succeed more often. A
+        second pass replays the moves exactly.
+        """
+        original = self._try_config(config, record_moves=True)
         if original is None:
             return None
-        model = _allowing(self._model, original.run.size)
-        given = {owner: drawn for owner, drawn in original.drawn.items() if _is_before_run(owner)}
-        longest = 2 * max((move.wait for move in original.moves), default=0)
-        config = _on_own_clocks(config)
-        best: _Outcome | None = None
+        model = _allow_faults_of(self._model, original.run.size)
+        setup_draws = _setup_draws(original.draws)
+        longest_wait = 2 * max((move.wait for move in original.moves), default=0)
+        step_config = _with_own_clocks(config)
+        best: _Reproduction | None = None
 
         def replay(moves: list[Move], loose: bool) -> tuple[tuple[int, ...], list[Move]] | None:
+            """Play some moves. If they fail, return the size and the moves that really happened."""
             nonlocal best
-            draws = ReplayableDraws.replaying(given, config.seed or 0)
-            found = self._run(
-                config, draws, MovePlayer(moves[1:], model, draws, longest, loose), True
-            )
-            if found is None or not found.run.defect.is_safety:
+            draws = ReplayableDraws.replaying(setup_draws, config.seed or 0)
+            player = MovePlayer(moves[1:], model, draws, longest_wait, loose)
+            result = self._try_variant(step_config, draws, player, record_moves=True)
+            if result is None or not result.run.defect.is_safety:
                 return None
-            if best is None or _length(found) <= _length(best):
-                best = found
-            return _length(found), [_START, *found.moves]
+            if best is None or result.size_in_moves <= best.size_in_moves:
+                best = result
+            return result.size_in_moves, [_PLACEHOLDER_MOVE, *result.moves]
 
         for loose in (True, False):
-            has_time = self._left > 0 and self._go_on()
-            first = replay([_START, *(best or original).moves], loose) if has_time else None
-            if first is not None:
-                at_once = (keep_causal_past, drop_switches, drop_heartbeats, drop_waits)
-                in_parts = (drop_beginning, drop_message_groups, shorter_variants, keep_causal_past)
-                changes = (*at_once, *in_parts, drop_small_parts, shorter_variants)
-                late = () if loose else (regrouped_variants,)
-                affordable = map(self._affordable, (*changes, *late))
-                minimize(first, partial(replay, loose=loose), affordable, self._effort)
+            if not self._may_continue():
+                continue
+            moves_so_far = original.moves if best is None else best.moves
+            start = replay([_PLACEHOLDER_MOVE, *moves_so_far], loose)
+            if start is not None:
+                reductions = map(self._within_budget, _move_reductions(loose))
+                minimize(start, partial(replay, loose=loose), reductions, self._effort)
         return best
 
-    # -- with one clock
+    # -- with a shared clock
 
-    def _with_fewer_faults(self, config: RunConfig) -> _Outcome | None:
-        first = self._first(config)
-        if first is None:
+    def _remove_causes(self, config: RunConfig) -> _Reproduction | None:
+        """Minimize the faults, actions and cues of a run. Return None if it does not fail again."""
+        original = self._try_config(config)
+        if original is None:
             return None
-        best = first
+        best = original
 
-        def replay(causes: list[_Cause]) -> tuple[tuple[int, ...], list[_Cause]] | None:
+        def replay(causes: list[Cause]) -> tuple[tuple[int, ...], list[Cause]] | None:
+            """Run with only some causes. If that is an improvement, return its size and causes."""
             nonlocal best
-            spared = {*best.unlucky} - {cause.item for cause in causes if cause.table == "luck"}
-            given = {owner: drawn for owner, drawn in best.drawn.items() if owner not in spared}
-            variant = _with_causes(best.run.config, causes)
-            found = self._run(variant, ReplayableDraws.replaying(given, config.seed or 0))
-            if found is None or _burden(found) > _burden(best):
+            # A message that loses its recorded draws gets harmless ones, and so has no fault.
+            spared = set(best.faulty_messages) - set(items_from(causes, "draws"))
+            kept_draws = {
+                owner: draws for owner, draws in best.draws.items() if owner not in spared
+            }
+            variant = keep_only_causes(best.run.config, causes)
+            result = self._try_variant(
+                variant, ReplayableDraws.replaying(kept_draws, config.seed or 0)
+            )
+            if result is None or result.size_in_causes > best.size_in_causes:
                 return None
-            best = found
-            return _burden(found), _causes(found)
+            best = result
+            return best.size_in_causes, list_causes(best.run.config, best.faulty_messages)
 
-        changes = map(self._affordable, (lambda causes: iter([causes[:1]]), shorter_variants))
-        minimize((_burden(best), _causes(best)), replay, changes, self._effort)
+        start = (best.size_in_causes, list_causes(best.run.config, best.faulty_messages))
+        reductions = [self._within_budget(drop_all_causes), self._within_budget(shorter_variants)]
+        minimize(start, replay, reductions, self._effort)
         return best
 
 
 def trial_cost(trial: Trial) -> int:
-    """Return what a trial has cost, in steps of the scheduler; a message counts as one."""
-    return _OF_SETUP + trial.scheduler.steps + trial.emulator.sent
+    """Return what a trial has cost, in steps of the scheduler. A message counts as one step."""
+    return _SETUP_COST + trial.scheduler.steps + trial.emulator.sent
+
+
+def checks_that_detect(checks: tuple[str, ...], flaw: Defect) -> tuple[str, ...]:
+    """Return those of the `checks` that are needed to detect the defect `flaw` again.
+
+    That is the violated property, or none for an exception. A deadlock keeps all checks.
+    """
+    property_name = flaw.signature[0]
+    if property_name == NO_FAILURE_PROPERTY and not flaw.is_safety:
+        return checks
+    # A check may have an argument, as in ``name=3``.
+    return tuple(check for check in checks if property_name in (check, check.partition("=")[0]))
 
 
 def restrict_to_causal_past(
     model: FailureModel, config: RunConfig, violation: Violation
 ) -> RunConfig | None:
-    """Return a run of only those moves that lead to a violation; None if it has rounds.
+    """Return a run of only those moves that lead to a violation, or None if the run has rounds.
 
-    No device can tell it from the beginning of the given run, whatever bounds the `model` has.
+    No device can tell the result from the beginning of the original run, so this is sound whatever
+    bounds the `model` has.
     """
-    if not _is_without_rounds(config):
+    if not _has_no_rounds(config):
         return None
-    program, draws = (
-        ProgramCode(),
-        ReplayableDraws(config.decision_source(Seeded(config.seed or 0))),
-    )
-    transcript = MoveRecorder(draws, cue_calls_of(config.attack))
-    whole = _trial(replace(config, attack=config.attack or Attack()), program, draws, transcript)
-    whole.run()
-    transcript.close(violation.changed)
-    transcript.mark_offending(violation.events)
-    last = max((move.number for move in transcript.moves if move.shows_violation), default=-1)
-    ((_, *moves),) = keep_causal_past([_START, *transcript.moves[: last + 1]])
-    given = {owner: drawn for owner, drawn in draws.by_owner.items() if _is_before_run(owner)}
-    draws = ReplayableDraws.replaying(given, config.seed or 0)
-    player = MovePlayer(moves, _allowing(model, whole.size), draws, 0, loose=False)
-    part = _trial(_on_own_clocks(config), program, draws, None, player)
-    part.run()
-    return replace(part.config, decisions=tuple(draws.sequence))
+    program = ProgramCode()
+    draws = _original_draws(config)
+    recorder = MoveRecorder(draws, cue_calls_of(config.attack))
+    attack = config.attack or Attack()
+    whole_trial = _build_trial(replace(config, attack=attack), program, draws, recorder)
+    whole_trial.run()
+    recorder.close(violation.changed)
+    recorder.mark_offending(violation.events)
+
+    offending = [move.number for move in recorder.moves if move.shows_violation]
+    moves = causal_past(recorder.moves[: max(offending) + 1]) if offending else []
+    replayed_draws = ReplayableDraws.replaying(_setup_draws(draws.by_owner), config.seed or 0)
+    model = _allow_faults_of(model, whole_trial.size)
+    player = MovePlayer(moves, model, replayed_draws, longest_wait=0, loose=False)
+    short_trial = _build_trial(_with_own_clocks(config), program, replayed_draws, player=player)
+    short_trial.run()
+    return replace(short_trial.config, decisions=tuple(replayed_draws.sequence))
 
 
-def _trial(
+# -- setting up a trial, and reading its results
+
+
+def _original_draws(config: RunConfig) -> ReplayableDraws:
+    """Return a source that makes the random decisions of a configuration, and records them."""
+    return ReplayableDraws(config.decision_source(Seeded(config.seed or 0)))
+
+
+def _build_trial(
     config: RunConfig,
     program: ProgramCode,
     draws: ReplayableDraws,
-    transcript: MoveRecorder | None,
+    recorder: MoveRecorder | None = None,
     player: MovePlayer | None = None,
 ) -> Trial:
-    """Return a trial that is about to begin; a `transcript` writes it down, a `player` moves it."""
-    trial = Trial(config, program, draws, observers=[*filter(None, [player, transcript])])
+    """Return a trial that is ready to run, connected to its draws, recorder and player."""
+    observers = [observer for observer in (player, recorder) if observer is not None]
+    trial = Trial(config, program, draws, observers=observers)
     draws.scheduler = trial.scheduler
-    run = draws.run = trial.build().emulator
-    if transcript is not None:
-        transcript.watch(run)
+    run = trial.build().emulator
+    draws.run = run
+    if recorder is not None:
+        recorder.watch(run)
     if player is not None and isinstance(run.timing, StepTiming):
         run.timing.steps = player.steps(run)
     return trial
 
 
-def _on_own_clocks(config: RunConfig) -> RunConfig:
-    """Return a configuration in which nothing happens but the steps that it will be given."""
+def _replay_config(trial: Trial, draws: ReplayableDraws) -> RunConfig:
+    """Return a configuration that repeats a finished trial, and stops where the trial stopped."""
+    config = replace(trial.config, decisions=tuple(draws.sequence))
+    was_cut_off = trial.emulator.stopped_by == "moves"
+    if was_cut_off and config.attack is not None and not config.has_own_clocks:
+        config = replace(config, attack=config.attack._replace(end=trial.scheduler.now))
+    return config
+
+
+def _faulty_messages(trial: Trial) -> list[MessageName]:
+    """Return the names of a trial's lost, duplicated and changed messages, each once."""
+    injector = trial.emulator.attack_injector
+    if injector is None:
+        return []
+    names = injector.message_names
+    faulty = [names[serial] for serial in trial.size_observer.faulty_serials if serial in names]
+    return list(dict.fromkeys(faulty))
+
+
+# -- runs as moves
+
+
+def _has_no_rounds(config: RunConfig) -> bool:
+    """Return whether a run is asynchronous throughout, so that it can be rewritten as moves."""
+    if config.type == "stepping":
+        swaps_network = any(action.kind == "swap" for action in config.actions)
+        return not config.synchronous and not swaps_network
+    return config.type == "async"
+
+
+def _move_reductions(loose: bool) -> list[_Reduction]:
+    """Return the passes over a list of moves, those that remove the most per variant first."""
+    reductions: list[_Reduction] = [
+        keep_causal_past,
+        drop_switches,
+        drop_heartbeats,
+        drop_waits,
+        drop_beginning,
+        drop_message_groups,
+        shorter_variants,
+        keep_causal_past,
+        drop_small_parts,
+        shorter_variants,
+    ]
+    if not loose:
+        reductions.append(regrouped_variants)
+    return reductions
+
+
+def _with_own_clocks(config: RunConfig) -> RunConfig:
+    """Return a configuration in which nothing happens except the steps that it will be given."""
     return replace(
         config,
         type="async",
@@ -348,73 +492,25 @@ def _on_own_clocks(config: RunConfig) -> RunConfig:
     )
 
 
-def checks_that_detect(checks: tuple[str, ...], flaw: Defect) -> tuple[str, ...]:
-    """Return those of some checks that find a flaw; all of them for a failure."""
-    own = tuple(text for text in checks if flaw.signature[0] in (text, text.partition("=")[0]))
-    return checks if flaw.signature[0] == NO_FAILURE_PROPERTY and not flaw.is_safety else own
-
-
-def _is_without_rounds(config: RunConfig) -> bool:
-    swaps = any(action.kind == "swap" for action in config.actions)
-    return config.type == "async" or (
-        config.type == "stepping" and not config.synchronous and not swaps
-    )
-
-
-def _allowing(model: FailureModel, size: RunSize) -> FailureModel:
-    """Return a model in which the faults that a run has had are allowed, too."""
-    had = {*size.faults, *(["loss"] if size.faults["partition"] else [])}
-    return replace(
-        model, faults=model.faults | had, most_crashes=max(model.most_crashes, size.faults["crash"])
-    )
-
-
-def _is_before_run(owner: Hashable) -> bool:
-    return owner is None or type(owner) is tuple
-
-
 def _without_faults(network: Network | None) -> Network | None:
+    """Return a network without the faults that the moves of a run already contain."""
     if network is None:
         return None
-    kept = replace(network, loss=0.0, duplicate=0.0, crashes=(), partitions=(), pauses=())
-    return replace(kept, explicit_keys=network.explicit_keys)
+    reliable = replace(network, loss=0.0, duplicate=0.0, crashes=(), partitions=(), pauses=())
+    return replace(reliable, explicit_keys=network.explicit_keys)
 
 
-def _length(outcome: _Outcome) -> tuple[int, ...]:
-    return outcome.run.size.total, len(outcome.moves)
+def _allow_faults_of(model: FailureModel, size: RunSize) -> FailureModel:
+    """Return a model that also allows the faults that a run of this size has had."""
+    faults = model.faults.union(size.faults)
+    if size.faults["partition"]:
+        faults |= {"loss"}  # as moves, a partition is just messages that never arrive
+    return replace(model, faults=faults, most_crashes=max(model.most_crashes, size.faults["crash"]))
 
 
-def _burden(outcome: _Outcome) -> tuple[int, ...]:
-    return (outcome.run.size.weight,)
-
-
-def _causes(outcome: _Outcome) -> list[_Cause]:
-    """Return what may be left out of a run, after a first item that stands for all the rest."""
-    config = outcome.run.config
-    faults = config.attack.faults if config.attack else ()
-    planned = {fault.message for fault in faults}
-    network = config.network or Network()
-    return [
-        _Cause(-1, "", None),
-        *(_Cause(0, table, item) for table in _TABLES for item in getattr(network, table)),
-        *(_Cause(1, "faults", at) for at, fault in enumerate(faults) if fault.kind != "restart"),
-        *(_Cause(2, "luck", name) for name in outcome.unlucky if name not in planned),
-        *(_Cause(3, "actions", action) for action in config.actions),
-        *(_Cause(4, "cues", cue) for cue in (config.attack.cues if config.attack else ())),
-    ]
-
-
-def _with_causes(config: RunConfig, causes: list[_Cause]) -> RunConfig:
-    def left(table: str) -> tuple[Any, ...]:
-        return tuple(cause.item for cause in causes if cause.table == table)
-
-    attack, network = config.attack or Attack(), config.network
-    kept = {*left("faults")}
-    faults = [
-        fault for at, fault in enumerate(attack.faults) if at in kept or fault.kind == "restart"
-    ]
-    if network is not None:
-        network = replace(network, **{table: left(table) for table in _TABLES})  # type: ignore[arg-type]
-    end = attack.end if attack.stays_open else None
-    attack = attack._replace(faults=tuple(faults), cues=left("cues"), end=end)
-    return replace(config, network=network, attack=attack, actions=left("actions"), decisions=())
+def _setup_draws(draws: Mapping[Hashable, DrawsByKind]) -> dict[Hashable, DrawsByKind]:
+    """Return the draws that belong to no move: those of constructors, and those of no owner."""
+    # A constructor's key is a plain tuple. A `MessageName` is a tuple too, hence the exact type.
+    return {
+        owner: values for owner, values in draws.items() if owner is None or type(owner) is tuple
+    }

@@ -1,4 +1,4 @@
-"""Size of a run: the number of its messages and faults."""
+"""Measures a run by its messages and faults, so that the shrinker can compare runs."""
 
 from __future__ import annotations
 
@@ -6,18 +6,20 @@ from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.phrases import listed
+from emulators.events.envelopes import RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.fault_kinds import FAULT_KINDS
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
 MAX_READABLE_MESSAGES = 40
-"""Messages of a run that a person can step through."""
+"""The most messages that a run may have for a person to step through it."""
+_FAULT_WEIGHT = 10
+_MAX_LISTED_FAULT_KINDS = 2
 
 
 class RunSize(NamedTuple):
-    """The `messages` that are received in a run, its `faults` by kind, and its `devices`."""
+    """The size of a run: how many `messages` it receives, its `faults` by kind, its `devices`."""
 
     messages: int
     faults: Counter[str]
@@ -25,94 +27,119 @@ class RunSize(NamedTuple):
 
     @property
     def total(self) -> int:
-        """Messages and faults together."""
+        """The number of messages and faults together."""
         return self.messages + self.faults.total()
 
     @property
     def weight(self) -> int:
-        """How hard the run is to read: a fault weighs as much as ten messages."""
-        return self.messages + 10 * self.faults.total()
+        """How hard the run is to read. A fault weighs as much as ten messages."""
+        return self.messages + _FAULT_WEIGHT * self.faults.total()
 
     def is_smaller_than(self, other: RunSize) -> bool:
-        """Return whether a run is smaller than another one, in its total or in its weight."""
+        """Return whether this run has a lower total or a lower weight than the other one.
+
+        Two runs can each be smaller than the other.
+        """
         return self.total < other.total or self.weight < other.weight
 
     def __str__(self) -> str:
-        """Return the size as in ``4 messages and a restart``; many faults are only counted."""
-        messages = (
-            f"{self.messages:,} message{'s' * (self.messages != 1)}"
-            if self.messages
-            else "no message received"
-        )
+        """Return a text such as ``4 messages and a restart``, or a total for many fault kinds."""
+        if self.messages:
+            messages = format_count(self.messages, "message")
+        else:
+            messages = "no message received"
         faults = format_fault_counts(self.faults)
-        return listed(
-            [messages, *(faults if len(faults) < 3 else [f"{self.faults.total()} faults"])]
-        )
+        if len(faults) > _MAX_LISTED_FAULT_KINDS:
+            faults = [f"{self.faults.total()} faults"]
+        return listed([messages, *faults])
+
+
+def format_count(count: int, noun: str) -> str:
+    """Return a text such as ``1 run`` or ``1,024 runs``."""
+    return f"1 {noun}" if count == 1 else f"{count:,} {noun}s"
 
 
 def format_fault_counts(faults: Counter[str]) -> list[str]:
-    """Return how many faults of each kind there are."""
-    counted = ((faults[name], kind) for name, kind in FAULT_KINDS.items() if faults[name])
-    return [kind.singular if count == 1 else f"{count:,} {kind.plural}" for count, kind in counted]
+    """Return a phrase for each kind of fault that occurs, such as ``a crash`` or ``2 lies``."""
+    phrases = []
+    for name, kind in FAULT_KINDS.items():
+        count = faults[name]
+        if count == 1:
+            phrases.append(kind.singular)
+        elif count:
+            phrases.append(f"{count:,} {kind.plural}")
+    return phrases
 
 
 class SizeObserver(Observer):
-    """Observer that measures a run. A message lost by a crash or a partition is no extra fault."""
+    """An observer that counts the messages and faults of a run."""
 
     def __init__(self) -> None:
         self._received = 0
-        self._messages: list[tuple[str, int]] = []
-        self._faults: Counter[str] = Counter()
+        self._message_faults: list[tuple[str, int]] = []  # the kind of fault, and the sender
+        self._other_faults: Counter[str] = Counter()
         self.faulty_serials: list[int] = []
+        """The serial numbers of the messages that were lost, duplicated or changed."""
 
     def on_receive(self, event: RawEvent) -> None:
-        """Count a message."""
+        """Count a received message."""
         self._received += 1
 
     def on_lose(self, event: RawEvent) -> None:
-        """Count a loss."""
-        reason = getattr(event[3], "reason", "")
+        """Count a loss, unless it results from a partition or a crash, which is already counted."""
+        _, _, _, envelope = event
+        reason = getattr(envelope, "reason", "")
         if reason != "partition" and not reason.endswith("is down"):
-            self._note("loss", event[3][2], event[3][1])
+            self._count_message_fault("loss", envelope)
 
     def on_duplicate(self, event: RawEvent) -> None:
-        """Count a duplicate."""
-        self._note("duplicate", event[3][2], event[3].original)
+        """Count a duplicate as a fault of the original message."""
+        _, _, _, duplicate = event
+        self._message_faults.append(("duplicate", duplicate.sender))
+        self.faulty_serials.append(duplicate.original)
 
     def on_corrupt(self, event: RawEvent) -> None:
         """Count a changed message."""
-        self._note("byzantine", event[3][2], event[3][1])
+        _, _, _, envelope = event
+        self._count_message_fault("byzantine", envelope)
 
-    def _note(self, kind: str, sender: int, serial: int) -> None:
-        self._messages.append((kind, sender))
+    def _count_message_fault(self, kind: str, envelope: RawEnvelope) -> None:
+        _, serial, sender, _, _, _, _, _ = envelope
+        self._message_faults.append((kind, sender))
         self.faulty_serials.append(serial)
 
     def on_partition(self, event: RawEvent) -> None:
         """Count a partition."""
-        self._faults["partition"] += 1
+        self._other_faults["partition"] += 1
 
     def on_switch(self, event: RawEvent) -> None:
         """Count a thread switch."""
-        self._faults["switch"] += 1
+        self._other_faults["switch"] += 1
 
     def on_timeout(self, event: RawEvent) -> None:
         """Count an early timeout."""
-        self._faults["timeout"] += 1
+        self._other_faults["timeout"] += 1
 
     def on_crash(self, event: RawEvent) -> None:
         """Count a crash."""
-        self._faults["crash"] += 1
+        self._other_faults["crash"] += 1
 
     def on_restart(self, event: RawEvent) -> None:
-        """Count a restart in place of its crash."""
-        self._faults.update(crash=-1, restart=1)
+        """Count a restart in place of the crash before it, so that the pair is one fault."""
+        self._other_faults["crash"] -= 1
+        self._other_faults["restart"] += 1
 
     def size_of(self, run: Simulation) -> RunSize:
-        """Return the size of the run that this observer has observed."""
-        liars = run.liars if self._messages else ()
-        faults = Counter("byzantine" if who in liars else kind for kind, who in self._messages)
+        """Return the size of the observed run.
+
+        Whatever happens to a message from a Byzantine device counts as a Byzantine fault.
+        """
+        faults: Counter[str] = Counter()
+        if self._message_faults:
+            byzantine_devices = run.liars
+            for kind, sender in self._message_faults:
+                faults["byzantine" if sender in byzantine_devices else kind] += 1
         if run.attack_injector is not None:
-            faults["delay"] = sum(
-                fault.kind == "hold" for fault in run.attack_injector.attack.faults
-            )
-        return RunSize(self._received, faults + self._faults, len(run.ids))
+            injected = run.attack_injector.attack.faults
+            faults["delay"] = sum(1 for fault in injected if fault.kind == "hold")
+        return RunSize(self._received, faults + self._other_faults, len(run.ids))

@@ -1,10 +1,25 @@
-"""Walk: an adversary that chooses every step of devices with clocks of their own.
+"""The step adversary, which chooses every delivery and every timeout of a run.
 
-No time is spent on waiting for a timeout, so a run with many changes of roles is short. A walk is
-a sequence of episodes. In each, one victim is the favored device: it times out, hears a majority,
-and gets the requests of the devices that are no victims. At a turning point, where it changes its
-role or broadcasts, it may be cut off. What does not arrive stays on its way for a later episode.
-Where the victims never act by themselves, an episode is one request and what it takes to answer it.
+It applies where delays have no bound, so that each device may have its own clock. No time is spent
+waiting for a timeout, and no messages are spent on heartbeats, so even a run with many changes of
+leader is short. Such a run can only violate safety.
+
+Uniformly random steps would rarely get a protocol anywhere, so a run is a sequence of *episodes*:
+
+1. One victim becomes the *favored* device, and gets a *group*: usually a bare majority of the
+   victims. Victims hear each other only within the group.
+2. The favored device times out until it reaches a *turning point*: a message makes it change its
+   role or broadcast. In Raft, that is winning the election.
+3. It times out some more, and gets requests from the *clients*, the devices that are not victims.
+   Each request is a turning point too.
+4. At one of the turning points, it may be cut off from its group.
+
+A message that is not delivered stays in transit, and may arrive in any later episode. If the
+victims are *passive*, which means that they never act on their own, an episode is one request and
+what it takes to answer it. `episode_style` has the parameters of all this.
+
+Most methods are generators of steps. The simulation takes each step before it asks for the next
+one, so the code after a `yield` sees the effects of that step.
 """
 
 from __future__ import annotations
@@ -22,7 +37,16 @@ from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack, AttackStep
 from emulators.stress.calibration import Calibration
-from emulators.stress.channels import CLOCK_READ_TICKS, UNLIMITED_TIME, ChannelTracker
+from emulators.stress.channels import (
+    CLOCK_READ_TICKS,
+    MAX_CLOCK_READS,
+    UNLIMITED_TIME,
+    ChannelTracker,
+    destination_of,
+    fields_of,
+    sender_of,
+    serial_of,
+)
 from emulators.stress.device_changes import message_kind, snapshot_attributes
 from emulators.stress.episode_style import (
     NO_CUT,
@@ -34,16 +58,21 @@ from emulators.stress.list_comparisons import ListComparisons, ListHistory
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
 StepIterator = Iterator[AttackStep]
-_LONGEST_FLOW = 40
+_MAX_DELIVERIES = 40
+"""Bounds a burst of deliveries, because devices may keep answering each other forever."""
+_MAX_CLIENT_WAKES = 6
+"""How often clients are woken while the adversary waits for a request."""
+_NO_DEVICE = -1
 
 
 class StepAdversary(Observer):
-    """The adversary of one run, which is to have its `config`. It begins with the steps `first`.
+    """The step adversary of one run. Build the run from `config`, and feed it `steps`.
 
-    `seed` decides what the devices draw, `luck` what the adversary does. After each episode,
-    `reached` is told how the victims stand to each other, and after how many steps.
+    `survey` is the calibration of the program. `seed` decides what the devices draw, and the
+    generator `luck` decides what the adversary does. To resume from a state of an earlier run, pass
+    the steps that lead there as `first`. After each episode, `reached` is called with a comparison
+    of the victims' lists and the number of steps so far.
     """
 
     def __init__(
@@ -55,351 +84,520 @@ class StepAdversary(Observer):
         first: Sequence[AttackStep] = (),
         reached: Callable[[ListComparisons, int], object] | None = None,
     ) -> None:
-        self._model, self._calibration, self._rng = model, survey, luck
-        self._prefix, self._reached = first, reached
-        config = replace(model.config, max_time=UNLIMITED_TIME, max_rounds=None)
-        self.config: RunConfig = replace(config, seed=seed, attack=Attack(steps=()))
-        self.steps_taken: list[AttackStep] = []
-        self._channels, self._lists = ChannelTracker(model), ListHistory()
-        self._new_messages: deque[RawEnvelope] = deque()
-        self._sends = self._turns = self._answers = 0
-        self._devices = [*range(model.config.devices)]
-        self._victims = [*model.victims] or self._devices
-        self._others = [device for device in self._devices if device not in self._victims]
-        self._group, self._favored, self._is_deaf = {*self._devices}, -1, False
-        self._role: object = None
-        self._favored_had_lost = False
-        self._last_cast = dict.fromkeys(self._devices, 0)
-        self._awaiting_reply: set[int] = set()
-        self._witnesses: set[int] = set()
-        victims, faults = self._victims, model.faults
-        self._style = (
-            draw_resumed_style(luck, victims, faults)
-            if first
-            else draw_initial_style(luck, victims, faults, bool(self._others))
+        self._model = model
+        self._calibration = survey
+        self._rng = luck
+        self._prefix = first
+        self._is_resumed = bool(first)
+        self._report_state = reached
+        self.config: RunConfig = replace(
+            model.config,
+            seed=seed,
+            attack=Attack(steps=()),
+            max_time=UNLIMITED_TIME,
+            max_rounds=None,
         )
-        self._plot = self._style.plan
+        self.steps_taken: list[AttackStep] = []
+
+        self._devices = list(range(model.config.devices))
+        self._victims = list(model.victims) or self._devices
+        self._clients = [device for device in self._devices if device not in self._victims]
+        if self._is_resumed:
+            self._style = draw_resumed_style(luck, self._victims, model.faults)
+        else:
+            self._style = draw_initial_style(luck, self._victims, model.faults, bool(self._clients))
+
+        self._channels = ChannelTracker(model)
+        self._lists = ListHistory()
+        self._new_messages: deque[RawEnvelope] = deque()  # whose fate is not decided yet
+        self._sends_in_step = 0
+        self._awaiting_reply: set[int] = set()  # the devices that sent something in their last step
+        self._last_favored_at = dict.fromkeys(self._devices, 0)  # in steps
+
+        # The current episode.
+        self._plan = self._style.plan
+        self._favored = _NO_DEVICE
+        self._favored_role: object = None
+        self._favored_had_lost_items = False
+        self._peers: list[int] = []  # the other running victims, in the order they join the group
+        self._group = set(self._devices)
+        self._initial_group: set[int] = set()
+        self._is_incoming_cut = False
+        self._turning_points = 0
+        self._has_answered_client = False
 
     def on_send(self, event: RawEvent) -> None:
-        """Note a new message."""
-        self._channels.record_send(event[3])
-        self._new_messages.append(event[3])
-        self._sends += 1
-        self._answers += event[2] == self._favored and event[3][3] in self._others
+        """Queue a new message, and notice when the favored device answers a client."""
+        _, _, sender, envelope = event  # hot path
+        self._channels.record_send(envelope)
+        self._new_messages.append(envelope)
+        self._sends_in_step += 1
+        if sender == self._favored and destination_of(envelope) in self._clients:
+            self._has_answered_client = True
 
     def steps(self, run: Simulation) -> StepIterator:
-        """Return the steps of the run, each after the one before has been taken."""
+        """Yield all steps of the run. Each must be taken before the next one is requested."""
         self._run = run
         self._channels.watch(run)
-        self._first_roles = [self._role_of(device) for device in self._devices]
-        for step in self._prefix or [AttackStep("wake", device) for device in self._devices]:
+        self._initial_roles = [self._role_of(device) for device in self._devices]
+        if self._is_resumed:
+            yield from self._replay_prefix()
+        else:
+            yield from self._start_devices()
+        has_active_victim = any(self._acts_on_its_own(victim) for victim in self._victims)
+        self._are_victims_passive = bool(self._clients) and not has_active_victim
+        yield from self._run_episodes()
+
+    def _start_devices(self) -> StepIterator:
+        """Give each device a first step, in which it runs until it has to wait."""
+        for device in self._devices:
+            step = AttackStep("wake", device)
+            self.steps_taken.append(step)
+            yield step
+
+    def _replay_prefix(self) -> StepIterator:
+        """Repeat the steps of an earlier run. The messages that it left in transit become late."""
+        for step in self._prefix:
             for serial in step.messages:
                 self._channels.record_arrival(serial)
             self.steps_taken.append(step)
             yield step
-            if self._prefix and step.device in self._victims:
-                self._lists.note(run.device_at(step.device))
-        if self._prefix:
-            self._new_messages.clear()
-        self._is_passive = bool(self._others) and not any(map(self._acts_by_itself, self._victims))
-        yield from self._run_episodes()
+            if step.device in self._victims:
+                self._lists.note(self._run.device_at(step.device))
+        self._new_messages.clear()
 
     def _run_episodes(self) -> StepIterator:
-        for _ in range(self._style.episodes * (3 if self._is_passive else 1)):
-            yield from self._episode()
-            if (
-                self._favored_had_lost and self._turns
-            ):  # what it has done shows when another takes over
-                yield from self._episode()
-            if self._reached is not None:
+        """Yield the steps of all episodes, and report the state after each."""
+        episodes = self._style.episodes
+        if self._are_victims_passive:
+            episodes *= 3  # each of them is only one request
+        for _ in range(episodes):
+            yield from self._run_episode()
+            if self._favored_had_lost_items and self._turning_points:
+                # The harm that such a device has done shows only when another one takes over.
+                yield from self._run_episode()
+            if self._report_state is not None:
                 victims = [self._run.device_at(victim) for victim in self._victims]
-                self._reached(self._lists.compare(victims), len(self.steps_taken))
+                self._report_state(self._lists.compare(victims), len(self.steps_taken))
 
-    # -- an episode
+    # -- the course of an episode
 
-    def _episode(self) -> StepIterator:
-        luck = self._rng
-        yield from self._reboot_some()
-        if self._is_passive:
+    def _run_episode(self) -> StepIterator:
+        """Yield the steps of one episode, from the choice of its favored device to its end."""
+        yield from self._crash_and_restart_victims()
+        if self._are_victims_passive:
             yield from self._await_request(self._victims)
-        if not self._cast():
+        running_victims = [victim for victim in self._victims if self._is_running(victim)]
+        if not running_victims:
             return
-        if luck.random() < self._style.late_delivery_rate:
-            self._new_messages += [
-                late for device in sorted(self._group) for late in self._in_transit_to(device)
-            ]
-        if self._is_passive and self._requests_for(self._favored):
-            yield from self._answer()
+        self._set_up_episode(running_victims)
+        if self._rng.random() < self._style.late_delivery_rate:
+            for device in sorted(self._group):
+                self._new_messages.extend(self._in_transit_to(device))
+        if self._are_victims_passive and self._requests_for(self._favored):
+            yield from self._answer_one_request()
             return
-        yield from self._rise()
-        if self._turns or not self._acts_by_itself(self._favored) or luck.random() < 0.2:
-            yield from self._reign()
+        yield from self._time_out_until_turning_point()
+        # A device that has not reached a turning point seldom gets to act like a leader.
+        if (
+            self._turning_points
+            or not self._acts_on_its_own(self._favored)
+            or self._rng.random() < 0.2
+        ):
+            yield from self._follow_plan()
 
-    def _reboot_some(self) -> StepIterator:
-        """Crash some victims, mostly those that heard the last favored device; restart most."""
-        luck = self._rng
+    def _crash_and_restart_victims(self) -> StepIterator:
+        """Crash some victims, and restart most of those that are down.
+
+        A crash is most likely for a device that has heard from the last favored device, because it
+        has something to forget.
+        """
         for device in self._victims:
-            is_witness = device in self._witnesses and device != self._favored
-            if luck.random() < self._style.crash_rate / (
-                1 if is_witness else 5
-            ) and self._may_crash(device):
+            crash_rate = self._style.crash_rate
+            if device == self._favored or device not in self._initial_group:
+                crash_rate /= 5
+            if self._rng.random() < crash_rate and self._may_crash(device):
                 yield from self._take_step(AttackStep("crash", device))
-            if luck.random() < 0.9:
+            if self._rng.random() < 0.9:
                 yield from self._restart(device)
 
-    def _reign(self) -> StepIterator:
-        """Follow the plot."""
-        luck, plot, favored = self._rng, self._plot, self._favored
-        is_idle = not self._acts_by_itself(favored)
-        for _ in range(0 if is_idle else plot.timeouts_before):
-            yield from self._beat()
-        for number in range((1 if is_idle else plot.requests) if self._others else 0):
-            yield from self._serve()
-            yield from self._flow(reminds=not (self._prefix and number))
-            is_free = not self._requests_for(favored) and plot.cut_at_turn == NO_CUT and not is_idle
-            if is_free and luck.random() < 0.5:
-                yield from self._beat()
-        for _ in range(0 if is_idle else plot.timeouts_after):
-            yield from self._beat()
-        if luck.random() < self._style.stale_message_rate / (4 if self._prefix else 1):
-            yield from self._remind(luck.choice(sorted(self._witnesses)))
+    def _set_up_episode(self, running_victims: list[int]) -> None:
+        """Choose the favored device of a new episode, its group, and its plan."""
+        previous = self._favored
+        self._choose_favored(running_victims)
+        self._peers = self._order_peers(running_victims, previous)
+        self._last_favored_at[self._favored] = len(self.steps_taken)
+        peer_count = self._draw_peer_count()
+        self._initial_group = {self._favored, *self._peers[:peer_count]}
+        self._group = self._initial_group.copy()
+        self._plan = self._draw_plan()
+        self._turning_points = 0
+        self._is_incoming_cut = False
+        self._favored_role = self._role_of(self._favored)
 
-    def _choose_favored(self, up: list[int]) -> None:
-        """Choose another rival, or better a victim that has lost part of a list."""
-        luck, last = self._rng, self._favored
-        ready = [who for who in up if self._acts_by_itself(who) or self._requests_for(who)] or up
-        likely = [device for device in ready if device != last and device in self._style.candidates]
-        losers = [device for device in ready if device != last and self._has_lost(device)]
-        if losers and not self._favored_had_lost and luck.random() < 0.8:
-            likely = losers
-        self._favored = luck.choice(likely if likely and luck.random() < 0.9 else ready)
-        self._favored_had_lost = self._favored in losers and not self._favored_had_lost
+    def _choose_favored(self, running_victims: list[int]) -> None:
+        """Choose the next favored device, usually another one of the style's candidates.
 
-    def _cast(self) -> bool:
-        """Choose the favored device, whom it reaches, and the plot; return whether there is one."""
-        luck, last = self._rng, self._favored
-        up = [device for device in self._victims if not self._run.ports[device].ended]
-        if not up:
-            return False
-        self._choose_favored(up)
-        favored, others = self._favored, luck.sample(up, len(up))
-        others.remove(favored)
-        if self._is_passive:  # those who know most of the last episodes come first, or last
-            others.sort(key=self._last_cast.__getitem__, reverse=luck.random() < 0.4)
-        elif luck.random() < (0.4 if self._prefix else 0.8):
-            others.sort(key=self._style.candidates.__contains__)
-        if self._prefix and last in others and luck.random() < 0.7:
-            others.sort(key=last.__eq__)
-        self._peers = others
-        self._last_cast[favored] = len(self.steps_taken)
-        size = len(self._victims) // 2 if luck.random() < 0.85 else len(others)
-        size -= size > 0 and luck.random() < self._style.minority_rate
-        self._witnesses = self._group = {favored, *others[:size]}
-        self._plot = (
-            EpisodePlan.draw(luck)
-            if luck.random() < self._style.new_plan_rate
-            else self._style.plan
+        A victim that has lost items of a list is preferred, but not in two episodes in a row.
+        """
+        rng = self._rng
+        able_to_act = [
+            victim
+            for victim in running_victims
+            if self._acts_on_its_own(victim) or self._requests_for(victim)
+        ]
+        eligible = able_to_act or running_victims
+        successors = [device for device in eligible if device != self._favored]
+        with_lost_items = [device for device in successors if self._has_lost_items(device)]
+
+        if with_lost_items and not self._favored_had_lost_items and rng.random() < 0.8:
+            preferred = with_lost_items
+        else:
+            preferred = [device for device in successors if device in self._style.candidates]
+        if preferred and rng.random() < 0.9:
+            self._favored = rng.choice(preferred)
+        else:
+            self._favored = rng.choice(eligible)
+        self._favored_had_lost_items = (
+            self._favored in with_lost_items and not self._favored_had_lost_items
         )
-        if self._plot.requests < 4 and luck.random() < 0.4:
-            self._plot = self._plot._replace(requests=luck.choice((1, 2, 3)))
-        self._turns, self._is_deaf, self._role = 0, False, self._role_of(favored)
-        return True
 
-    def _rise(self) -> StepIterator:
-        """Let the favored device time out until it has a turning point; a rival may do so too."""
-        luck, favored = self._rng, self._favored
-        for _ in range(3 if self._acts_by_itself(favored) else luck.random() < 0.1):
-            yield from self._wake(favored)
-            if luck.random() < self._style.rival_timeout_rate:
-                yield from self._wake(luck.choice(self._victims))
-            yield from self._flow(reminds=not self._prefix or luck.random() < 0.2)
-            if self._turns:
+    def _order_peers(self, running_victims: list[int], previous_favored: int) -> list[int]:
+        """Return the victims other than the favored one, in the order they may join its group."""
+        rng = self._rng
+        peers = rng.sample(running_victims, len(running_victims))
+        peers.remove(self._favored)
+        if self._are_victims_passive:
+            # Those that know most about the recent episodes come either first or last.
+            most_recent_first = rng.random() < 0.4
+            peers.sort(key=lambda peer: self._last_favored_at[peer], reverse=most_recent_first)
+        elif rng.random() < (0.4 if self._is_resumed else 0.8):
+            # The rival candidates come last, so that they tend to miss this episode.
+            peers.sort(key=lambda peer: peer in self._style.candidates)
+        if self._is_resumed and previous_favored in peers and rng.random() < 0.7:
+            peers.remove(previous_favored)
+            peers.append(previous_favored)
+        return peers
+
+    def _draw_peer_count(self) -> int:
+        """Draw how many peers join the favored device: mostly just enough for a majority."""
+        bare_majority = len(self._victims) // 2
+        count = bare_majority if self._rng.random() < 0.85 else len(self._peers)
+        if count > 0 and self._rng.random() < self._style.minority_rate:
+            count -= 1
+        return count
+
+    def _draw_plan(self) -> EpisodePlan:
+        """Draw the plan of an episode: mostly that of the style, perhaps with other requests."""
+        rng = self._rng
+        plan = self._style.plan
+        if rng.random() < self._style.new_plan_rate:
+            plan = EpisodePlan.draw(rng)
+        has_few_requests = plan.requests < 4  # a plan with many requests exists for their sake
+        if has_few_requests and rng.random() < 0.4:
+            plan = plan._replace(requests=rng.choice((1, 2, 3)))
+        return plan
+
+    def _time_out_until_turning_point(self) -> StepIterator:
+        """Let the favored device time out, sometimes with a rival, until it has a turning point."""
+        rng = self._rng
+        if self._acts_on_its_own(self._favored):
+            attempts = 3
+        elif rng.random() < 0.1:  # it may have a timeout that calibration has not seen
+            attempts = 1
+        else:
+            attempts = 0
+        for _ in range(attempts):
+            yield from self._wake(self._favored)
+            if rng.random() < self._style.rival_timeout_rate:
+                yield from self._wake(rng.choice(self._victims))
+            allow_stale = not self._is_resumed or rng.random() < 0.2
+            yield from self._deliver_new_messages(allow_stale)
+            if self._turning_points:
                 return
-        yield from self._flow()
+        yield from self._deliver_new_messages()
 
-    def _answer(self) -> StepIterator:
-        """Give the favored device a request, and let it reach as many victims as it needs."""
-        luck, favored, before = self._rng, self._favored, self._run.sent
+    def _follow_plan(self) -> StepIterator:
+        """Give the favored device the timeouts and requests of the plan, then stale messages."""
+        plan = self._plan
+        if self._acts_on_its_own(self._favored):
+            for _ in range(plan.timeouts_before):
+                yield from self._run_heartbeat()
+            yield from self._serve_requests(plan.requests, with_heartbeats=True)
+            for _ in range(plan.timeouts_after):
+                yield from self._run_heartbeat()
+        else:
+            yield from self._serve_requests(1, with_heartbeats=False)
+
+        stale_rate = self._style.stale_message_rate
+        if self._is_resumed:
+            stale_rate /= 4
+        if self._rng.random() < stale_rate:
+            yield from self._deliver_stale_messages(self._rng.choice(sorted(self._initial_group)))
+
+    def _serve_requests(self, count: int, with_heartbeats: bool) -> StepIterator:
+        """Let the favored device handle `count` requests, if the program has clients.
+
+        `with_heartbeats` lets it time out in between, if it is idle and will not be cut off.
+        """
+        if not self._clients:
+            return
+        may_time_out = with_heartbeats and self._plan.cut_at_turn == NO_CUT
+        for index in range(count):
+            yield from self._deliver_request()
+            yield from self._deliver_new_messages(allow_stale=index == 0 or not self._is_resumed)
+            if may_time_out and not self._requests_for(self._favored) and self._rng.random() < 0.5:
+                yield from self._run_heartbeat()
+
+    def _answer_one_request(self) -> StepIterator:
+        """Give a passive favored device a request, and only as many peers as it needs to answer."""
+        sent_before = self._run.sent
         self._new_messages.clear()
-        self._plot = self._plot._replace(
-            cut_at_turn=luck.choice((2, 2, 2, 3, *[NO_CUT] * self._style.no_cut_weight))
-        )
-        self._group, self._answers = {favored}, 0
-        yield from self._serve()
-        yield from self._flow(reminds=True)
+        cut_choices = [2, 2, 2, 3] + [NO_CUT] * self._style.no_cut_weight
+        self._plan = self._plan._replace(cut_at_turn=self._rng.choice(cut_choices))
+        self._group = {self._favored}
+        self._has_answered_client = False
+        yield from self._deliver_request()
+        yield from self._deliver_new_messages(allow_stale=True)
         for peer in self._peers:
-            if self._answers or self._turns >= self._plot.cut_at_turn:
+            if self._has_answered_client or self._turning_points >= self._plan.cut_at_turn:
                 return
+            # The new peer catches up on what was sent to it during this episode.
             self._group.add(peer)
-            self._new_messages += [late for late in self._in_transit_to(peer) if late[1] > before]
-            yield from self._flow()
+            for envelope in self._in_transit_to(peer):
+                if serial_of(envelope) > sent_before:
+                    self._new_messages.append(envelope)
+            yield from self._deliver_new_messages()
 
-    def _beat(self) -> StepIterator:
+    def _run_heartbeat(self) -> StepIterator:
+        """Let the favored device time out and deliver what follows, unless it is all alone."""
         if len(self._group) > 1:
             yield from self._wake(self._favored)
-            yield from self._flow()
+            yield from self._deliver_new_messages()
 
-    def _turn(self) -> None:
-        """Count a turning point, and cut the favored device off if the plot says so."""
-        plot, favored = self._plot, self._favored
-        self._turns += 1
-        if self._turns == plot.cut_at_turn:
-            others = [device for device in self._victims if device != favored]
-            self._group = {
-                favored,
-                *self._rng.sample(others, min(plot.peers_after_cut, len(others))),
-            }
-            self._is_deaf = plot.cuts_incoming
+    def _pass_turning_point(self) -> None:
+        """Count a turning point, and cut the favored device off if the plan says so."""
+        plan = self._plan
+        self._turning_points += 1
+        if self._turning_points == plan.cut_at_turn:
+            others = [victim for victim in self._victims if victim != self._favored]
+            remaining_peers = self._rng.sample(others, min(plan.peers_after_cut, len(others)))
+            self._group = {self._favored, *remaining_peers}
+            self._is_incoming_cut = plan.cuts_incoming
 
-    def _flow(self, reminds: bool = False) -> StepIterator:
-        """Deliver new messages within the group, and to the devices that are no victims."""
-        luck, fresh = self._rng, self._new_messages
-        if reminds and luck.random() < self._style.stale_message_rate:
-            yield from self._remind(self._favored)
-        for _ in range(_LONGEST_FLOW + len(self._devices) ** 2):
-            if not fresh:
+    # -- which messages arrive
+
+    def _deliver_new_messages(self, allow_stale: bool = False) -> StepIterator:
+        """Deliver the new messages that get through, and the replies to them, until none is left.
+
+        The others stay in transit. With `allow_stale`, the favored device may first get stale ones.
+        """
+        rng = self._rng
+        queue = self._new_messages
+        reorder_rate = self._style.reorder_rate
+        if allow_stale and rng.random() < self._style.stale_message_rate:
+            yield from self._deliver_stale_messages(self._favored)
+        for _ in range(_MAX_DELIVERIES + len(self._devices) ** 2):
+            if not queue:
                 return
-            if self._style.reorder_rate and luck.random() < self._style.reorder_rate:
-                fresh.rotate(-luck.randrange(len(fresh)))
-            envelope = fresh.popleft()
-            if self._channels.is_undelivered(envelope) and self._gets_through(
-                envelope[2], envelope[3]
-            ):
+            if reorder_rate and rng.random() < reorder_rate:
+                queue.rotate(-rng.randrange(len(queue)))
+            envelope = queue.popleft()
+            if self._channels.is_undelivered(envelope) and self._gets_through(envelope):
                 yield from self._deliver(self._channels.next_deliverable(envelope))
 
-    def _gets_through(self, sender: int, destination: int) -> bool:
-        if sender == destination or destination in self._others:
+    def _gets_through(self, envelope: RawEnvelope) -> bool:
+        """Decide whether a new message arrives now. Those to clients and to oneself always do."""
+        _, _, sender, destination, _, _, _, _ = envelope  # hot path
+        if sender == destination or destination in self._clients:
             return True
         if sender not in self._group or destination not in self._group:
             return False
-        return (
-            not (self._is_deaf and destination == self._favored)
-            and self._rng.random() >= self._style.delay_rate
-        )
+        if self._is_incoming_cut and destination == self._favored:
+            return False
+        return self._rng.random() >= self._style.delay_rate
 
-    def _serve(self) -> StepIterator:
-        """Deliver a request to the favored device, which is a turning point."""
+    def _deliver_request(self) -> StepIterator:
+        """Deliver a client's request to the favored device, which counts as one turning point."""
         yield from self._await_request([self._favored])
-        if requests := self._requests_for(self._favored):
-            turns = self._turns
-            yield from self._deliver(self._rng.choice((requests[-1], self._rng.choice(requests))))
-            if self._turns == turns:
-                self._turn()
+        requests = self._requests_for(self._favored)
+        if not requests:
+            return
+        turning_points_before = self._turning_points
+        any_request = self._rng.choice(requests)
+        newest_request = requests[-1]
+        yield from self._deliver(self._rng.choice((newest_request, any_request)))
+        if self._turning_points == turning_points_before:
+            self._pass_turning_point()
 
     def _await_request(self, victims: Sequence[int]) -> StepIterator:
-        """Let the devices that are no victims go on, until one has asked one of some victims."""
-        awake = [device for device in self._others if self._acts_by_itself(device)] or self._others
-        for _ in range(6):
-            for _ in range(_LONGEST_FLOW):
-                among = next((new for new in self._new_messages if new[3] in self._others), None)
-                if among is None:
-                    break
-                self._new_messages.remove(among)
-                yield from self._deliver(among)
-            if any(
-                self._requests_for(victim)
-                for victim in victims
-                if not self._run.ports[victim].ended
-            ):
+        """Let the clients run until one of these victims has a request waiting, or give up."""
+        active_clients = [client for client in self._clients if self._acts_on_its_own(client)]
+        clients = active_clients or self._clients
+        for _ in range(_MAX_CLIENT_WAKES):
+            yield from self._deliver_to_clients()
+            if any(self._is_running(victim) and self._requests_for(victim) for victim in victims):
                 return
-            living = [device for device in awake if not self._run.ports[device].ended]
-            answered = [device for device in living if device not in self._awaiting_reply]
-            if living:
-                yield from self._wake(self._rng.choice(answered or living))
+            running = [client for client in clients if self._is_running(client)]
+            if running:
+                answered = [client for client in running if client not in self._awaiting_reply]
+                yield from self._wake(self._rng.choice(answered or running))
 
-    def _remind(self, device: int) -> StepIterator:
-        """Deliver some late messages, or repeat old ones: one of each sender and kind at most."""
-        luck, alike = self._rng, defaultdict(list)
-        senders = self._others if luck.random() < self._style.stale_request_share else self._victims
-        for envelope in (
-            *self._in_transit_to(device),
-            *self._channels.delivered[device] * self._style.allows_duplicates,
-        ):
-            if envelope[2] in senders and envelope not in self._new_messages:
-                alike[envelope[2], message_kind(envelope)].append(envelope)
-        for envelopes in luck.sample([*alike.values()], min(len(alike), 8 if self._prefix else 3)):
-            numbers = [
-                name
-                for name, value in envelopes[0][5].items()
-                if type(value) is int and name not in ("_source", "_destination")
-            ]
-            name = luck.choice([*numbers, *numbers, ""])
-            luck.shuffle(envelopes)
-            yield from self._deliver(max(envelopes, key=lambda old: _number(old[5].get(name))))
+    def _deliver_to_clients(self) -> StepIterator:
+        """Deliver the new messages that are addressed to clients, and leave the others queued."""
+        for _ in range(_MAX_DELIVERIES):
+            envelope = self._first_message_for_client()
+            if envelope is None:
+                return
+            self._new_messages.remove(envelope)
+            yield from self._deliver(envelope)
 
-    def _has_lost(self, device: int) -> bool:
-        return bool(self._prefix) and self._lists.has_lost_items(self._run.device_at(device))
+    def _first_message_for_client(self) -> RawEnvelope | None:
+        for envelope in self._new_messages:
+            if destination_of(envelope) in self._clients:
+                return envelope
+        return None
+
+    def _deliver_stale_messages(self, device: int) -> StepIterator:
+        """Deliver a few late or repeated messages to a device, at most one per sender and kind."""
+        rng = self._rng
+        from_clients = rng.random() < self._style.stale_request_share
+        senders = self._clients if from_clients else self._victims
+        candidates = list(self._in_transit_to(device))
+        if self._style.allows_duplicates:
+            candidates += self._channels.delivered[device]
+
+        by_sender_and_kind = defaultdict(list)
+        for envelope in candidates:
+            sender = sender_of(envelope)
+            if sender in senders and envelope not in self._new_messages:
+                by_sender_and_kind[sender, message_kind(envelope)].append(envelope)
+        groups = list(by_sender_and_kind.values())
+        max_messages = 8 if self._is_resumed else 3
+        for envelopes in rng.sample(groups, min(len(groups), max_messages)):
+            yield from self._deliver(_choose_stale_message(envelopes, rng))
+
+    # -- the state of the run
+
+    def _is_running(self, device: int) -> bool:
+        return not self._run.ports[device].ended
+
+    def _has_lost_items(self, device: int) -> bool:
+        """Return whether a list of the device has become shorter. Only a resumed run cares."""
+        return self._is_resumed and self._lists.has_lost_items(self._run.device_at(device))
 
     def _in_transit_to(self, device: int) -> list[RawEnvelope]:
         return self._run.ports[device].arriving
 
     def _requests_for(self, device: int) -> list[RawEnvelope]:
-        return [late for late in self._in_transit_to(device) if late[2] in self._others]
+        """Return the messages from clients that are in transit to a device."""
+        in_transit = self._in_transit_to(device)
+        return [envelope for envelope in in_transit if sender_of(envelope) in self._clients]
 
-    def _acts_by_itself(self, device: int) -> bool:
-        return type(self._run.device_at(device)).__name__ in self._calibration.timeouts_by_class
+    def _acts_on_its_own(self, device: int) -> bool:
+        """Return whether calibration has seen a device of this class send after a timeout."""
+        class_name = type(self._run.device_at(device)).__name__
+        return class_name in self._calibration.timeouts_by_class
 
     def _role_of(self, device: int) -> object:
+        """Return the values of a device's role attributes, or None if the program has no roles."""
         if not self._calibration.role_attributes:
             return None
-        shape = snapshot_attributes(self._run.device_at(device))
-        return [shape.get(name) for name in sorted(self._calibration.role_attributes)]
+        attributes = snapshot_attributes(self._run.device_at(device))
+        return [attributes.get(name) for name in sorted(self._calibration.role_attributes)]
 
-    # -- one step
+    # -- single steps
 
     def _take_step(self, step: AttackStep) -> StepIterator:
-        scheduler, device = self._run.scheduler, step.device
-        self._sends = 0
+        """Yield a step and observe its effects. A device that crashes in it mostly restarts."""
+        scheduler = self._run.scheduler
+        self._sends_in_step = 0
         self.steps_taken.append(step)
         yield step
-        for _ in range(10):  # reading the clock takes a moment
-            if not scheduler.timers or scheduler.timers[0][0] > scheduler.now + CLOCK_READ_TICKS:
+        # Reading the clock takes a moment, and a device that does so has not finished its step.
+        for _ in range(MAX_CLOCK_READS):
+            if not scheduler.timers:
                 break
-            self.steps_taken.append(AttackStep("wake", device, CLOCK_READ_TICKS))
-            yield self.steps_taken[-1]
-        if self._reached is not None and device in self._victims:
-            self._lists.note(self._run.device_at(device))
-        (self._awaiting_reply.add if self._sends else self._awaiting_reply.discard)(device)
-        if device == self._favored:
-            before, self._role = self._role, self._role_of(device)
-            has_risen = self._role not in (before, self._first_roles[device])
-            if step.kind == "receive" and (has_risen or self._sends > 1):
-                self._turn()
+            next_timer_due, _, _ = scheduler.timers[0]
+            if next_timer_due > scheduler.now + CLOCK_READ_TICKS:
+                break
+            clock_read = AttackStep("wake", step.device, wait=CLOCK_READ_TICKS)
+            self.steps_taken.append(clock_read)
+            yield clock_read
+        self._observe_effects(step)
         if step.sends and self._rng.random() < 0.8:
-            yield from self._restart(device)
+            yield from self._restart(step.device)
+
+    def _observe_effects(self, step: AttackStep) -> None:
+        """Update what the adversary knows after a step, and detect a turning point."""
+        device = step.device
+        if self._report_state is not None and device in self._victims:
+            self._lists.note(self._run.device_at(device))
+        if self._sends_in_step:
+            self._awaiting_reply.add(device)
+        else:
+            self._awaiting_reply.discard(device)
+        if device != self._favored:
+            return
+        previous_role = self._favored_role
+        self._favored_role = self._role_of(device)
+        # Falling back to the initial role, as a candidate does that loses, is no turning point.
+        has_new_role = self._favored_role not in (previous_role, self._initial_roles[device])
+        has_broadcast = self._sends_in_step > 1
+        if step.kind == "receive" and (has_new_role or has_broadcast):
+            self._pass_turning_point()
 
     def _deliver(self, envelope: RawEnvelope) -> StepIterator:
-        device, channels = envelope[3], self._channels
-        if channels.may_arrive(envelope) and not self._run.ports[device].ended:
-            channels.record_arrival(envelope[1])
-            yield from self._take_step(
-                AttackStep("receive", device, 0, (envelope[1],), self._last_send(device))
-            )
+        """Deliver a message, if the model allows that and its destination is running."""
+        _, serial, _, destination, _, _, _, _ = envelope  # hot path
+        if self._channels.may_arrive(envelope) and self._is_running(destination):
+            self._channels.record_arrival(serial)
+            sends = self._draw_sends_before_crash(destination)
+            step = AttackStep("receive", destination, messages=(serial,), sends=sends)
+            yield from self._take_step(step)
 
-    def _wake(self, device: int, at_least: float = 0) -> StepIterator:
-        if not self._run.ports[device].ended:
-            wait = ticks(
-                max(at_least, self._calibration.wake_delay_of(self._run.device_at(device)))
-            )
-            yield from self._take_step(
-                AttackStep("wake", device, wait, (), self._last_send(device))
-            )
+    def _wake(self, device: int, min_seconds: float = 0) -> StepIterator:
+        """Advance the clock of a running device far enough for it to time out."""
+        if self._is_running(device):
+            wake_delay = self._calibration.wake_delay_of(self._run.device_at(device))
+            wait = ticks(max(min_seconds, wake_delay))
+            sends = self._draw_sends_before_crash(device)
+            yield from self._take_step(AttackStep("wake", device, wait, sends=sends))
 
-    def _last_send(self, device: int) -> int:
-        """Return after which send of its next step a device crashes; 0 if it does not."""
-        is_cut = (
-            self._style.crash_after_send_rate
-            and self._rng.random() < self._style.crash_after_send_rate
-        )
-        return self._rng.choice((1, 1, 2, 3)) if is_cut and self._may_crash(device) else 0
+    def _draw_sends_before_crash(self, device: int) -> int:
+        """Draw after how many sends a device crashes in its next step, or 0 if it does not."""
+        rate = self._style.crash_after_send_rate
+        if rate and self._rng.random() < rate and self._may_crash(device):
+            return self._rng.choice((1, 1, 2, 3))
+        return 0
 
     def _may_crash(self, device: int) -> bool:
         return device in self._model.victims and self._channels.may_crash(device)
 
     def _restart(self, device: int) -> StepIterator:
-        if self._run.ports[device].main_task is None and "restart" in self._model.faults:
+        """Restart a device if it has crashed and the model allows restarts."""
+        has_crashed = self._run.ports[device].main_task is None
+        if has_crashed and "restart" in self._model.faults:
             yield from self._take_step(AttackStep("restart", device))
 
 
-def _number(value: object) -> int:
-    return value if type(value) is int else 0
+def _choose_stale_message(envelopes: list[RawEnvelope], rng: Random) -> RawEnvelope:
+    """Choose one of several messages of the same kind, shuffling the list in the process.
+
+    The choice is mostly the message with the largest value in one integer field, such as a term or
+    an index, and otherwise a random one.
+    """
+    integer_fields = [
+        name
+        for name, value in fields_of(envelopes[0]).items()
+        if type(value) is int and name not in ("_source", "_destination")
+    ]
+    no_field = ""
+    chosen_field = rng.choice([*integer_fields, *integer_fields, no_field])
+
+    def field_value(envelope: RawEnvelope) -> int:
+        value = fields_of(envelope).get(chosen_field)
+        return value if type(value) is int else 0
+
+    rng.shuffle(envelopes)  # breaks ties at random
+    return max(envelopes, key=field_value)

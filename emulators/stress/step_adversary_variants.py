@@ -1,11 +1,12 @@
-"""Walks that are not made of episodes alone: a random one, and one that eases off."""
+"""Variations on the step adversary: a random walk, a throttled one, and extra faults for any."""
 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Any
+from random import Random
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.model import RawEvent
@@ -15,149 +16,232 @@ from emulators.scenarios.attack import AttackStep
 from emulators.stress.byzantine.collusion import CollusionStrategy, add_byzantine_devices
 from emulators.stress.byzantine.injectors import STEP_COLLUSION_RATE, StepCollusionInjector
 from emulators.stress.calibration import Calibration
+from emulators.stress.channels import sender_of
 from emulators.stress.fault_throttle import ThrottleLevel
 from emulators.stress.step_adversary import StepAdversary, StepIterator
 from emulators.stress.thread_races import RaceInjector
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+_MAX_WALK_STEPS = 120
+_MAX_CALM_TIMEOUTS = 10
+"""A period without faults lasts at most this many of the program's longest timeouts."""
+_MAX_CALM_MESSAGES = 400
+_TURNS_PER_TIMEOUT = 6
+"""During such a period, each device's clock advances by one timeout in this many turns."""
+_DELIVERY_WAVES_PER_TURN = 4
+"""A request and its reply take far less time than a timeout, so a turn has several deliveries."""
 
-_MOST_STEPS = 120
-_CALM_TIMEOUTS, _TURNS = 10, 6
-"""Timeouts for which a calm lasts at most, and the turns that each device has in one of them."""
-_CALM_MESSAGES = 400
+
+class _WalkStyle(NamedTuple):
+    """The parameters that a random walk draws once."""
+
+    timeout_rate: float
+    """The probability that a device times out right after it has sent something."""
+    joint_timeout_rate: float
+    """The probability that several devices time out together."""
+    delay_rate: float
+    """The probability that all new messages of one sender are late."""
+    prefers_newest: bool
+    """Whether the newest message is delivered first, rather than the oldest."""
+    reorder_rate: float
+    """The probability that a random message is delivered instead of that one."""
+    crash_rate: float
+    duplicate_rate: float
+
+    @classmethod
+    def draw(cls, rng: Random, model: FailureModel, calibration: Calibration) -> _WalkStyle:
+        """Draw a style, without the faults that the model forbids."""
+        typical_messages = min(max(calibration.messages, 10), 30)
+        style = cls(
+            timeout_rate=rng.choice((0.5, 1, 2, 3)) / typical_messages,
+            joint_timeout_rate=rng.choice((0, 0, 0.5, 1)),
+            delay_rate=rng.choice((0, 0.1, 0.3)),
+            prefers_newest=rng.random() < 0.5,
+            reorder_rate=rng.choice((0.1, 0.3, 1)),
+            crash_rate=rng.choice((0, 0, 0.05)),
+            duplicate_rate=rng.choice((0, 0, 0.15)),
+        )
+        if model.faults.isdisjoint({"crash", "restart"}):
+            style = style._replace(crash_rate=0)
+        if "duplicate" not in model.faults:
+            style = style._replace(duplicate_rate=0)
+        return style
 
 
 class RandomWalkAdversary(StepAdversary):
-    """A short walk that draws each step by itself: which message arrives, or who times out.
+    """A short run in which each step is drawn separately: which message arrives, or who times out.
 
-    It has no favored device. So it finds what needs several devices to act at once, or one to
-    time out while it waits for an answer.
+    There is no favored device. So it finds bugs that need several devices to act at once, or a
+    device to time out while it waits for a reply.
     """
 
     def _run_episodes(self) -> StepIterator:
-        luck, faults, usual = self._rng, self._model.faults, self._calibration.messages
-        haste = luck.choice((0.5, 1, 2, 3)) / min(max(usual, 10), 30)
-        together, lag = luck.choice((0, 0, 0.5, 1)), luck.choice((0, 0.1, 0.3))
-        newest, shuffle = luck.random() < 0.5, luck.choice((0.1, 0.3, 1))
-        crashes = luck.choice((0, 0, 0.05)) * bool({"crash", "restart"} & faults)
-        repeats = luck.choice((0, 0, 0.15)) * ("duplicate" in faults)
-        soon: list[RawEnvelope] = []
+        """Take random steps, in place of episodes."""
+        style = _WalkStyle.draw(self._rng, self._model, self._calibration)
+        on_time: list[RawEnvelope] = []
         late: list[RawEnvelope] = []
-        for _ in range(min(_MOST_STEPS, 20 + 4 * usual)):
-            self._sort_out(soon, late, lag)
-            device, last = luck.choice(self._devices), self.steps_taken[-1].device
-            waiting = late if late and luck.random() < (0.05 if soon else 0.7) else soon
-            if luck.random() < crashes and self._may_crash(device):
-                yield from self._take_step(AttackStep("crash", device))
-            elif luck.random() < repeats and (old := self._channels.delivered[device]):
-                yield from self._deliver(luck.choice(old))
-            elif last in self._awaiting_reply and luck.random() < haste:
-                yield from self._time_out(last)
-            elif waiting and luck.random() >= haste / 3:
-                place = luck.randrange(len(waiting)) if luck.random() < shuffle else -newest
-                yield from self._deliver_from(waiting, place)
+        for _ in range(min(_MAX_WALK_STEPS, 20 + 4 * self._calibration.messages)):
+            self._distribute_new_messages(on_time, late, style.delay_rate)
+            yield from self._take_random_step(style, on_time, late)
+
+    def _distribute_new_messages(
+        self, on_time: list[RawEnvelope], late: list[RawEnvelope], delay_rate: float
+    ) -> None:
+        """Move each new message to one of the lists. Single ones are late, or all of one sender."""
+        rng = self._rng
+        slow_sender = None
+        if self._new_messages and rng.random() < delay_rate:
+            slow_sender = sender_of(rng.choice(self._new_messages))
+        for envelope in self._new_messages:
+            if sender_of(envelope) == slow_sender or rng.random() < delay_rate / 2:
+                late.append(envelope)
             else:
-                count = luck.randint(2, len(self._devices)) if luck.random() < together else 1
-                for other in luck.sample(self._devices, count):
-                    yield from self._time_out(other)
+                on_time.append(envelope)
+        self._new_messages.clear()
 
-    def _sort_out(self, soon: list[RawEnvelope], late: list[RawEnvelope], lag: float) -> None:
-        """Let some of the new messages be late: single ones, or all of one sender."""
-        luck, fresh = self._rng, self._new_messages
-        slow = luck.choice(fresh)[2] if fresh and luck.random() < lag else None
-        while fresh:
-            is_late = fresh[0][2] == slow or luck.random() < lag / 2
-            (late if is_late else soon).append(fresh.popleft())
+    def _take_random_step(
+        self, style: _WalkStyle, on_time: list[RawEnvelope], late: list[RawEnvelope]
+    ) -> StepIterator:
+        """Crash a device, duplicate a message, deliver a waiting one, or cause timeouts."""
+        rng = self._rng
+        device = rng.choice(self._devices)
+        delivered = self._channels.delivered[device]
+        last_device = self.steps_taken[-1].device
+        late_rate = 0.05 if on_time else 0.7
+        waiting = late if late and rng.random() < late_rate else on_time
 
-    def _deliver_from(self, waiting: list[RawEnvelope], place: int) -> StepIterator:
-        first = self._channels.next_deliverable(waiting[place])
-        if first is waiting[place]:
-            del waiting[place]
-        if self._channels.is_undelivered(first):
-            yield from self._deliver(first)
-
-    def _time_out(self, device: int) -> StepIterator:
-        """Restart a device that is down, or let one time out."""
-        if self._run.ports[device].ended:
-            yield from self._restart(device)
+        if rng.random() < style.crash_rate and self._may_crash(device):
+            yield from self._take_step(AttackStep("crash", device))
+        elif rng.random() < style.duplicate_rate and delivered:
+            yield from self._deliver(rng.choice(delivered))
+        elif last_device in self._awaiting_reply and rng.random() < style.timeout_rate:
+            yield from self._time_out_or_restart(last_device)
+        elif waiting and rng.random() >= style.timeout_rate / 3:
+            yield from self._deliver_one_of(waiting, style)
         else:
-            yield from self._wake(device, at_least=4 * self._calibration.timeout)
+            is_joint = rng.random() < style.joint_timeout_rate
+            count = rng.randint(2, len(self._devices)) if is_joint else 1
+            for chosen in rng.sample(self._devices, count):
+                yield from self._time_out_or_restart(chosen)
+
+    def _deliver_one_of(self, waiting: list[RawEnvelope], style: _WalkStyle) -> StepIterator:
+        """Deliver a message and remove it from `waiting`, unless FIFO order puts another first."""
+        if self._rng.random() < style.reorder_rate:
+            index = self._rng.randrange(len(waiting))
+        else:
+            index = -1 if style.prefers_newest else 0
+        envelope = self._channels.next_deliverable(waiting[index])
+        if envelope is waiting[index]:
+            del waiting[index]
+        if self._channels.is_undelivered(envelope):
+            yield from self._deliver(envelope)
+
+    def _time_out_or_restart(self, device: int) -> StepIterator:
+        """Let a running device time out, or restart one that has crashed."""
+        if self._is_running(device):
+            yield from self._wake(device, min_seconds=4 * self._calibration.timeout)
+        else:
+            yield from self._restart(device)
 
 
 class ThrottledStepAdversary(StepAdversary):
-    """A walk with a calm after its episodes, and perhaps before them, as its `ease` says."""
+    """A step adversary that adds a period without faults after its episodes.
 
-    def __init__(self, ease: ThrottleLevel, *arguments: Any) -> None:
+    Depending on its throttle `level`, it also adds one before them, and has only one episode
+    without crashes. The other `arguments` are those of `StepAdversary`.
+    """
+
+    def __init__(self, level: ThrottleLevel, *arguments: Any) -> None:
         super().__init__(*arguments)
-        self._ease, self._responses = ease, 0
-        if ease >= ThrottleLevel.FEW_FAULTS:
+        self._level = level
+        self._responses = 0
+        if level >= ThrottleLevel.FEW_FAULTS:
             self._style = self._style._replace(episodes=1, crash_rate=0, crash_after_send_rate=0)
 
     def on_respond(self, event: RawEvent) -> None:
-        """Count an operation that is answered."""
+        """Count a completed operation."""
         self._responses += 1
 
     def _run_episodes(self) -> StepIterator:
-        if self._ease >= ThrottleLevel.CALM_START and not self._prefix:
-            yield from self._calm(self._rng.choice((1, 2, 3)))
+        """Surround the episodes with periods in which the clients can complete operations."""
+        if self._level >= ThrottleLevel.CALM_START and not self._is_resumed:
+            yield from self._run_without_faults(responses=self._rng.choice((1, 2, 3)))
         yield from super()._run_episodes()
         for device in self._victims:
             yield from self._restart(device)
-        yield from self._calm(6)
+        yield from self._run_without_faults(responses=6)
 
-    def _calm(self, responses: int) -> StepIterator:
-        """Let all messages arrive and all clocks run evenly, until so many answers have come."""
-        run, survey, goal = self._run, self._calibration, self._responses + responses
-        turn = ticks(max([survey.timeout, *survey.timeouts_by_class.values()]) / _TURNS)
-        last = run.sent + _CALM_MESSAGES
-        for _ in range(_CALM_TIMEOUTS * _TURNS):
+    def _run_without_faults(self, responses: int) -> StepIterator:
+        """Deliver all messages and advance all clocks evenly, until so many operations complete."""
+        response_goal = self._responses + responses
+        message_limit = self._run.sent + _MAX_CALM_MESSAGES
+        turn_ticks = ticks(self._calibration.longest_timeout / _TURNS_PER_TIMEOUT)
+        for _ in range(_MAX_CALM_TIMEOUTS * _TURNS_PER_TIMEOUT):
             for device in self._devices:
-                for _ in range(4):  # a request and its answer take far less time than a timeout
-                    for envelope in [
-                        one for to in self._devices for one in self._in_transit_to(to)
-                    ]:
-                        if self._responses >= goal or run.sent >= last:
-                            self._new_messages = deque(
-                                filter(self._channels.is_undelivered, self._new_messages)
-                            )
-                            return
-                        yield from self._deliver(envelope)
-                if not run.ports[device].ended:
-                    yield from self._take_step(AttackStep("wake", device, turn))
+                for envelope in self._iter_delivery_waves():
+                    if self._responses >= response_goal or self._run.sent >= message_limit:
+                        undelivered = filter(self._channels.is_undelivered, self._new_messages)
+                        self._new_messages = deque(undelivered)
+                        return
+                    yield from self._deliver(envelope)
+                if self._is_running(device):
+                    yield from self._take_step(AttackStep("wake", device, turn_ticks))
         self._new_messages.clear()
+
+    def _iter_delivery_waves(self) -> Iterator[RawEnvelope]:
+        """Yield all messages in transit, then all that are in transit after that, and so on."""
+        for _ in range(_DELIVERY_WAVES_PER_TURN):
+            wave = []  # a copy, because each delivery changes what is in transit
+            for device in self._devices:
+                wave.extend(self._in_transit_to(device))
+            yield from wave
 
 
 class ExtraStepFaults:
-    """The conspiracy and the races of one walk; false if it has neither."""
+    """Byzantine messages and thread switches, which are added to the steps of a step adversary.
+
+    The run must be built with the `observers` of this object.
+    """
 
     def __init__(
-        self, conspiracy: CollusionStrategy | None = None, races: RaceInjector | None = None
+        self, collusion: CollusionStrategy | None = None, races: RaceInjector | None = None
     ) -> None:
-        self._liars: Sequence[int] = conspiracy.byzantine_devices if conspiracy else ()
         self._races = races
-        self.observers = [StepCollusionInjector(conspiracy)] if conspiracy else []
+        self._byzantine_devices: Sequence[int] = ()
+        self.observers: list[StepCollusionInjector] = []
+        if collusion is not None:
+            self._byzantine_devices = collusion.byzantine_devices
+            self.observers.append(StepCollusionInjector(collusion))
 
     @classmethod
-    def from_seed(cls, model: FailureModel, survey: Calibration, seed: int) -> ExtraStepFaults:
-        """Return those of the walk with a seed."""
-        races = RaceInjector.from_seed(model, survey, seed) if survey.switch_points else None
-        return cls(CollusionStrategy.from_seed(model, survey, seed, STEP_COLLUSION_RATE), races)
+    def from_seed(cls, model: FailureModel, calibration: Calibration, seed: int) -> ExtraStepFaults:
+        """Draw the extra faults of the run with this seed."""
+        races = None
+        if calibration.switch_points:
+            races = RaceInjector.from_seed(model, calibration, seed)
+        collusion = CollusionStrategy.from_seed(model, calibration, seed, STEP_COLLUSION_RATE)
+        return cls(collusion, races)
 
-    def __bool__(self) -> bool:
-        return bool(self._liars or self._races)
+    @property
+    def is_empty(self) -> bool:
+        """Whether the run has neither Byzantine devices nor thread switches."""
+        return not self._byzantine_devices and self._races is None
 
     def remaining_model(self, model: FailureModel) -> FailureModel:
-        """Return the model that is left for the walk: a liar counts as a device that is down."""
-        if not self._liars:
+        """Return the model for the step adversary: each Byzantine device uses up one crash."""
+        if not self._byzantine_devices:
             return model
-        crashes = max(0, model.most_crashes - len(self._liars))
         return replace(
-            model, config=add_byzantine_devices(model.config, self._liars), most_crashes=crashes
+            model,
+            config=add_byzantine_devices(model.config, self._byzantine_devices),
+            most_crashes=max(0, model.most_crashes - len(self._byzantine_devices)),
         )
 
     def apply_to(self, steps: Iterable[AttackStep], run: Simulation) -> Iterable[AttackStep]:
-        """Return the steps of the walk with the extras."""
-        for liars in self.observers:
-            steps = liars.apply_to(steps, run)
-        return self._races.add_switches(steps) if self._races else steps
+        """Return the steps of a step adversary with the extra faults added as they are taken."""
+        for collusion_injector in self.observers:
+            steps = collusion_injector.apply_to(steps, run)
+        if self._races is not None:
+            steps = self._races.add_switches(steps)
+        return steps

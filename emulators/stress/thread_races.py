@@ -1,8 +1,9 @@
-"""Races: the adversary lets the threads of a device switch where they need not.
+"""Provokes data races, by switching between the threads of a device where they need not switch.
 
-A thread either lets those run first that could run at this very time, or stands still for as long
-as a message takes. The second happens only a few times in a run, and only where speeds have no
-bound. Most races need one or two switches in the right place (Burckhardt and others, ASPLOS 2010).
+At a switch point, a thread either yields to the threads that could run at this very time, or stalls
+for about as long as a message takes. Stalls happen only a few times in a run, and only if the model
+puts no bound on speeds. Most races need just one or two switches in the right place (Burckhardt and
+others, ASPLOS 2010).
 """
 
 from __future__ import annotations
@@ -16,42 +17,59 @@ from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import AttackStep
 from emulators.stress.calibration import Calibration
 
-_SHARE = 0.6
+_RUNS_WITH_RACES = 0.6
 """The share of runs in which threads switch, if a device has several."""
-_MOST_SWITCHES, _MOST_STALLS = 60, 6
+_MAX_SWITCHES = 60
+_MAX_STALLS = 6
+_SWITCH_POINTS_PER_STEP = 8
+"""With the step adversary, only the first so many switch points of a step may have a switch."""
 
 
 class RaceInjector:
-    """The thread switches of one run."""
+    """Chooses the thread switches of one run."""
 
-    def __init__(self, model: FailureModel, survey: Calibration, luck: Random) -> None:
-        self._luck, self._longest = luck, ticks(2 * survey.latency)
+    def __init__(self, model: FailureModel, calibration: Calibration, rng: Random) -> None:
+        self._rng = rng
+        self._longest_stall = ticks(2 * calibration.latency)
+        self._switch_rate = rng.choice((0.05, 0.2, 0.5))
+        expected_stalls = rng.choice((0, 2, 6))
+        self._stall_rate = min(0.3, expected_stalls / max(1, calibration.switch_points))
+        self._switches_left = _MAX_SWITCHES
+
         config = model.config
         is_unbounded = model.is_asynchronous or config.lecture == NO_LECTURE
         may_stall = is_unbounded and config.type == "async" and model.longest_delay is None
-        self._rate = luck.choice((0.05, 0.2, 0.5))
-        self._stall_rate = min(0.3, luck.choice((0, 2, 6)) / max(1, survey.switch_points))
-        self._switches, self._stalls = _MOST_SWITCHES, _MOST_STALLS * may_stall
+        self._stalls_left = _MAX_STALLS if may_stall else 0
 
     @classmethod
-    def from_seed(cls, model: FailureModel, survey: Calibration, seed: int) -> RaceInjector | None:
-        """Return the switches of the run with a seed, unless it has none."""
-        luck = Random(f"races {seed}")
-        return cls(model, survey, luck) if luck.random() < _SHARE else None
+    def from_seed(
+        cls, model: FailureModel, calibration: Calibration, seed: int
+    ) -> RaceInjector | None:
+        """Return the injector of the run with this seed, or None if that run has no switches."""
+        rng = Random(f"races {seed}")
+        return cls(model, calibration, rng) if rng.random() < _RUNS_WITH_RACES else None
 
     def choose_stall(self, device: int, has_rival: bool) -> int | None:
-        """Return for how many ticks a thread stands still at a switch point, or None."""
-        luck = self._luck
-        if has_rival and self._switches and luck.random() < self._rate:
-            self._switches -= 1
+        """Decide what a thread does at a switch point of a timed run.
+
+        `has_rival` says whether another thread of the device could run now. Returns the ticks for
+        which the thread stalls, 0 if it only yields to its rivals, or None if it continues.
+        """
+        if has_rival and self._switches_left and self._rng.random() < self._switch_rate:
+            self._switches_left -= 1
             return 0
-        if self._stalls and luck.random() < self._stall_rate:
-            self._stalls -= 1
-            return luck.randint(1, self._longest)
+        if self._stalls_left and self._rng.random() < self._stall_rate:
+            self._stalls_left -= 1
+            return self._rng.randint(1, self._longest_stall)
         return None
 
     def add_switches(self, steps: Iterable[AttackStep]) -> Iterator[AttackStep]:
-        """Return the steps of a walk with switches at some of the first points of each."""
+        """Yield the steps of a step adversary, with switches at some of each one's first points."""
+        duration = 0  # the thread only yields, and does not stall
         for step in steps:
-            points = (point for point in range(1, 9) if self._luck.random() < self._rate)
-            yield step._replace(switches=tuple((point, 0) for point in points))
+            switches = tuple(
+                (point, duration)
+                for point in range(1, _SWITCH_POINTS_PER_STEP + 1)
+                if self._rng.random() < self._switch_rate
+            )
+            yield step._replace(switches=switches)

@@ -1,8 +1,17 @@
-"""Timed adversary: causes faults in a run with one clock, and ends them in time to judge progress.
+"""The timed adversary, which injects faults into an ordinary run and then lets the network heal.
 
-Each run has a style of its own: some of the faults, at rates that are drawn (swarm testing: Groce,
-Zhang, Eide, Chen and Regehr, ISSTA 2012). Crashes, partitions and old messages come at blind
-moments, and right after an event that the device has not had for a while.
+All devices share one clock. The faults happen during a *fault period* at the start of the run, and
+the run's limits are extended by that period. A correct program therefore has its usual time to
+recover, and liveness can be checked as well as safety.
+
+Each run has only some of the allowed faults, at rates of its own (see `timed_style`):
+
+- Messages are lost, duplicated or delayed, both uniformly and in targeted groups, such as all votes
+  or everything on one link.
+- *Outages*, which are crashes and partitions, start at random times and after random sends.
+- Outages and old messages also follow *rare events*. A send is rare if the device has not sent that
+  kind of message, after that kind of state change, for a while. That is how the adversary hits a
+  new leader without knowing what a leader is.
 """
 
 from __future__ import annotations
@@ -12,12 +21,13 @@ from collections.abc import Hashable
 from dataclasses import replace
 from math import ceil, inf
 from random import Random
+from typing import NamedTuple
 
+from emulators.events.envelopes import as_envelope
 from emulators.events.model import RawEvent
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
-from emulators.scenarios.fault_kinds import FAULT_KINDS, MODEL_FAULTS
 from emulators.simulation.faults.adversary import Adversary
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.stress.byzantine.collusion import CollusionStrategy, add_byzantine_devices
@@ -33,25 +43,54 @@ from emulators.stress.device_changes import (
 from emulators.stress.fault_throttle import ThrottleLevel
 from emulators.stress.idle_detection import IdleDetector
 from emulators.stress.run_features import (
+    SideAdversary,
     draw_fixed_latency,
     draw_outage_factor,
     draw_side_adversaries,
     feature_rng,
 )
 from emulators.stress.thread_races import RaceInjector
+from emulators.stress.timed_style import TimedStyle
 
-_OF_MESSAGES = [
-    name for name in MODEL_FAULTS if FAULT_KINDS[name].affects_message and name != "byzantine"
-]
-_STRIKES = [name for name in MODEL_FAULTS if not FAULT_KINDS[name].affects_message]
-_MOST_MESSAGES = 600
-"""Messages after which the faults end at the latest, unless a calm run has more."""
+_MAX_MESSAGES_WITH_FAULTS = 600
+"""The faults end after this many messages, unless a run without faults is long too."""
+
+
+class _MessageRule(NamedTuple):
+    """The `fault` that hits a targeted group of messages, each with the probability `rate`."""
+
+    fault: str
+    rate: float
+    severity: float
+    """From 0 to 1: how long a delay lasts."""
+
+
+class _Trigger(NamedTuple):
+    """The outage `fault` that follows a kind of rare event, with the probability `rate`."""
+
+    fault: str
+    rate: float
+
+
+def extend_limits(config: RunConfig, rounds: int, duration: float, messages: int) -> RunConfig:
+    """Return the configuration with each limit that it has raised by the given amount."""
+    max_rounds, max_time, max_messages = config.limits
+    if max_rounds:
+        max_rounds += rounds
+    if max_time:
+        max_time = round(max_time + duration, 6)
+    if max_messages:
+        max_messages += messages
+    return replace(config, max_rounds=max_rounds, max_time=max_time, max_messages=max_messages)
 
 
 class TimedAdversary(Adversary):
-    """The adversary of one run, which is to have its `config`. A `calm` one causes no fault.
+    """The timed adversary of one run. Build the run from its `config`.
 
-    Without `to_the_end`, the run is cut off soon after it has healed, unless it has some `ease`.
+    `survey` is the calibration of the program, and `seed` decides everything random. Unless
+    `to_the_end` is set, the run is cut off a few timeouts after the network has healed, which is
+    enough to check safety. A `calm` adversary causes no faults at all, and one with a
+    `throttle_level` leaves the devices more time.
     """
 
     def __init__(
@@ -61,345 +100,493 @@ class TimedAdversary(Adversary):
         seed: int,
         to_the_end: bool,
         calm: bool = False,
-        ease: ThrottleLevel = ThrottleLevel.NONE,
+        throttle_level: ThrottleLevel = ThrottleLevel.NONE,
     ) -> None:
-        self._model, self._calibration, self._to_the_end = model, survey, to_the_end
-        luck = self._luck = Random(seed)
-        allowed = [] if calm else sorted(model.faults)
-        self._faults = [fault for fault in allowed if luck.random() < 0.7] or allowed
-        self._scale = survey.timeout * luck.choice((0.5, 1, 2, 2, 4))
-        self._longest_hold = 2 * self._scale
-        if {"partition", "restart"} & {*self._faults}:
-            self._scale *= draw_outage_factor(seed)
-        wanted = max(survey.duration, 4 * self._scale) * luck.choice((0.3, 0.6, 1, 2))
-        self._fault_seconds = min(wanted, time_limit_of(model.config))
-        self._liars = self._draw_liars()
-        self._lies = MessageTamperer(
-            luck, survey.observed_values, model.config.devices, model.plausible_lies
+        self._model = model
+        self._calibration = survey
+        self._runs_to_the_end = to_the_end
+        self._rng = Random(seed)
+
+        self._faults = [] if calm else self._draw_faults()
+        self._draw_time_scale(seed)
+        self._byzantine_devices = self._draw_byzantine_devices()
+        self._tamperer = MessageTamperer(
+            self._rng, survey.observed_values, model.config.devices, model.plausible_lies
         )
-        self._conspiracy = (
-            None if calm else CollusionStrategy.from_seed(model, survey, seed, TIMED_COLLUSION_RATE)
+        expected_messages = min(survey.messages, _MAX_MESSAGES_WITH_FAULTS)
+        self._style = TimedStyle.draw(
+            self._rng, model, self._faults, self._time_scale, expected_messages
         )
-        self._liars = self._conspiracy.byzantine_devices if self._conspiracy else self._liars
-        self._conspirators: TimedCollusionInjector | None = None
-        self._races = None if calm else RaceInjector.from_seed(model, survey, seed)
-        self._draw_style()
-        self._start, self._aftermath = 0, 3 * survey.timeout
-        if ease:
-            self._ease_off(ease, Random(f"ease {seed}"))
-        self._rules: dict[Hashable, tuple[str, float, float]] = {}
-        self._shapes: dict[int, AttributeSnapshot] = {}
-        self._seen: dict[Hashable, int] = {}
-        self._old: dict[int, dict[Hashable, list[RawEvent]]] = defaultdict(dict)
-        self._held: dict[int, list[RawEvent]] = defaultdict(list)
-        self._down: set[int] = set()
-        self._losses, self._struck, self._busy = 0, -inf, 0
-        self._faults_ended, self._heal_time = False, 0
-        self._latency = 0 if calm else draw_fixed_latency(model, seed)
-        self._traits = [] if calm else draw_side_adversaries(model, survey, seed)
-        self._luck_of_clients = feature_rng("cut clients", seed) if model.cut_clients else None
-        self._idling: IdleDetector | None = None
+        self._faults_start = 0  # in ticks
+        self._seconds_after_healing = 3 * survey.timeout  # for a run that is cut off
+        if throttle_level != ThrottleLevel.NONE:
+            self._throttle(throttle_level, Random(f"ease {seed}"))
+
+        # The optional features of a run, each of which has its own random number generator.
+        self._collusion: CollusionStrategy | None = None
+        self._collusion_injector: TimedCollusionInjector | None = None
+        self._races: RaceInjector | None = None
+        self._fixed_latency = 0
+        self._side_adversaries: list[SideAdversary] = []
+        self._client_cut_rng: Random | None = None
+        self._idle_detector: IdleDetector | None = None
+        if not calm:
+            self._draw_features(seed)
+
+        # What has happened in the run so far.
+        self._message_rules: dict[Hashable, _MessageRule] = {}
+        self._triggers: dict[Hashable, _Trigger] = {}
+        self._snapshots: dict[int, AttributeSnapshot] = {}
+        self._last_seen: dict[Hashable, int] = {}  # when each device last had each kind of event
+        # Send events by destination. The old ones are further grouped by sender and kind.
+        self._old_messages: dict[int, dict[Hashable, list[RawEvent]]] = defaultdict(dict)
+        self._held_messages: dict[int, list[RawEvent]] = defaultdict(list)
+        self._crashed: set[int] = set()
+        self._losses = 0
+        self._last_outage_seconds = -inf
+        self._last_active_victim = 0
+        self._faults_ended = False
+        self._heal_time = 0
+
         self.has_come_to_rest = False
+        """Whether the run was cut off because nothing was left but repetitions."""
         self.config = self._build_config(seed)
 
     def stop_when_idle(self) -> None:
-        """Spend little on repetitions, and cut the run off at rest; a few keep their length."""
+        """Let the faults and the run end early once the devices only repeat themselves.
+
+        A few runs keep their full length anyway, since some bugs need a long quiet period.
+        """
         seed = self.config.seed or 0
         if feature_rng("full length", seed) is None:
-            self._idling = IdleDetector(self._model, self._calibration, Random(f"idling {seed}"))
+            rng = Random(f"idling {seed}")
+            self._idle_detector = IdleDetector(self._model, self._calibration, rng)
 
-    def _draw_liars(self) -> list[int]:
-        model, known = self._model, self._calibration.byzantine_devices
-        honest = [device for device in model.victims if device not in known]
-        room = min(model.most_liars - len(known), len(honest)) * ("byzantine" in self._faults)
-        count = self._luck.choice((room, room, self._luck.randint(1, room))) if room > 0 else 0
-        return sorted(self._luck.sample(honest, count))
+    # -- what a run draws in advance
 
-    def _draw_style(self) -> None:
-        luck, faults = self._luck, self._faults
-        self._of_messages = [fault for fault in _OF_MESSAGES if fault in faults]
-        self._strikes = [fault for fault in _STRIKES if fault in faults and self._model.victims]
-        self._rates = {fault: luck.choice((0, 0, 0.03, 0.1, 0.3)) for fault in self._of_messages}
-        self._aim = luck.choice((0, 0.1, 0.3, 0.6)) * bool(self._of_messages)
-        self._aims_by = luck.choice(((0,), (1, 2), (1, 2), (1,), (0, 1), (0, 2), (0, 1, 2)))
-        self._rarity = ticks(self._scale * luck.choice((0.3, 0.7, 1.5)))
-        self._eagerness = luck.choice((0, 0.3, 0.3, 0.7))
-        self._echo = luck.choice((0, 0.5, 1)) * ("duplicate" in faults)
-        self._respite = self._scale * luck.choice((0, 0.2, 0.7))
-        self._blind = luck.choice((0, 1, 1, 3)) / min(self._calibration.messages, _MOST_MESSAGES)
+    def _draw_faults(self) -> list[str]:
+        """Draw a subset of the model's faults. If that comes out empty, the run gets them all."""
+        allowed = sorted(self._model.faults)
+        chosen = [fault for fault in allowed if self._rng.random() < 0.7]
+        return chosen or allowed
 
-    def _ease_off(self, ease: ThrottleLevel, luck: Random) -> None:
+    def _draw_time_scale(self, seed: int) -> None:
+        """Draw how many seconds delays, outages and the whole fault period last."""
+        calibration = self._calibration
+        self._time_scale = calibration.timeout * self._rng.choice((0.5, 1, 2, 2, 4))
+        self._default_longest_delay = 2 * self._time_scale
+        if "partition" in self._faults or "restart" in self._faults:
+            self._time_scale *= draw_outage_factor(seed)
+        busy_seconds = max(calibration.duration, 4 * self._time_scale)
+        fault_seconds = busy_seconds * self._rng.choice((0.3, 0.6, 1, 2))
+        self._fault_seconds = min(fault_seconds, time_limit_of(self._model.config))
+
+    def _draw_byzantine_devices(self) -> list[int]:
+        """Draw the victims that become Byzantine: mostly as many as the model still allows."""
+        already_byzantine = self._calibration.byzantine_devices
+        honest = [victim for victim in self._model.victims if victim not in already_byzantine]
+        max_count = min(self._model.most_liars - len(already_byzantine), len(honest))
+        if "byzantine" not in self._faults or max_count <= 0:
+            return []
+        count = self._rng.choice((max_count, max_count, self._rng.randint(1, max_count)))
+        return sorted(self._rng.sample(honest, count))
+
+    def _draw_features(self, seed: int) -> None:
+        """Draw the optional features. A collusion brings its own choice of Byzantine devices."""
+        model = self._model
+        calibration = self._calibration
+        self._collusion = CollusionStrategy.from_seed(
+            model, calibration, seed, TIMED_COLLUSION_RATE
+        )
+        if self._collusion is not None:
+            self._byzantine_devices = self._collusion.byzantine_devices
+        self._races = RaceInjector.from_seed(model, calibration, seed)
+        self._fixed_latency = draw_fixed_latency(model, seed)
+        self._side_adversaries = draw_side_adversaries(model, calibration, seed)
+        if model.cut_clients:
+            self._client_cut_rng = feature_rng("cut clients", seed)
+
+    def _throttle(self, level: ThrottleLevel, rng: Random) -> None:
+        """Back off: allow more time after the faults, start them later, or have fewer of them."""
         timeout = self._calibration.timeout
-        self._aftermath = 12 * timeout
-        if ease >= ThrottleLevel.FEW_FAULTS:
-            self._rates = {fault: rate / 5 for fault, rate in self._rates.items()}
-            self._aim, self._eagerness = self._aim / 3, self._eagerness / 3
+        self._seconds_after_healing = 12 * timeout
+        if level >= ThrottleLevel.FEW_FAULTS:
+            self._style = self._style.with_fewer_faults()
             self._fault_seconds /= 2
-        if ease >= ThrottleLevel.CALM_START:
-            start = min(self._calibration.duration, 6 * timeout) * luck.uniform(0.3, 1)
-            start = min(start, (self._model.faults_until or inf) / 2)
-            self._start, self._fault_seconds = ticks(start), start + self._fault_seconds
+        if level >= ThrottleLevel.CALM_START:
+            calm_seconds = min(self._calibration.duration, 6 * timeout) * rng.uniform(0.3, 1)
+            if self._model.faults_until:
+                calm_seconds = min(calm_seconds, self._model.faults_until / 2)
+            self._faults_start = ticks(calm_seconds)
+            self._fault_seconds += calm_seconds
 
     def _build_config(self, seed: int) -> RunConfig:
-        """Return the configuration with the liars, and with its whole limit after the faults."""
-        config = add_byzantine_devices(replace(self._model.config, seed=seed), self._liars)
-        if not (self._faults or self._latency):
+        """Return the run's configuration, which leaves the usual limits for after the faults."""
+        config = replace(self._model.config, seed=seed)
+        config = add_byzantine_devices(config, self._byzantine_devices)
+        if not self._has_fault_period:
             return config
-        limits = config.limits
-        return replace(
-            config,
-            max_rounds=limits.rounds and limits.rounds + ceil(self._fault_seconds / seconds(ROUND)),
-            max_time=limits.time and round(limits.time + self._fault_seconds, 6),
-            max_messages=limits.messages and limits.messages + self._max_messages,
-        )
+        rounds = ceil(self._fault_seconds / seconds(ROUND))
+        return extend_limits(config, rounds, self._fault_seconds, self._max_messages)
+
+    @property
+    def _has_fault_period(self) -> bool:
+        """Whether the run begins with a period of faults or of fixed latency, and then heals."""
+        return bool(self._faults or self._fixed_latency)
 
     @property
     def _max_messages(self) -> int:
-        return max(_MOST_MESSAGES, 2 * self._calibration.messages)
+        """The number of messages after which the fault period ends early."""
+        return max(_MAX_MESSAGES_WITH_FAULTS, 2 * self._calibration.messages)
 
     # -- the course of the run
 
     def begin(self) -> None:
-        """Plan the end of the faults, and perhaps let a device be down from the start."""
+        """Install the run's features, and plan its first faults and the end of the fault period."""
         if self._races is not None:
             ThreadSwitches.of(self.run).choose = self._races.choose_stall
-        if self._conspiracy is not None:
-            timeout = self._calibration.timeout
-            self._conspirators = TimedCollusionInjector(
-                self._conspiracy, self.run, self._injector, timeout
+        if self._collusion is not None:
+            self._collusion_injector = TimedCollusionInjector(
+                self._collusion, self.run, self._injector, self._calibration.timeout
             )
-        if not (self._faults or self._latency):
+        if not self._has_fault_period:
             return
-        self._injector.use_constant_latency(self._latency)
+        self._injector.use_constant_latency(self._fixed_latency)
         self._plan_healing()
-        for trait in self._traits:
-            trait.join_run(self.run, self._injector, lambda: self._may_start_fault)
-        if self._echo:
-            self.after(0.9 * self._fault_seconds, self._remind_the_silent)
-        if self._strikes and self._luck.random() < 0.15 and not self._start:
-            self._strike(self._luck.choice(self._model.victims), self._luck.choice(self._strikes))
-        if self._strikes and self._luck.random() < 0.6:
-            wait = self._luck.random() * min(self._scale, self._fault_seconds)
-            self.after(seconds(self._start) + wait, self._stir)
+        for adversary in self._side_adversaries:
+            adversary.join_run(self.run, self._injector, lambda: self._may_start_fault)
+        if self._style.stale_message_rate:
+            self.after(0.9 * self._fault_seconds, self._repeat_to_silent_devices)
+        if self._style.outage_faults:
+            self._plan_first_outages()
+
+    def _plan_first_outages(self) -> None:
+        """Sometimes take a victim out from the very start, and often begin random outages."""
+        rng = self._rng
+        if rng.random() < 0.15 and self._faults_start == 0:
+            victim = rng.choice(self._model.victims)
+            self._start_outage(victim, rng.choice(self._style.outage_faults))
+        if rng.random() < 0.6:
+            wait = rng.random() * min(self._time_scale, self._fault_seconds)
+            self.after(seconds(self._faults_start) + wait, self._continue_random_outages)
 
     def _plan_healing(self) -> None:
+        """Schedule the end of the fault period."""
         self._heal_at(ticks(self._fault_seconds))
 
     def _heal_at(self, time: int) -> None:
+        """End all faults at `time`, and cut the run off a little later unless it must finish."""
         self._heal_time = time
         self._injector.heal_at(time)
-        if not self._to_the_end:
-            self._injector.end_at(time + ticks(self._aftermath))
+        if not self._runs_to_the_end:
+            self._injector.end_at(time + ticks(self._seconds_after_healing))
 
     @property
     def _may_start_fault(self) -> bool:
-        now, until = self.run.scheduler.now, self._model.faults_until
-        is_time = self._start <= now < self._heal_time and (until is None or now <= ticks(until))
-        return is_time and bool(self._faults)
-
-    def _stir(self) -> None:
-        """Strike at a blind moment, unless a fault is recent; the busiest device is a good aim."""
-        if self._may_start_fault:
-            luck, victims = self._luck, self._model.victims
-            if seconds(self.run.scheduler.now) - self._struck > self._scale:
-                is_aimed = self._busy in victims and luck.random() < 0.7
-                self._strike(
-                    self._busy if is_aimed else luck.choice(victims), luck.choice(self._strikes)
-                )
-            self.after(self._scale * luck.uniform(0.3, 1), self._stir)
+        """Whether the run is in its fault period, and the model allows a fault at this time."""
+        now = self.run.scheduler.now
+        if not self._faults or not self._faults_start <= now < self._heal_time:
+            return False
+        faults_until = self._model.faults_until
+        return faults_until is None or now <= ticks(faults_until)
 
     def on_restart(self, event: RawEvent) -> None:
-        """Note that a device is up again."""
-        self._down.discard(event[2])
+        """Record that a device is up again, which ends an outage."""
+        _, _, device, _ = event
+        self._crashed.discard(device)
         self.on_heal(event)
 
     def on_heal(self, event: RawEvent) -> None:
-        """Note the end of an outage, which is news."""
-        if self._idling is not None:
-            self._idling.note_activity(event[1])
+        """Count the end of an outage as activity, so that the devices get time to react to it."""
+        _, time, _, _ = event
+        if self._idle_detector is not None:
+            self._idle_detector.note_activity(time)
 
     def on_send(self, event: RawEvent) -> None:
-        """Decide on the fate of a message, and on what follows from it."""
-        _, now, sender, envelope = event
-        if self._conspirators is not None:
-            self._conspirators.on_send(event)
-        elif self._liars and self._conspiracy is None:
-            self._lie(event)
-        if self._idling is not None:
-            self._idling.note_message(envelope)
-            if self._idling.update_if_due(self.run):
-                self._wind_up(self._idling, now)
-        if not self._may_start_fault:
-            return
+        """Handle Byzantine senders and idle runs, and inject faults during the fault period."""
+        _, now, _, envelope = event  # hot path
+        if self._collusion_injector is not None:
+            self._collusion_injector.on_send(event)
+        elif self._byzantine_devices and self._collusion is None:
+            self._tamper_with(event)
+        if self._idle_detector is not None:
+            self._idle_detector.note_message(envelope)
+            if self._idle_detector.update_if_due(self.run):
+                self._end_early_if_idle(self._idle_detector, now)
+        if self._may_start_fault:
+            self._inject_faults(event)
+
+    def _inject_faults(self, event: RawEvent) -> None:
+        """Decide what happens to a message that is being sent, and to its sender."""
+        _, now, sender, envelope = event  # hot path
+        _, _, _, destination, _, _, _, _ = envelope
+        style = self._style
         if self.run.sent >= self._max_messages:
             self._end_faults(now)
         kind = message_kind(envelope)
-        if sender != envelope[3]:
-            self._decide_fate(event, kind)
-        self._busy = sender if sender in self._model.victims else self._busy
-        if self._strikes and sender == self._busy and self._luck.random() < self._blind:
-            self._strike(sender, self._luck.choice(self._strikes))
-        if (self._strikes and self._eagerness) or self._echo or self._held:
-            self._watch(sender, kind, now)
-
-    def _wind_up(self, idling: IdleDetector, now: int) -> None:
-        """End a run at rest, or faults that were enough, if no property waits for its answer."""
-        run = self.run
-        if idling.is_at_rest and not (
-            run.lifecycle.pending_restarts or self._injector.open_faults("cut")
+        if sender != destination:
+            self._maybe_disturb_message(event, kind, sender, destination)
+        if sender in self._model.victims:
+            self._last_active_victim = sender
+        if (
+            style.outage_faults
+            and sender == self._last_active_victim
+            and self._rng.random() < style.outage_rate_per_send
         ):
-            if idling.all_properties_hold(run):
+            self._start_outage(sender, self._rng.choice(style.outage_faults))
+        has_triggers = style.outage_faults and style.trigger_rate
+        if has_triggers or style.stale_message_rate or self._held_messages:
+            self._react_if_rare(sender, kind, now)
+
+    def _end_early_if_idle(self, detector: IdleDetector, now: int) -> None:
+        """End a run that is at rest, or else faults that have used up their budget.
+
+        Neither happens while some property is still waiting for something.
+        """
+        if detector.is_at_rest and not self._is_outage_pending():
+            if detector.all_properties_hold(self.run):
                 self.has_come_to_rest = True
                 self._injector.end_at(now)
-        elif idling.is_budget_spent and self._may_start_fault and idling.all_properties_hold(run):
+        elif (
+            detector.is_budget_spent
+            and self._may_start_fault
+            and detector.all_properties_hold(self.run)
+        ):
             self._end_faults(now)
 
+    def _is_outage_pending(self) -> bool:
+        """Return whether a device is waiting for its restart, or a partition has yet to heal."""
+        return bool(self.run.lifecycle.pending_restarts or self._injector.open_faults("cut"))
+
     def _end_faults(self, now: int) -> None:
-        if not (self._liars or self._faults_ended):
+        """End the fault period ahead of time, unless the run has Byzantine devices."""
+        if not self._byzantine_devices and not self._faults_ended:
             self._faults_ended = True
             self._heal_at(now + 1)
 
-    def _lie(self, event: RawEvent) -> None:
-        name, envelope = self._injector.current_message, event[3]
-        if event[2] not in self._liars:
-            self._lies.observed_values.learn(envelope)
-        elif name is not None and name.destination != name.sender:
-            for fault in self._lies.faults(name, envelope):
-                if event[1] <= self._heal_time:
-                    self._injector.plan(fault)
+    def _tamper_with(self, event: RawEvent) -> None:
+        """Tamper with the message of a Byzantine device, or learn values from an honest one's."""
+        _, now, sender, envelope = event
+        if sender not in self._byzantine_devices:
+            self._tamperer.observed_values.learn(envelope)
+            return
+        name = self._injector.current_message
+        if name is None or name.destination == name.sender:
+            return
+        for fault in self._tamperer.faults(name, envelope):
+            if now <= self._heal_time:
+                self._injector.plan(fault)
 
-    # -- messages
+    # -- faults of single messages
 
-    def _decide_fate(self, event: RawEvent, kind: Hashable) -> None:
-        luck, envelope = self._luck, event[3]
-        if self._echo and not self.run.is_fifo_channel(envelope[2], envelope[3]):
-            self._old[envelope[3]].setdefault((envelope[2], kind), []).append(event)
-        for fault, rate in self._rates.items():
-            if rate and luck.random() < rate:
-                self._hit(event, fault, luck.random())
+    def _maybe_disturb_message(
+        self, event: RawEvent, kind: Hashable, sender: int, destination: int
+    ) -> None:
+        """Hit a message with at most one fault: a uniform one, or else that of its group's rule.
+
+        The message is also stored if it may be repeated later.
+        """
+        rng = self._rng
+        style = self._style
+        if style.stale_message_rate and not self.run.is_fifo_channel(sender, destination):
+            self._old_messages[destination].setdefault((sender, kind), []).append(event)
+        for fault, rate in style.message_fault_rates.items():
+            if rate and rng.random() < rate:
+                self._apply_message_fault(event, fault, severity=rng.random())
                 return
-        if self._aim:
-            parts = kind, envelope[2], envelope[3]
-            key = tuple(parts[part] for part in self._aims_by)
-            if key not in self._rules:
-                rate = luck.choice((0.3, 0.7, 1, 1)) * (luck.random() < self._aim)
-                self._rules[key] = luck.choice(self._of_messages), rate, luck.random()
-            fault, rate, share = self._rules[key]
-            if rate and luck.random() < rate:
-                self._hit(event, fault, share)
+        if style.targeting_rate:
+            rule = self._rule_for(kind, sender, destination)
+            if rule.rate and rng.random() < rule.rate:
+                self._apply_message_fault(event, rule.fault, rule.severity)
 
-    def _hit(self, event: RawEvent, fault: str, share: float) -> None:
-        """Lose, repeat or hold a message; `share` says how long, from a latency to two scales."""
-        model, idling = self._model, self._idling
-        is_news = idling is None or not idling.is_repetition
+    def _rule_for(self, kind: Hashable, sender: int, destination: int) -> _MessageRule:
+        """Return the rule for the group of a message, and draw it if the group is new."""
+        traits = {"kind": kind, "sender": sender, "destination": destination}
+        group = tuple(traits[name] for name in self._style.targeted_by)
+        if group not in self._message_rules:
+            rng = self._rng
+            rate = rng.choice((0.3, 0.7, 1, 1))
+            is_targeted = rng.random() < self._style.targeting_rate
+            self._message_rules[group] = _MessageRule(
+                fault=rng.choice(self._style.message_faults),
+                rate=rate if is_targeted else 0,
+                severity=rng.random(),
+            )
+        return self._message_rules[group]
+
+    def _apply_message_fault(self, event: RawEvent, fault: str, severity: float) -> None:
+        """Duplicate, delay or drop the message being sent. `severity` scales a delay."""
+        max_losses = self._model.most_losses
         if fault == "duplicate":
-            if is_news:  # or else it is a copy already
+            if not self._is_sending_repetition():  # a repetition is a duplicate already
                 self.repeat(event)
         elif fault == "delay":
-            longest = self._longest_hold if model.longest_delay is None else model.longest_delay
-            duration = min(longest, self._calibration.latency + share * share * longest)
-            self.hold(event, duration)
-            if idling is not None and is_news:
-                idling.note_activity(event[3][0] + ticks(duration))
-            self._held[event[3][3]].append(event)
-        elif model.most_losses is None or self._losses < model.most_losses:
+            self._delay_message(event, severity)
+        elif max_losses is None or self._losses < max_losses:
             self._losses += 1
             self.lose(event)
 
+    def _is_sending_repetition(self) -> bool:
+        """Return whether the message being sent is known to equal a recent one on its channel."""
+        return self._idle_detector is not None and self._idle_detector.is_repetition
+
+    def _delay_message(self, event: RawEvent, severity: float) -> None:
+        """Hold a message back, from one latency at `severity` 0 to the longest delay at 1."""
+        _, _, _, raw_envelope = event
+        envelope = as_envelope(raw_envelope)
+        longest = self._model.longest_delay
+        if longest is None:
+            longest = self._default_longest_delay
+        # Squaring makes short delays more common than long ones.
+        duration = min(longest, self._calibration.latency + severity * severity * longest)
+        self.hold(event, duration)
+        if self._idle_detector is not None and not self._idle_detector.is_repetition:
+            self._idle_detector.note_activity(envelope.arrives + ticks(duration))
+        self._held_messages[envelope.destination].append(event)
+
     # -- rare events
 
-    def _watch(self, device: int, kind: Hashable, now: int) -> None:
-        """React if a device has not sent such a message, after such a change, for a while."""
-        luck, shape = self._luck, snapshot_attributes(self.run.device_at(device))
-        what = (
-            kind,
-            diff_attributes(
-                self._shapes.get(device, shape), shape, self._calibration.role_attributes
-            ),
-        )
-        since = now - self._seen.get((device, what), -self._rarity)
-        self._shapes[device], self._seen[device, what] = shape, now
-        if since < self._rarity:
+    def _react_if_rare(self, device: int, kind: Hashable, now: int) -> None:
+        """React if a device has not sent this kind of message, after such a change, for a while.
+
+        The device may then get its delayed messages, get old messages again, or have an outage.
+        """
+        snapshot = snapshot_attributes(self.run.device_at(device))
+        previous_snapshot = self._snapshots.get(device, snapshot)
+        self._snapshots[device] = snapshot
+        changes = diff_attributes(previous_snapshot, snapshot, self._calibration.role_attributes)
+        signature = (kind, changes)
+        last_seen = self._last_seen.get((device, signature))
+        self._last_seen[device, signature] = now
+        if last_seen is not None and now - last_seen < self._style.rare_after:
             return
-        if luck.random() < 0.3:
-            for held in self._held.pop(device, ()):
+
+        if self._rng.random() < 0.3:
+            for held in self._held_messages.pop(device, ()):
                 self.release(held)
-        if luck.random() < self._echo:
-            for old in self._old[device].values():
-                if luck.random() < 0.4:
-                    self._repeat_old(luck.choice((old[-1], luck.choice(old))))
-        if self._strikes and device in self._model.victims:
-            if what not in self._rules:
-                rate = luck.choice((0.5, 1)) * (luck.random() < self._eagerness)
-                self._rules[what] = luck.choice(self._strikes), rate, 0
-            fault, rate, _ = self._rules[what]
-            if luck.random() < rate:
-                self._rules[what] = fault, 0.8 * rate, 0
-                self._strike(device, fault)
+        if self._rng.random() < self._style.stale_message_rate:
+            self._repeat_some_old_messages(device)
+        if self._style.outage_faults and device in self._model.victims:
+            self._maybe_trigger_outage(device, signature)
 
-    def _repeat_old(self, sent: RawEvent) -> None:
-        """Repeat a message, unless its copy would be later than any message may be."""
+    def _maybe_trigger_outage(self, device: int, signature: Hashable) -> None:
+        """Start an outage of a device if its rare event, described by `signature`, is a trigger."""
+        rng = self._rng
+        if signature not in self._triggers:
+            rate = rng.choice((0.5, 1))
+            is_trigger = rng.random() < self._style.trigger_rate
+            fault = rng.choice(self._style.outage_faults)
+            self._triggers[signature] = _Trigger(fault, rate if is_trigger else 0)
+        trigger = self._triggers[signature]
+        if rng.random() < trigger.rate:
+            # The rate decays, so that the devices eventually get past this event.
+            self._triggers[signature] = trigger._replace(rate=0.8 * trigger.rate)
+            self._start_outage(device, trigger.fault)
+
+    def _repeat_some_old_messages(self, device: int) -> None:
+        """Send a device duplicates of some old messages, at most one per sender and kind."""
+        rng = self._rng
+        for send_events in self._old_messages[device].values():
+            if rng.random() < 0.4:
+                any_event = rng.choice(send_events)
+                newest_event = send_events[-1]
+                self._repeat_if_allowed(rng.choice((newest_event, any_event)))
+
+    def _repeat_if_allowed(self, send_event: RawEvent) -> None:
+        """Duplicate an old message, unless the copy would exceed the model's longest delay."""
+        _, sent_at, _, _ = send_event
         longest = self._model.longest_delay
-        if longest is None or self.run.scheduler.now - sent[1] < ticks(longest):
-            self.repeat(sent)
+        if longest is None or self.run.scheduler.now - sent_at < ticks(longest):
+            self.repeat(send_event)
 
-    def _remind_the_silent(self) -> None:
-        """Repeat old messages to devices that have sent nothing, and so have had no rare event."""
-        if self._may_start_fault:
-            for device in sorted(self._old.keys() - self._shapes.keys() - self._down):
-                for old in self._old[device].values():
-                    self._repeat_old(self._luck.choice(old))
-
-    def _strike(self, device: int, fault: str) -> None:
-        """Crash a device or cut it off, unless the last fault has had no time to show an effect."""
-        luck, model, now = self._luck, self._model, seconds(self.run.scheduler.now)
-        if now < self._struck + self._respite or device not in model.victims:
+    def _repeat_to_silent_devices(self) -> None:
+        """Repeat old messages to the devices that have sent nothing, and so had no rare event."""
+        if not self._may_start_fault:
             return
-        longest = 1.5 * self._scale if model.longest_outage is None else model.longest_outage
+        silent_devices = self._old_messages.keys() - self._snapshots.keys() - self._crashed
+        for device in sorted(silent_devices):
+            for send_events in self._old_messages[device].values():
+                self._repeat_if_allowed(self._rng.choice(send_events))
+
+    # -- outages
+
+    def _continue_random_outages(self) -> None:
+        """Start an outage unless there was one recently, and schedule the next such attempt.
+
+        The victim that has sent last is preferred, since it is likely to be the busiest one.
+        """
+        if not self._may_start_fault:
+            return
+        rng = self._rng
+        victims = self._model.victims
+        if seconds(self.run.scheduler.now) - self._last_outage_seconds > self._time_scale:
+            if self._last_active_victim in victims and rng.random() < 0.7:
+                victim = self._last_active_victim
+            else:
+                victim = rng.choice(victims)
+            self._start_outage(victim, rng.choice(self._style.outage_faults))
+        self.after(self._time_scale * rng.uniform(0.3, 1), self._continue_random_outages)
+
+    def _start_outage(self, device: int, fault: str) -> None:
+        """Crash a victim or cut it off, unless the last outage has had no time to take effect."""
+        now = seconds(self.run.scheduler.now)
+        is_too_soon = now < self._last_outage_seconds + self._style.outage_gap
+        if is_too_soon or device not in self._model.victims:
+            return
+        longest = self._model.longest_outage
+        if longest is None:
+            longest = 1.5 * self._time_scale
         if fault == "partition":
-            self._struck = now
-            self._isolate(device, longest * luck.uniform(0.3, 1))
-            return
-        if self._may_crash(device):
-            self._struck = now
-            self._down.add(device)
-            outage = longest * luck.choice((0, luck.random()))
-            self.crash(device, outage if fault == "restart" else None)
+            self._last_outage_seconds = now
+            self._isolate(device, longest * self._rng.uniform(0.3, 1))
+        elif self._may_crash(device):
+            self._last_outage_seconds = now
+            self._crashed.add(device)
+            downtime = longest * self._rng.choice((0, self._rng.random()))
+            self.crash(device, restart_after=downtime if fault == "restart" else None)
 
     def _may_crash(self, device: int) -> bool:
-        faulty = len(self._down) + len(self._liars) + self._calibration.crashes
-        is_up = device not in self._down and not self.run.ports[device].ended
-        return is_up and faulty < self._model.most_crashes
+        """Return whether a device is running, and the model allows one more faulty device."""
+        is_running = device not in self._crashed and not self.run.ports[device].ended
+        faulty = len(self._crashed) + len(self._byzantine_devices) + self._calibration.crashes
+        return is_running and faulty < self._model.most_crashes
 
     def _isolate(self, device: int, duration: float) -> None:
-        """Cut off a minority of victims around a device, in place of the last partition."""
-        minority = self._draw_minority(device, self._luck)
+        """Cut off a minority of the victims that includes `device`, replacing any partition."""
+        minority = self._draw_minority(device, self._rng)
         if self._try_heal_last_partition():
-            self.cut(*self._draw_partition_sides(minority, self._luck), heal_after=duration)
+            self.cut(*self._draw_partition_sides(minority, self._rng), heal_after=duration)
 
     def _try_heal_last_partition(self) -> bool:
-        """End the last partition, unless one after another would be a longer one than allowed."""
+        """Heal the current partition to make way for a new one. Return whether that is allowed.
+
+        It is not if outages are bounded, because two partitions in a row could exceed the bound.
+        """
         if self._model.longest_outage is not None and self._injector.open_faults("cut"):
             return False
         self.heal()
         return True
 
-    def _draw_minority(self, device: int, luck: Random) -> list[int]:
+    def _draw_minority(self, device: int, rng: Random) -> list[int]:
+        """Draw a set of victims that includes `device` and, if possible, is no more than half."""
         victims = self._model.victims
         others = [victim for victim in victims if victim != device]
-        return [device, *luck.sample(others, luck.randrange(max(1, len(victims) // 2)))]
+        companions = rng.randrange(max(1, len(victims) // 2))
+        return [device, *rng.sample(others, companions)]
 
-    def _draw_partition_sides(self, minority: list[int], luck: Random) -> list[list[int]]:
-        """Return who is cut off from whom. Clients, which are no victims, mostly reach both sides.
+    def _draw_partition_sides(self, minority: list[int], rng: Random) -> list[list[int]]:
+        """Return the two sides of a partition that cuts off a minority of the victims.
 
-        Where the model allows it, they reach only the majority, or some go with the minority.
+        Clients, the devices that are not victims, are mostly on neither side and so reach both. If
+        the model allows it, they sometimes reach only the majority, or some join the minority.
         """
         model = self._model
         majority = [victim for victim in model.victims if victim not in minority]
-        if majority and (luck.random() < 0.7 or not model.cut_clients):
+        if majority and (rng.random() < 0.7 or not model.cut_clients):
             return [minority, majority]
         clients = [device for device in self.run.ids if device not in model.victims]
-        if self._luck_of_clients is not None and clients and majority:
-            count = self._luck_of_clients.randint(1, max(1, len(clients) - 1))
-            minority = minority + self._luck_of_clients.sample(clients, count)
-        return [minority, [device for device in self.run.ids if device not in minority]]
+        if self._client_cut_rng is not None and clients and majority:
+            count = self._client_cut_rng.randint(1, max(1, len(clients) - 1))
+            minority = minority + self._client_cut_rng.sample(clients, count)
+        everyone_else = [device for device in self.run.ids if device not in minority]
+        return [minority, everyone_else]

@@ -1,4 +1,4 @@
-"""Trial: one silent run that stops at its first flaw, and says what that is."""
+"""A trial is one silent run that stops at its first defect, and reports what that defect is."""
 
 from __future__ import annotations
 
@@ -29,41 +29,43 @@ from emulators.stress.size import RunSize, SizeObserver
 if TYPE_CHECKING:
     from emulators.properties.property import Property
     from emulators.simulation.faults.adversary import Adversary
-
 NO_FAILURE_PROPERTY = "no_failure"
+"""The name under which a crash of the program or a deadlock is reported."""
 EFFORT_PROPERTY = "effort"
+"""The name under which a run is reported that takes too much processor time."""
 MAX_CPU_SECONDS = 10.0 * TIME_LIMIT_FACTOR
-"""Processor time of one run. What needs more grows without end, or is too large to be attacked."""
-_SELDOM = 64
+"""The processor time for one run. A program that needs more grows without end, or is too large."""
+_STEPS_PER_TIME_CHECK = 64
 
 
 class Defect(NamedTuple):
-    """What is wrong with a run. Two runs with the same `signature` fail in the same way.
-
-    A flaw of safety stays one, whatever would come after it, and rests on no clock.
-    """
+    """What is wrong with a run."""
 
     signature: tuple[str, ...]
+    """The property's name, and an exception's location. Equal signatures mean the same bug."""
     violation: Violation
     is_safety: bool
+    """Whether the defect remains whatever happens next, and does not depend on a clock."""
 
     @property
     def is_costly(self) -> bool:
-        """Whether each run that has it takes seconds."""
+        """Whether the defect is the run's processor time, so that every repetition is slow."""
         return self.signature[0] == EFFORT_PROPERTY
 
 
-class _Silence(TextCapture):
-    """Output stream that keeps nothing."""
+class _DiscardedOutput(TextCapture):
+    """An output stream that discards everything."""
 
     def write(self, text: str) -> int:
         return len(text)
 
 
 class Trial:
-    """A run whose devices are constructed. `program` keeps the code of the files between trials.
+    """One silent run. Call `build`, and then `run`.
 
-    Raises `UsageError` for what is wrong with the exercise file or with a property.
+    `program` caches the compiled files between trials. `choices` replaces the random decisions of
+    the configuration. Both methods raise `UsageError` for a mistake in the exercise file or in a
+    property.
     """
 
     def __init__(
@@ -76,19 +78,23 @@ class Trial:
     ) -> None:
         notify_run_started()
         self._config = config
+        self._program = program
+        self._adversary = adversary
+        self._observers = observers
         self.size_observer = SizeObserver()
         self.last_device: int | None = None
-        self._steps = 0
-        self._began = program_time()
-        self._is_too_slow = self._is_decided = False
-        self.scheduler = config.create_scheduler(
-            choices or config.decision_source(Seeded(config.seed or 0))
-        )
-        self._observers, self._adversary, self._program = observers, adversary, program
+        """The device whose code has run most recently."""
+        self._task_steps = 0
+        self._start_time = program_time()
+        self._is_too_slow = False
+        self._is_decided = False
+        if choices is None:
+            choices = config.decision_source(Seeded(config.seed or 0))
+        self.scheduler = config.create_scheduler(choices)
 
     def build(self) -> Trial:
-        """Load the program, and construct its devices."""
-        with capture_output(_Silence()):
+        """Load the program and construct its devices. Return the trial itself."""
+        with capture_output(_DiscardedOutput()):
             loaded = LoadedRun(self._config, self.scheduler, self._program)
             with activate_scheduler(self.scheduler):
                 self.emulator = loaded.build_emulator(
@@ -99,31 +105,34 @@ class Trial:
                     adversary=self._adversary,
                 )
         self.emulator.warns_about_code = False
-        self._judges = [guard.checker for guard in self.emulator.properties]
+        self._checkers = [guard.checker for guard in self.emulator.properties]
         for guard in self.emulator.properties:
-            guard.on_decided = self._decide
+            guard.on_decided = self._mark_decided
             guard.note_violation()  # a constructor may have caused one
-        self.scheduler.after_step.append(self._look)
+        self.scheduler.after_step.append(self._stop_if_due)
         return self
 
-    def _decide(self) -> None:
+    def _mark_decided(self) -> None:
+        """Record that a property is violated, so that the run stops after the current step."""
         self._is_decided = True
 
-    def _look(self, item: Resumable | None) -> None:
-        if type(item) is not Task:
+    def _stop_if_due(self, item: Resumable | None) -> None:
+        """After each step of a device, stop the run if it has a defect or takes too long."""
+        if type(item) is not Task:  # hot path
             return
         self.last_device = item.owner.index
-        findings = self.emulator.diagnostics
-        if self._is_decided or findings.failures or findings.todos:
+        diagnostics = self.emulator.diagnostics
+        if self._is_decided or diagnostics.failures or diagnostics.todos:
             self.scheduler.stop("moves")
-        self._steps += 1
-        if not self._steps % _SELDOM and program_time() - self._began > MAX_CPU_SECONDS:
+        self._task_steps += 1
+        is_time_check_due = self._task_steps % _STEPS_PER_TIME_CHECK == 0
+        if is_time_check_due and program_time() - self._start_time > MAX_CPU_SECONDS:
             self._is_too_slow = True
             self.scheduler.stop("interrupted")
 
     def run(self) -> Defect | None:
-        """Run; return the first flaw, if there is one."""
-        with capture_output(_Silence()), activate_scheduler(self.scheduler):
+        """Perform the run, and return its first defect. An unfinished program has none."""
+        with capture_output(_DiscardedOutput()), activate_scheduler(self.scheduler):
             self.emulator.run()
         self.size: RunSize = self.size_observer.size_of(self.emulator)
         raise_if_framework_fault(self.emulator.failures)
@@ -131,89 +140,116 @@ class Trial:
         for guard in self.emulator.properties:
             if guard.error is not None and not isinstance(guard.error, CannotTell):
                 raise guard.error
-        return None if self.emulator.todos else next(iter(self._flaws()), None)
-
-    def _flaws(self) -> Iterable[Defect]:
-        """Return the flaws, the cause of the others first."""
-        emulator = self.emulator
+        if self.emulator.todos:
+            return None
         if self._is_too_slow:
-            reason = f"a run takes more than {MAX_CPU_SECONDS:.0f} s of CPU time"
-            hint = "does something keep growing? If not, set smaller limits"
-            yield Defect(
-                (EFFORT_PROPERTY,),
-                Violation(EFFORT_PROPERTY, _REASONABLE, reason, hint=hint),
-                False,
-            )
-        violated = [(judge, judge.violation) for judge in self._judges if judge.violation]
-        for judge, violation in violated:
-            has_clock = _needs_one_clock(judge) or not judge.final
-            if not violation.at_end and judge.final and not (has_clock and self._has_own_clocks):
-                yield Defect((judge.name,), violation, not has_clock)
-        yield from (
-            _flaw_of(failure)
-            for failure in emulator.failures
-            if failure.problem != DEADLOCK_PROBLEM
-        )
-        if emulator.stopped_by == "moves":
-            return
-        for judge, violation in sorted(violated, key=lambda pair: pair[0].name == "termination"):
-            yield Defect((judge.name,), violation, False)
-        if not self._judges:
-            yield from map(_flaw_of, emulator.failures)
+            return _slowness_defect()
+        # A defect during the run is the likely cause of whatever is wrong at its end.
+        return self._find_defect_during_run() or self._find_defect_at_end()
 
-    @property
-    def _has_own_clocks(self) -> bool:
-        return self._config.has_own_clocks
+    def _find_defect_during_run(self) -> Defect | None:
+        """Return a violation that was final before the run ended, or else a device's failure."""
+        for checker in self._checkers:
+            violation = checker.violation
+            if violation is None or violation.at_end or not checker.final:
+                continue
+            needs_shared_clock = _needs_shared_clock(checker)
+            if needs_shared_clock and self._config.has_own_clocks:
+                continue
+            return Defect((checker.name,), violation, is_safety=not needs_shared_clock)
+        for failure in self.emulator.failures:
+            if failure.problem != DEADLOCK_PROBLEM:
+                return _defect_from_failure(failure)
+        return None
+
+    def _find_defect_at_end(self) -> Defect | None:
+        """Return what is wrong with the end of the run, unless the run was cut off.
+
+        A deadlock counts as a defect only if there are no properties.
+        """
+        if self.emulator.stopped_by == "moves":
+            return None
+        # Termination comes last, because any other property says more about the bug.
+        for checker in sorted(self._checkers, key=lambda checker: checker.name == "termination"):
+            if checker.violation is not None:
+                return Defect((checker.name,), checker.violation, is_safety=False)
+        if not self._checkers and self.emulator.failures:
+            return _defect_from_failure(self.emulator.failures[0])
+        return None
 
     @property
     def config(self) -> RunConfig:
-        """The configuration that repeats this run, given the same random decisions."""
-        emulator = self.emulator
-        if isinstance(emulator.timing, StepTiming):
-            return replace(self._config, attack=Attack(steps=tuple(emulator.timing.steps_taken)))
-        injector = emulator.attack_injector
-        return replace(self._config, attack=injector.attack) if injector else self._config
+        """The configuration that repeats this run without its adversary, given the same draws."""
+        timing = self.emulator.timing
+        if isinstance(timing, StepTiming):
+            return replace(self._config, attack=Attack(steps=tuple(timing.steps_taken)))
+        injector = self.emulator.attack_injector
+        if injector is None:
+            return self._config
+        return replace(self._config, attack=injector.attack)
 
     @property
     def checks_liveness(self) -> bool:
-        """Whether a property needs a run that heals and goes on to its end."""
-        return not self._judges or any(
-            (overrides_end(judge) and not judge.prefix_closed)
-            or _needs_one_clock(judge)
-            or not judge.final
-            for judge in self._judges
-        )
+        """Whether the run must heal and continue to its end for everything to be checked."""
+        if not self._checkers:
+            return True  # a deadlock shows only at the end
+        return any(_needs_complete_run(checker) for checker in self._checkers)
 
     @property
     def tolerates_early_timeouts(self) -> bool:
-        """Whether each property that judges by the clock has an `on_timeout`, to allow for one."""
-        timed = (judge for judge in self._judges if judge.needs_clock or judge.needs_pace)
-        return all(hasattr(judge, "on_timeout") for judge in timed)
+        """Whether each property that depends on time has an `on_timeout`, to allow for them."""
+        return all(
+            hasattr(checker, "on_timeout")
+            for checker in self._checkers
+            if checker.needs_clock or checker.needs_pace
+        )
 
     @property
     def checks_safety(self) -> bool:
-        """Whether a property can be violated in the middle of any run."""
+        """Whether some property can be violated in the middle of a run, whatever its clocks."""
         return any(
-            not (judge.is_checked_only_at_end() or _needs_one_clock(judge))
-            for judge in self._judges
+            not checker.is_checked_only_at_end() and not _needs_shared_clock(checker)
+            for checker in self._checkers
         )
 
 
-def _needs_one_clock(judge: Property) -> bool:
-    return judge.needs_clock or judge.needs_pace or bool(handlers_for(judge, QUIET))
+def _needs_shared_clock(checker: Property) -> bool:
+    """Return whether a property depends on times, on equal speeds, or on a quiet network."""
+    return checker.needs_clock or checker.needs_pace or bool(handlers_for(checker, QUIET))
 
 
-_REASONABLE = "A run reaches its end or its limit within reasonable time and memory."
+def _needs_complete_run(checker: Property) -> bool:
+    """Return whether a property can be checked only in a timed run that reaches its end."""
+    checks_the_end = overrides_end(checker) and not checker.prefix_closed
+    return checks_the_end or _needs_shared_clock(checker) or not checker.final
 
 
-def _flaw_of(failure: Failure) -> Defect:
-    place = f", at {failure.place}" if failure.place else ""
-    is_deadlock = failure.problem == DEADLOCK_PROBLEM
-    reason = "the devices wait forever" if is_deadlock else f"{failure.headline}{place}"
+def _slowness_defect() -> Defect:
+    """Return the defect of a run that has exceeded its processor time."""
+    violation = Violation(
+        EFFORT_PROPERTY,
+        sentence="A run reaches its end or its limit within reasonable time and memory.",
+        reason=f"a run takes more than {MAX_CPU_SECONDS:.0f} s of CPU time",
+        hint="does something keep growing? If not, set smaller limits",
+    )
+    return Defect((EFFORT_PROPERTY,), violation, is_safety=False)
+
+
+def _defect_from_failure(failure: Failure) -> Defect:
+    """Return the defect for an exception, an endless loop or a deadlock in the program."""
+    if failure.problem == DEADLOCK_PROBLEM:
+        reason = "the devices wait forever"
+    elif failure.place is None:
+        reason = failure.headline
+    else:
+        reason = f"{failure.headline}, at {failure.place}"
     violation = Violation(
         NO_FAILURE_PROPERTY, "The run ends without a failure.", reason, hint=failure.hint
     )
     if failure.problem == str(Unresponsive()):
-        return Defect((EFFORT_PROPERTY,), violation, False)
-    error = failure.problem.partition(":")[0] if failure.place is None else str(failure.place)
-    return Defect((NO_FAILURE_PROPERTY, error), violation, failure.device is not None)
+        return Defect((EFFORT_PROPERTY,), violation, is_safety=False)
+    if failure.place is None:
+        cause, _, _ = failure.problem.partition(":")
+    else:
+        cause = str(failure.place)
+    return Defect((NO_FAILURE_PROPERTY, cause), violation, is_safety=failure.device is not None)

@@ -1,11 +1,13 @@
-"""Conspiracy: the liars of a run act together, and follow one strategy from beginning to end.
+"""A common strategy that all Byzantine devices of a run follow from beginning to end.
 
-They put the honest devices into one order. The first few hear one story; the others hear a second
-story, both, or nothing. How many are the first few may differ between kinds of messages. So some
-devices get just enough votes for a threshold, and others stay just below it.
+Random lies rarely defeat a quorum, so colluding devices equivocate systematically. They put the
+honest devices in one fixed order, and prepare two *versions* of each message, which differ in one
+field. The devices at the front of the order get the first version. The rest get the second version,
+both versions, or nothing. The size of the front may differ between kinds of messages. Some devices
+thus get just enough votes for a threshold, while others stay just below it.
 
-Some conspiracies also speak out of turn: before anybody else does, whenever an honest device says
-something new, or a while after that.
+In some runs, the Byzantine devices also send out of turn: before anyone else does, whenever an
+honest device says something new, or a while after that.
 """
 
 from __future__ import annotations
@@ -13,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterator, Sequence
 from dataclasses import replace
 from random import Random
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.events.envelopes import RawEnvelope
 from emulators.runs.config import RunConfig
@@ -24,205 +26,334 @@ from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.message_parts import iter_message_parts
 from emulators.scenarios.network import Network
 from emulators.simulation.faults.message_forger import MessageForger
-from emulators.stress.byzantine.message_catalog import device_class_name, message_topic
+from emulators.stress.byzantine.message_catalog import ANY_CLASS, device_class_name, message_topic
 from emulators.stress.byzantine.message_tampering import ObservedValues, iter_keyed_parts
 from emulators.stress.calibration import Calibration
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
 FieldChanges = dict[PartPath, Scalar]
-"""What is changed in a message; nothing for the truth."""
+"""The new values of some parts of a message. If it is empty, the message stays as it is."""
 VersionOrder = tuple[int, ...]
-"""Which of the two stories a device hears, in which order."""
-_FIRST, _SECOND, _SILENCE, _BOTH = (0,), (1,), (), (0, 1)
-_STRATEGIES = ("two faces",) * 3 + ("whisper",) * 3 + ("both",) * 2 + ("any",)
-_MOST_OCCASIONS = 24
-"""Messages of honest devices in one run that the liars answer out of turn."""
+"""Which of the two versions of a message a device gets, in which order."""
+_FIRST: VersionOrder = (0,)
+_SECOND: VersionOrder = (1,)
+_BOTH: VersionOrder = (0, 1)
+_BOTH_REVERSED: VersionOrder = (1, 0)
+_NOTHING: VersionOrder = ()
+_STRATEGIES = ("split",) * 3 + ("withhold",) * 3 + ("both",) * 2 + ("random",)
+"""The strategies, each repeated by its weight. `_draw_audience` explains them."""
+_MAX_REACTIONS = 24
+"""How many messages of honest devices are answered out of turn in one run."""
 
 
-def add_byzantine_devices(config: RunConfig, liars: Sequence[int]) -> RunConfig:
-    """Return a configuration with liars, which tell the truth but for what an adversary does."""
-    if not liars:
+class _Audience(NamedTuple):
+    """Who gets which versions of the messages of one topic."""
+
+    front_size: int
+    """How many honest devices belong to the front of the order."""
+    front_versions: VersionOrder
+    rest_versions: VersionOrder
+
+
+class _TargetPart(NamedTuple):
+    """A part of a message to lie about, with its true `value` and the possible replacements."""
+
+    path: PartPath
+    value: Any
+    candidates: list[Scalar]
+
+
+def add_byzantine_devices(config: RunConfig, devices: Sequence[int]) -> RunConfig:
+    """Return a configuration in which these devices are Byzantine.
+
+    They behave correctly by themselves, so all their lies come from the adversary.
+    """
+    if not devices:
         return config
     network = config.network or Network()
-    added = [Byzantine(device, "silent", probability=0.0) for device in liars]
+    added = [Byzantine(device, "silent", probability=0.0) for device in devices]
     return replace(config, network=replace(network, byzantine=(*network.byzantine, *added)))
 
 
 class CollusionStrategy:
-    """The strategy of the `liars` of one run. Out of turn they speak `sends_first`, or `reaction_delay_share` others.
-
-    `reaction_delay_share` is the share of the usual timeout that they let pass; None if they do not.
-    If it `delays_between_sides` the two sides, the messages between them are late.
-    """
+    """Decides what the colluding `byzantine_devices` of one run send to each honest device."""
 
     def __init__(
-        self, model: FailureModel, survey: Calibration, luck: Random, liars: Sequence[int]
+        self,
+        model: FailureModel,
+        calibration: Calibration,
+        rng: Random,
+        byzantine_devices: Sequence[int],
     ) -> None:
-        self._model, self._repertoire, self.rng = model, survey.message_catalog, luck
-        self._words, self.byzantine_devices = ObservedValues(survey.observed_values), sorted(liars)
-        honest = [device for device in range(model.config.devices) if device not in liars]
-        self._order = luck.sample(honest, len(honest))
+        self._model = model
+        self._catalog = calibration.message_catalog
+        self._observed_values = ObservedValues(calibration.observed_values)
+        self.rng = rng
+        self.byzantine_devices = sorted(byzantine_devices)
+
+        # The honest victims, which are taken to be the voters, come first in the order. Each other
+        # device is treated like the voter at some relative position.
+        honest = [
+            device for device in range(model.config.devices) if device not in byzantine_devices
+        ]
+        self._order = rng.sample(honest, len(honest))
         self._order.sort(key=lambda device: device not in model.victims)
-        self._voters = max(1, sum(device in model.victims for device in honest))
-        self._sides = {device: luck.random() for device in self._order[self._voters :]}
-        self._strategy = luck.choice(_STRATEGIES)
-        self._is_fixed = luck.random() < (0.1 if self._strategy == "whisper" else 0.7)
-        self._audiences: dict[Hashable, tuple[int, VersionOrder, VersionOrder]] = {}
-        self._ranks: dict[Hashable, float] = {}
-        self._stories: dict[Hashable, list[Scalar]] = {}
-        self._occasions: set[Hashable] = set()
-        self._is_chosen: dict[str, bool] = {}
-        eagerness = 0.5 if model.is_asynchronous else 0.8  # in rounds, no delays help the liars
-        is_eager = not model.liars_keep_turn and luck.random() < eagerness
-        self.sends_first = is_eager and luck.random() < 0.5
-        self.reaction_delay_share = luck.choice((0, 0, 0, luck.random())) if is_eager else None
-        self._share = luck.choice((0.5, 1, 1))
-        self.delays_between_sides = model.is_asynchronous and luck.random() < 0.6
+        self._voter_count = max(1, sum(1 for device in honest if device in model.victims))
+        non_voters = self._order[self._voter_count :]
+        self._non_voter_positions = {device: rng.random() for device in non_voters}
+
+        self._strategy = rng.choice(_STRATEGIES)
+        self._has_fixed_values = rng.random() < (0.1 if self._strategy == "withhold" else 0.7)
+        self._audiences: dict[Hashable, _Audience] = {}  # by topic
+        self._field_priorities: dict[Hashable, float] = {}
+        self._values_by_field: dict[Hashable, list[Scalar]] = {}
+        self._answered: set[Hashable] = set()
+        self._is_kind_forged: dict[str, bool] = {}
+
+        self.sends_first = False
+        """Whether the Byzantine devices send messages before anyone else has."""
+        self.reaction_delay_share: float | None = None
+        """The fraction of a timeout after which they react to an honest message; None for never."""
+        # In rounds, no delays help them, so they rely more on sending out of turn.
+        out_of_turn_rate = 0.5 if model.is_asynchronous else 0.8
+        if not model.liars_keep_turn and rng.random() < out_of_turn_rate:
+            self.sends_first = rng.random() < 0.5
+            self.reaction_delay_share = rng.choice((0, 0, 0, rng.random()))
+        self._forged_kind_rate = rng.choice((0.5, 1, 1))
+        self.delays_between_sides = model.is_asynchronous and rng.random() < 0.6
+        """Whether messages between the front and the rest are delayed."""
 
     @classmethod
     def from_seed(
-        cls, model: FailureModel, survey: Calibration, seed: int, share: float
+        cls, model: FailureModel, calibration: Calibration, seed: int, probability: float
     ) -> CollusionStrategy | None:
-        """Return the conspiracy of the run with a seed, if it is among the `share` that has one."""
-        honest = [device for device in model.victims if device not in survey.byzantine_devices]
-        room = min(model.most_liars - len(survey.byzantine_devices), len(honest))
-        if "byzantine" not in model.faults or room <= 0:
-            return None
-        luck = Random(f"conspiracy {seed}")
-        if luck.random() >= share:
-            return None
-        luck.shuffle(honest)
-        if luck.random() < 0.6:
-            honest.sort(
-                key=survey.message_catalog.likely_leaders(model.victims).__contains__, reverse=True
-            )
-        return cls(model, survey, luck, honest[:room])
+        """Return the strategy of the run with this seed, or None if its devices do not collude.
 
-    # -- who hears what
+        If the model allows further Byzantine devices, they collude with the given `probability`.
+        There are then as many as possible, and likely leaders are often among them.
+        """
+        already_byzantine = calibration.byzantine_devices
+        candidates = [victim for victim in model.victims if victim not in already_byzantine]
+        count = min(model.most_liars - len(already_byzantine), len(candidates))
+        if "byzantine" not in model.faults or count <= 0:
+            return None
+        rng = Random(f"conspiracy {seed}")
+        if rng.random() >= probability:
+            return None
+        rng.shuffle(candidates)
+        if rng.random() < 0.6:
+            leaders = calibration.message_catalog.likely_leaders(model.victims)
+            candidates.sort(key=lambda device: device not in leaders)
+        return cls(model, calibration, rng, candidates[:count])
+
+    # -- who gets which version
 
     def versions_for(
         self, kind: str, fields: dict[str, Any], destination: int
     ) -> list[FieldChanges]:
-        """Return what a device hears in place of a message of a liar, perhaps nothing."""
+        """Return the versions that a device gets in place of a Byzantine device's message.
+
+        `kind` is the name of the message's class. The result is empty if the device gets nothing.
+        Byzantine devices tell each other the truth.
+        """
         if destination in self.byzantine_devices:
             return [{}]
-        name, parts = self._target(kind, fields)
-        topic = message_topic(kind, iter_message_parts(fields), parts[0][0] if parts else ())
+        field, parts = self._choose_target(kind, fields)
+        target_path = parts[0].path if parts else ()
+        topic = message_topic(kind, iter_message_parts(fields), ignored_path=target_path)
         if topic not in self._audiences:
-            self._audiences[topic] = self._audience()
-        size, few, others = self._audiences[topic]
-        place = self._order.index(destination)
-        if destination in self._sides:
-            place = int(self._sides[destination] * self._voters)
-        return [
-            {
-                path: word
-                for path, value, words in parts
-                if (word := self._word(name, story, value, words)) != value
-            }
-            for story in (few if place < size else others)
-        ]
+            self._audiences[topic] = self._draw_audience()
+        audience = self._audiences[topic]
+        if self._position_of(destination) < audience.front_size:
+            versions = audience.front_versions
+        else:
+            versions = audience.rest_versions
+        return [self._changes_for_version(version, field, parts) for version in versions]
+
+    def _position_of(self, device: int) -> int:
+        """Return the position among the voters that decides what an honest device gets."""
+        if device in self._non_voter_positions:
+            return int(self._non_voter_positions[device] * self._voter_count)
+        return self._order.index(device)
 
     def are_on_opposite_sides(self, device: int, other: int) -> bool:
-        """Return whether two honest devices hear the first kind of message differently."""
-        size = next(iter(self._audiences.values()), (0,))[0]
-        places = [self._order.index(end) for end in (device, other) if end in self._order]
-        return len(places) == 2 and min(places) < size <= max(places) < self._voters
+        """Return whether the run's first topic has one honest voter in front, and the other not."""
+        voters = self._order[: self._voter_count]
+        if not self._audiences or device not in voters or other not in voters:
+            return False
+        first_audience = next(iter(self._audiences.values()))
+        front = voters[: first_audience.front_size]
+        return (device in front) != (other in front)
 
-    def _audience(self) -> tuple[int, VersionOrder, VersionOrder]:
-        """Return for a new kind of message how many are the few, and what each side hears."""
-        luck, voters, liars = self.rng, self._voters, len(self.byzantine_devices)
-        most, half = max(1, voters - liars), (voters + luck.randrange(2)) // 2
-        last = next(reversed(self._audiences.values()), None)
-        if self._strategy == "two faces":
-            return last or (luck.choice((*[half] * 5, most, 0)), _FIRST, _SECOND)
-        if self._strategy == "whisper":
-            sizes = (*[most] * 5, voters, half) if last is None else (1, 1, 1, last[0], last[0])
-            return luck.choice((*sizes, luck.randint(1, voters))), _FIRST, _SILENCE
-        if self._strategy == "both" and last is None:
-            return half, _BOTH, _BOTH[::-1]
-        if self._strategy == "both" and last is not None:
-            return luck.choice((1, last[0], last[0])), _FIRST, luck.choice((_SECOND, _SILENCE))
-        size = luck.choice((1, half, most, luck.randint(0, voters)))
-        few = luck.choice((_FIRST, _FIRST, _BOTH))
-        return size, few, luck.choice((_SILENCE, _SECOND, _SECOND, _BOTH[::-1]))
+    def _draw_audience(self) -> _Audience:
+        """Draw who gets which versions of a new topic, according to the run's strategy.
 
-    def _target(
-        self, kind: str, fields: dict[str, Any]
-    ) -> tuple[Hashable, list[tuple[PartPath, Any, list[Scalar]]]]:
-        """Return the name of what a message lies about, and each such part with its words.
-
-        Fields with one name are one thing in all classes, so that a story is consistent.
+        - split: two sides get different versions, and the sides are the same for all topics.
+        - withhold: the front gets the first version, and the rest gets nothing.
+        - both: two halves get both versions of the first topic, in opposite orders.
+        - random: each topic is treated independently.
         """
-        spared = {path for path, _ in self._repertoire.address_fields(kind, fields)}
-        found: dict[Hashable, list[tuple[PartPath, Any, list[Scalar]]]] = {}
-        for place, path, value in iter_keyed_parts(kind, fields):
-            words = self._words.candidates_for(place, value, self._model.plausible_lies)
-            if len(words) > 1 and path not in spared:
-                found.setdefault(place[1:], []).append((path, value, words))
-                self._ranks.setdefault(place[1:], self.rng.random())
-        name = max(found, key=self._ranks.__getitem__, default=None)
-        return name, found.get(name, [])
+        rng = self.rng
+        voters = self._voter_count
+        most = max(1, voters - len(self.byzantine_devices))
+        half = (voters + rng.randrange(2)) // 2  # rounded up or down
+        previous = next(reversed(self._audiences.values()), None)
 
-    def _word(self, name: Hashable, story: int, value: Scalar, words: list[Scalar]) -> Scalar:
-        """Return what a story has in a place: always the same word, or the truth and another."""
-        if name not in self._stories:
-            self._stories[name] = self.rng.sample(words, len(words))
-            if self.rng.random() < 0.6:
-                self._stories[name].sort(key=lambda word: word != value)
-        told = self._stories[name]
-        if not self._is_fixed:
-            told = [value, *(word for word in (*told, *words) if word != value and word in words)]
-        return told[story] if told[story] in words else value
+        if self._strategy == "split":
+            if previous is not None:
+                return previous
+            return _Audience(rng.choice([half] * 5 + [most, 0]), _FIRST, _SECOND)
+        if self._strategy == "withhold":
+            if previous is None:
+                sizes = [most] * 5 + [voters, half]
+            else:
+                sizes = [1] * 3 + [previous.front_size] * 2
+            sizes.append(rng.randint(1, voters))
+            return _Audience(rng.choice(sizes), _FIRST, _NOTHING)
+        if self._strategy == "both":
+            if previous is None:
+                return _Audience(half, _BOTH, _BOTH_REVERSED)
+            size = rng.choice((1, previous.front_size, previous.front_size))
+            return _Audience(size, _FIRST, rng.choice((_SECOND, _NOTHING)))
+        return _Audience(
+            front_size=rng.choice((1, half, most, rng.randint(0, voters))),
+            front_versions=rng.choice((_FIRST, _FIRST, _BOTH)),
+            rest_versions=rng.choice((_NOTHING, _SECOND, _SECOND, _BOTH_REVERSED)),
+        )
 
-    # -- out of turn
+    def _choose_target(
+        self, kind: str, fields: dict[str, Any]
+    ) -> tuple[Hashable, list[_TargetPart]]:
+        """Choose the field of a message to lie about. Return its key and all its occurrences.
 
-    def first_inventions(self, run: Simulation) -> Iterator[ForgedMessage]:
-        """Return what the liars say before anybody has sent a message."""
-        for pattern in self._repertoire.patterns.values() if self.sends_first else ():
-            yield from self._like(
-                pattern, {str(path[0]): word for path, word in pattern.parts}, run
+        Fields with the same name count as one field in all classes of messages, which keeps a
+        version consistent across the phases of a protocol. The key is None if nothing can change.
+        """
+        address_fields = self._catalog.address_fields(kind, fields)
+        parts_by_field: dict[Hashable, list[_TargetPart]] = {}
+        for key, path, value in iter_keyed_parts(kind, fields):
+            candidates = self._observed_values.candidates_for(
+                key, value, self._model.plausible_lies
             )
+            if len(candidates) > 1 and path not in address_fields:
+                field = key[1:]  # without the message class
+                parts_by_field.setdefault(field, []).append(_TargetPart(path, value, candidates))
+                # This draws even for a known field. Skipping the draw would change every run.
+                self._field_priorities.setdefault(field, self.rng.random())
+        if not parts_by_field:
+            return None, []
+        target = max(parts_by_field, key=lambda field: self._field_priorities[field])
+        return target, parts_by_field[target]
+
+    def _changes_for_version(
+        self, version: int, field: Hashable, parts: list[_TargetPart]
+    ) -> FieldChanges:
+        """Return the changes that turn a message into version 0 or 1."""
+        changes = {}
+        for part in parts:
+            value = self._value_in_version(version, field, part)
+            if value != part.value:
+                changes[part.path] = value
+        return changes
+
+    def _value_in_version(self, version: int, field: Hashable, part: _TargetPart) -> Scalar:
+        """Return the value that a part of a message has in version 0 or 1.
+
+        In some runs, each version has one fixed value for the field throughout. In the others,
+        version 0 is the truth and version 1 is some other value.
+        """
+        true_value: Scalar = part.value
+        if field not in self._values_by_field:
+            shuffled = self.rng.sample(part.candidates, len(part.candidates))
+            if self.rng.random() < 0.6:
+                shuffled.sort(key=lambda value: value != true_value)  # the truth comes first
+            self._values_by_field[field] = shuffled
+        values = self._values_by_field[field]
+        if not self._has_fixed_values:
+            false_values = [
+                value
+                for value in values + part.candidates
+                if value != true_value and value in part.candidates
+            ]
+            values = [true_value, *false_values]
+        return values[version] if values[version] in part.candidates else true_value
+
+    # -- messages out of turn
+
+    def opening_messages(self, run: Simulation) -> Iterator[ForgedMessage]:
+        """Yield the messages that the Byzantine devices send before anyone else has sent one."""
+        if not self.sends_first:
+            return
+        for pattern in self._catalog.patterns.values():
+            fields = {str(path[0]): value for path, value in pattern.parts}
+            yield from self._imitate(pattern, fields, run)
 
     def react_to(self, envelope: RawEnvelope, run: Simulation) -> list[ForgedMessage]:
-        """Learn from the message of an honest device; return what the liars say out of turn."""
-        self._words.learn(envelope)
-        if self.reaction_delay_share is None or len(self._occasions) >= _MOST_OCCASIONS:
+        """Learn from an honest device's message, and return the imitations to send in reaction.
+
+        The Byzantine devices react only the first time that something is said.
+        """
+        self._observed_values.learn(envelope)
+        if self.reaction_delay_share is None or len(self._answered) >= _MAX_REACTIONS:
             return []
-        kind, fields = envelope[4].__name__, envelope[5]
-        varying = {path for path, _ in self._repertoire.address_fields(kind, fields)}
+        _, _, _, _, message_class, fields, _, _ = envelope
+        statement = self._statement_key(message_class.__name__, fields, run)
+        if statement in self._answered:
+            return []
+        self._answered.add(statement)
+        pattern = MessageForger.of(run).forged_message_of(envelope)
+        return list(self._imitate(pattern, fields, run))
+
+    def _statement_key(self, kind: str, fields: dict[str, Any], run: Simulation) -> Hashable:
+        """Return a key that is equal for messages that say the same, whoever sends them.
+
+        In a run with rounds, all messages of one topic in one round count as the same.
+        """
+        topic = message_topic(kind, iter_message_parts(fields))
+        if run.in_rounds:
+            return (topic, run.number_of_rounds)
+        address_fields = self._catalog.address_fields(kind, fields)
         content = [
             value
             for path, value in iter_message_parts(fields)
-            if type(value) in (int, str) and len(path) == 1 and path not in varying
+            if type(value) in (int, str) and len(path) == 1 and path not in address_fields
         ]
-        topic = message_topic(kind, iter_message_parts(fields))
-        occasion = (topic, run.number_of_rounds) if run.in_rounds else (topic, *content)
-        if occasion in self._occasions:
-            return []
-        self._occasions.add(occasion)
-        return [*self._like(MessageForger.of(run).forged_message_of(envelope), fields, run)]
+        return (topic, *content)
 
-    def _like(
+    def _imitate(
         self, pattern: ForgedMessage, fields: dict[str, Any], run: Simulation
     ) -> Iterator[ForgedMessage]:
-        """Return a message as each liar sends it to each honest device, by the strategy."""
-        kind, repertoire = pattern.kind, self._repertoire
-        if not self._is_chosen.setdefault(kind, self.rng.random() < self._share):
+        """Yield the versions of a message that each Byzantine device sends to each honest device.
+
+        `fields` has the content of `pattern`. Some runs imitate only some kinds of messages.
+        """
+        kind = pattern.kind
+        is_forged_if_new = self.rng.random() < self._forged_kind_rate
+        if not self._is_kind_forged.setdefault(kind, is_forged_if_new):
             return
-        indices = [*repertoire.address_fields(kind, fields)]
-        for liar in self.byzantine_devices:
-            role = device_class_name(run, liar) * self._model.plausible_lies
+        address_fields = self._catalog.address_fields(kind, fields)
+        for sender, destination in self._iter_routes(kind, run):
+            addresses = {"sender": sender, "destination": destination}
+            address_changes = {path: addresses[end] for path, end in address_fields.items()}
+            message = pattern._replace(sender=sender, destination=destination)
+            for changes in self.versions_for(kind, fields, destination):
+                yield apply_field_changes(message, {**address_changes, **changes})
+
+    def _iter_routes(self, kind: str, run: Simulation) -> Iterator[tuple[int, int]]:
+        """Yield each Byzantine sender and honest destination for which a kind of message fits."""
+        for sender in self.byzantine_devices:
+            if self._model.plausible_lies:
+                sender_class = device_class_name(run, sender)
+            else:
+                sender_class = ANY_CLASS
             for destination in sorted(self._order):
-                if repertoire.has_route(kind, role, device_class_name(run, destination)):
-                    own = {path: (liar, destination)[end] for path, end in indices}
-                    sent = pattern._replace(sender=liar, destination=destination)
-                    for version in self.versions_for(kind, fields, destination):
-                        yield apply_field_changes(sent, {**own, **version})
+                if self._catalog.has_route(kind, sender_class, device_class_name(run, destination)):
+                    yield sender, destination
 
 
-def apply_field_changes(invention: ForgedMessage, version: FieldChanges) -> ForgedMessage:
-    """Return an invention with other words in some of its parts."""
-    return invention._replace(parts=tuple({**dict(invention.parts), **version}.items()))
+def apply_field_changes(message: ForgedMessage, changes: FieldChanges) -> ForgedMessage:
+    """Return a forged message with new values in some of its parts."""
+    parts = dict(message.parts)
+    parts.update(changes)
+    return message._replace(parts=tuple(parts.items()))

@@ -1,118 +1,142 @@
-"""Liars: a conspiracy at work, in a run with one clock or in a walk."""
+"""Carries out a `CollusionStrategy`: as faults in a timed run, or as steps of a step adversary."""
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.kernel.time_units import ROUND, ticks
-from emulators.scenarios.attack import AttackStep, Fault, ForgedMessage
+from emulators.scenarios.attack import AttackStep, Fault, ForgedMessage, MessageName
 from emulators.simulation.faults.attack_injector import AttackInjector
 from emulators.simulation.faults.message_forger import MessageForger
 from emulators.stress.byzantine.collusion import CollusionStrategy, apply_field_changes
+from emulators.stress.channels import fields_of, serial_of
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
-TIMED_COLLUSION_RATE, STEP_COLLUSION_RATE = 0.7, 0.8
-"""The share of runs that have a conspiracy, where devices may lie."""
+TIMED_COLLUSION_RATE = 0.7
+"""The share of timed runs in which devices collude, if the model has Byzantine devices."""
+STEP_COLLUSION_RATE = 0.8
+"""The same for the runs of the step adversary."""
 
 
 class TimedCollusionInjector:
-    """Turns the strategy of a conspiracy into faults; `timeout` is the usual one, in seconds."""
+    """Turns a collusion strategy into the faults of a timed run.
+
+    `timeout` is the program's usual timeout in seconds. Creating the injector already plans the
+    messages that the Byzantine devices send first.
+    """
 
     def __init__(
         self,
-        conspiracy: CollusionStrategy,
+        strategy: CollusionStrategy,
         run: Simulation,
         injector: AttackInjector,
         timeout: float,
     ) -> None:
-        self._conspiracy, self._run, self._injector = conspiracy, run, injector
-        self._timeout, self._delay = (
-            ticks(timeout),
-            ticks((conspiracy.reaction_delay_share or 0) * timeout),
-        )
-        self._gap = self._timeout // 4 * conspiracy.delays_between_sides  # between two stories
-        self._invent(conspiracy.first_inventions(run), 0)
+        self._strategy = strategy
+        self._run = run
+        self._injector = injector
+        self._timeout = ticks(timeout)
+        self._reaction_delay = ticks((strategy.reaction_delay_share or 0) * timeout)
+        self._gap_between_versions = self._timeout // 4 if strategy.delays_between_sides else 0
+        self._send_forgeries(strategy.opening_messages(run), delay=0)
 
     def on_send(self, event: RawEvent) -> None:
-        """Change or omit the message of a liar, or answer that of an honest device."""
-        conspiracy, name, envelope = self._conspiracy, self._injector.current_message, event[3]
+        """Replace a Byzantine device's message with its versions, or react to an honest one."""
+        _, _, _, envelope = event
+        name = self._injector.current_message
         if name is None or type(envelope) is ForgedEnvelope:
             return
-        if name.sender not in conspiracy.byzantine_devices:
-            delay = ROUND if self._delay and self._run.in_rounds else self._delay
-            self._invent(conspiracy.react_to(envelope, self._run), delay)
-            if conspiracy.delays_between_sides and conspiracy.are_on_opposite_sides(
-                name.sender, name.destination
-            ):
-                self._injector.plan(Fault("hold", None, self._timeout, name))
-            return
-        versions = conspiracy.versions_for(name.kind, envelope[5], name.destination)
+        if name.sender in self._strategy.byzantine_devices:
+            self._replace_with_versions(name, envelope)
+        else:
+            self._react_to_honest_message(name, envelope)
+
+    def _react_to_honest_message(self, name: MessageName, envelope: RawEnvelope) -> None:
+        """Send imitations of a message, and hold it back if it would connect the two sides."""
+        strategy = self._strategy
+        delay = self._reaction_delay
+        if delay and self._run.in_rounds:
+            delay = ROUND
+        self._send_forgeries(strategy.react_to(envelope, self._run), delay)
+        crosses_sides = strategy.are_on_opposite_sides(name.sender, name.destination)
+        if strategy.delays_between_sides and crosses_sides:
+            self._injector.plan(Fault("hold", lasts=self._timeout, message=name))
+
+    def _replace_with_versions(self, name: MessageName, envelope: RawEnvelope) -> None:
+        """Change a message into its destination's first version, and forge any second one.
+
+        The message is dropped if its destination is to get nothing.
+        """
+        versions = self._strategy.versions_for(name.kind, fields_of(envelope), name.destination)
         if not versions:
             self._injector.plan(Fault("lose", message=name))
             return
-        for path, word in versions[0].items():
-            self._injector.plan(Fault("change", message=name, path=path, value=word))
-        if versions[1:]:
+        first_version, *later_versions = versions
+        for path, value in first_version.items():
+            self._injector.plan(Fault("change", message=name, path=path, value=value))
+        if later_versions:
             pattern = MessageForger.of(self._run).forged_message_of(envelope)
-            self._invent(
-                (apply_field_changes(pattern, version) for version in versions[1:]), self._gap
-            )
+            forgeries = [apply_field_changes(pattern, changes) for changes in later_versions]
+            self._send_forgeries(forgeries, self._gap_between_versions)
 
-    def _invent(self, inventions: Iterable[ForgedMessage], delay: int) -> None:
+    def _send_forgeries(self, messages: Iterable[ForgedMessage], delay: int) -> None:
+        """Plan to send forged messages `delay` ticks after the next tick."""
         time = self._run.scheduler.now + 1 + delay
-        for invention in inventions:
-            self._injector.plan(Fault("invent", time, invention=invention))
+        for message in messages:
+            self._injector.plan(Fault("invent", at=time, invention=message))
 
 
 class StepCollusionInjector(Observer):
-    """Observer that puts the lies of a conspiracy into the steps of a walk."""
+    """An observer that works a collusion strategy into the steps of a step adversary."""
 
-    def __init__(self, conspiracy: CollusionStrategy) -> None:
-        self._conspiracy = conspiracy
-        self._of_liars: dict[int, RawEnvelope] = {}
-        self._heard: list[RawEnvelope] = []
+    def __init__(self, strategy: CollusionStrategy) -> None:
+        self._strategy = strategy
+        self._byzantine_messages: dict[int, RawEnvelope] = {}  # by serial number
+        self._new_honest_messages: deque[RawEnvelope] = deque()
 
     def on_send(self, event: RawEvent) -> None:
-        """Note a message that a device has really sent."""
-        envelope = event[3]
-        if event[2] not in self._conspiracy.byzantine_devices:
-            self._heard.append(envelope)
+        """Store a message that the code of a device has really sent."""
+        _, _, sender, envelope = event
+        if sender not in self._strategy.byzantine_devices:
+            self._new_honest_messages.append(envelope)
         elif type(envelope) is not ForgedEnvelope:
-            self._of_liars[envelope[1]] = envelope
+            self._byzantine_messages[serial_of(envelope)] = envelope
 
     def apply_to(self, steps: Iterable[AttackStep], run: Simulation) -> Iterator[AttackStep]:
-        """Return the steps with lies in place of what liars send, and with others out of turn."""
-        conspiracy, luck = self._conspiracy, self._conspiracy.rng
-        unsaid, haste = (
-            [*conspiracy.first_inventions(run)],
-            0.2 if conspiracy.reaction_delay_share else 0.9,
-        )
-        begun: set[int] = set()
+        """Yield the steps with Byzantine messages replaced, and with forged ones in between."""
+        strategy = self._strategy
+        forgeries = deque(strategy.opening_messages(run))
+        # Steps have no common clock, so a delayed reaction is one that waits for more steps.
+        delivery_rate = 0.2 if strategy.reaction_delay_share else 0.9
+        started_devices: set[int] = set()
         for step in steps:
-            begun.add(step.device)
-            yield from self._told(step, run)
-            while self._heard:
-                unsaid += conspiracy.react_to(self._heard.pop(0), run)
-            while unsaid and unsaid[0].destination in begun and luck.random() < haste:
-                yield AttackStep("receive", unsaid[0].destination, invention=unsaid.pop(0))
+            started_devices.add(step.device)
+            yield from self._replace_with_versions(step, run)
+            while self._new_honest_messages:
+                forgeries.extend(strategy.react_to(self._new_honest_messages.popleft(), run))
+            while (
+                forgeries
+                and forgeries[0].destination in started_devices
+                and strategy.rng.random() < delivery_rate
+            ):
+                forgery = forgeries.popleft()
+                yield AttackStep("receive", forgery.destination, invention=forgery)
 
-    def _told(self, step: AttackStep, run: Simulation) -> Iterator[AttackStep]:
-        envelope = self._of_liars.get(step.messages[0]) if len(step.messages) == 1 else None
-        if envelope is None:
+    def _replace_with_versions(self, step: AttackStep, run: Simulation) -> Iterator[AttackStep]:
+        """Yield a step as it is, or one step per version if it delivers a Byzantine message."""
+        if len(step.messages) != 1 or step.messages[0] not in self._byzantine_messages:
             yield step
             return
-        for version in self._conspiracy.versions_for(
-            envelope[4].__name__, envelope[5], step.device
-        ):
-            if version:
-                invention = apply_field_changes(
-                    MessageForger.of(run).forged_message_of(envelope), version
-                )
-                yield step._replace(messages=(), invention=invention)
+        envelope = self._byzantine_messages[step.messages[0]]
+        _, _, _, _, message_class, fields, _, _ = envelope
+        for changes in self._strategy.versions_for(message_class.__name__, fields, step.device):
+            if changes:
+                pattern = MessageForger.of(run).forged_message_of(envelope)
+                yield step._replace(messages=(), invention=apply_field_changes(pattern, changes))
             else:
                 yield step

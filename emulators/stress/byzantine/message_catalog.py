@@ -1,13 +1,13 @@
-"""Repertoire: the kinds of messages that honest devices send, as patterns for liars.
+"""Collects the kinds of messages that honest devices send, for Byzantine devices to imitate.
 
-Only values that can be guessed are taken from the survey, since a signature from another run would
-be a forgery.
+The catalog comes from the calibration run. It keeps only values that a device could guess, because
+a signature from another run would be a forgery that the model does not allow.
 """
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterable, Iterator
+from collections.abc import Hashable, Iterable
 from enum import Enum
 from statistics import median
 from typing import TYPE_CHECKING, Any
@@ -19,9 +19,9 @@ from emulators.simulation.faults.message_forger import forge_from_scratch
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
-
-_MOST_PATTERNS = 12
-_ENDS = ("sender", "destination")
+_MAX_PATTERNS = 12
+ANY_CLASS = ""
+"""Stands for a sender of any class in `MessageCatalog.has_route`."""
 
 
 def device_class_name(run: Simulation, device: int) -> str:
@@ -29,65 +29,96 @@ def device_class_name(run: Simulation, device: int) -> str:
     return type(run.device_at(device)).__name__
 
 
-def message_topic(kind: str, parts: Iterable[tuple[PartPath, Any]], but: PartPath = ()) -> Hashable:
-    """Return what sets a message apart from others of its class: its texts and enumerations."""
-    fields = (value for path, value in parts if len(path) == 1 and path != but)
-    return kind, *(str(value) for value in fields if isinstance(value, (str, Enum)))
+def message_topic(
+    kind: str, parts: Iterable[tuple[PartPath, Any]], ignored_path: PartPath = ()
+) -> Hashable:
+    """Return the class name `kind`, followed by the message's strings and enumeration values.
+
+    This tells the phases of a protocol apart even if they share one class with a tag field. Only
+    top-level fields count, except the one at `ignored_path`.
+    """
+    tags = [
+        str(value)
+        for path, value in parts
+        if len(path) == 1 and path != ignored_path and isinstance(value, (str, Enum))
+    ]
+    return (kind, *tags)
 
 
 class MessageCatalog:
-    """What the devices of a calm run have sent.
-
-    `patterns` are the first messages of each kind, as far as a liar can guess their content.
-    """
+    """What the devices have sent in a run without faults. A `kind` is a message class's name."""
 
     def __init__(self) -> None:
         self.patterns: dict[Hashable, ForgedMessage] = {}
-        self._routes: set[tuple[str, str, str]] = set()
-        self._senders: dict[Hashable, set[int]] = defaultdict(set)
-        self._sent: Counter[int] = Counter()
-        self._indices: dict[tuple[str, PartPath, str], set[int] | None] = {}
+        """The first message of each topic whose content a Byzantine device could guess."""
+        self._routes: set[tuple[str, str, str]] = set()  # kind, and the classes of both ends
+        self._senders_by_topic: dict[Hashable, set[int]] = defaultdict(set)
+        self._send_counts: Counter[int] = Counter()
+        # By kind, field and end: the device indices that the field has held while it was equal to
+        # that end of its message, or None once it has differed.
+        self._address_values: dict[tuple[str, PartPath, str], set[int] | None] = {}
 
     def learn(self, envelope: RawEnvelope, run: Simulation) -> None:
-        """Add a message of a run."""
-        sender_role, destination_role = (device_class_name(run, device) for device in envelope[2:4])
-        kind, sender = envelope[4].__name__, envelope[2]
-        fields = [((name,), value) for name, value in envelope[5].items()]
-        topic = message_topic(kind, fields)
-        self._routes |= {(kind, sender_role, destination_role), (kind, "", destination_role)}
-        self._senders[topic].add(sender)
-        self._sent[sender] += 1
-        is_new = topic not in self.patterns and len(self.patterns) < _MOST_PATTERNS
-        if is_new and (pattern := forge_from_scratch(envelope)):
-            self.patterns[topic] = pattern
-        for path, value in fields:
-            for end, index in zip(_ENDS, envelope[2:4], strict=True):
-                if (seen := self._indices.setdefault((kind, path, end), set())) is not None:
-                    seen.add(index)
-                    if type(value) is not int or value != index:
-                        self._indices[kind, path, end] = None
+        """Add a message that is being sent in `run`."""
+        _, _, sender, destination, message_class, fields, _, _ = envelope
+        kind = message_class.__name__
+        destination_class = device_class_name(run, destination)
+        self._routes.add((kind, device_class_name(run, sender), destination_class))
+        self._routes.add((kind, ANY_CLASS, destination_class))
 
-    def has_route(self, kind: str, sender_role: str, destination_role: str) -> bool:
-        """Return whether a kind of message goes to a role; from another one, unless it is empty.
+        parts = [((name,), value) for name, value in fields.items()]
+        topic = message_topic(kind, parts)
+        self._senders_by_topic[topic].add(sender)
+        self._send_counts[sender] += 1
+        if topic not in self.patterns and len(self.patterns) < _MAX_PATTERNS:
+            pattern = forge_from_scratch(envelope)
+            if pattern is not None:
+                self.patterns[topic] = pattern
+        for path, value in parts:
+            self._track_address((kind, path, "sender"), value, sender)
+            self._track_address((kind, path, "destination"), value, destination)
 
-        One that the calm run has not had may go anywhere.
+    def _track_address(self, key: tuple[str, PartPath, str], value: object, address: int) -> None:
+        """Record whether a field's `value` again equals the `address` of one end of its message."""
+        addresses = self._address_values.setdefault(key, set())
+        if addresses is None:
+            return
+        if type(value) is int and value == address:
+            addresses.add(address)
+        else:
+            self._address_values[key] = None
+
+    def has_route(self, kind: str, sender_class: str, destination_class: str) -> bool:
+        """Return whether a kind of message is sent from one class of devices to another.
+
+        `sender_class` may be `ANY_CLASS`. A kind that was never observed may go anywhere.
         """
-        is_known = any(known[0] == kind for known in self._routes)
-        return not is_known or (kind, sender_role, destination_role) in self._routes
+        if (kind, sender_class, destination_class) in self._routes:
+            return True
+        return all(known_kind != kind for known_kind, _, _ in self._routes)
 
-    def address_fields(self, kind: str, fields: dict[str, Any]) -> Iterator[tuple[PartPath, int]]:
-        """Return the fields that always hold the sender (0), or the destination (1)."""
-        for path in (path for path, _ in iter_message_parts(fields) if len(path) == 1):
-            for place, end in enumerate(_ENDS):
-                if len(self._indices.get((kind, path, end)) or ()) > 1:
-                    yield path, place
+    def address_fields(self, kind: str, fields: dict[str, Any]) -> dict[PartPath, str]:
+        """Return the fields that always hold an address, each with "sender" or "destination"."""
+        ends = {}
+        for path, _ in iter_message_parts(fields):
+            for end in ("sender", "destination"):
+                addresses = self._address_values.get((kind, path, end))
+                # A single value could be a constant that happens to equal an address.
+                if addresses is not None and len(addresses) > 1:
+                    ends[path] = end
+        return ends
 
     def likely_leaders(self, victims: tuple[int, ...]) -> list[int]:
-        """Return the victims that send more than most others, or what few others send."""
-        usual = median([self._sent[victim] for victim in victims] or [0])
-        rare = [senders for senders in self._senders.values() if 2 * len(senders) < len(victims)]
+        """Return the victims that send more than the median, or a topic that few devices send."""
+        if not victims:
+            return []
+        median_count = median(self._send_counts[victim] for victim in victims)
+        special_senders: set[int] = set()
+        for senders in self._senders_by_topic.values():
+            if 2 * len(senders) < len(victims):
+                special_senders |= senders
         return [
             victim
             for victim in victims
-            if self._sent[victim] > usual or any(victim in senders for senders in rare)
+            if self._send_counts[victim] > median_count or victim in special_senders
         ]

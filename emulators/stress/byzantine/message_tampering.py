@@ -1,8 +1,13 @@
-"""Lies: how the liars of one run change, omit and repeat their messages."""
+"""Decides how Byzantine devices without a common strategy change, drop and repeat their messages.
+
+The adversary does not know what a field means. It replaces a value with another one that it has
+seen in the same field, so that the receiver is likely to accept the message.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterator
+from itertools import islice
 from random import Random
 from typing import Any, NamedTuple
 
@@ -12,109 +17,162 @@ from emulators.scenarios.actions import Scalar
 from emulators.scenarios.attack import Fault, MessageName, PartPath
 from emulators.scenarios.message_parts import SCALAR_TYPES, iter_message_parts
 
-_MOST_WORDS, _MOST_PARTS = 12, 200
+_MAX_VALUES_PER_FIELD = 12
+_MAX_PARTS_PER_MESSAGE = 200
 FieldKey = tuple[Hashable, ...]
-"""The class of a message and the way to a part of it, with all items of a list as one."""
+"""The name of a message class, followed by the path to a part, with None for every list index."""
 
 
 def iter_keyed_parts(kind: str, fields: dict[str, Any]) -> Iterator[tuple[FieldKey, PartPath, Any]]:
-    """Return the parts of a message, each with its place and the way to it."""
-    for _, (path, value) in zip(range(_MOST_PARTS), iter_message_parts(fields), strict=False):
-        names = (key if isinstance(key, str) else None for key in path)
+    """Yield the key, the path and the value of each part of a message of the class `kind`."""
+    for path, value in islice(iter_message_parts(fields), _MAX_PARTS_PER_MESSAGE):
+        names = (step if isinstance(step, str) else None for step in path)
         yield (kind, *names), path, value
 
 
 class ObservedValues(dict[FieldKey, list[Scalar]]):
-    """The words that devices have been seen to put into each place of their messages."""
+    """The values that devices have been seen to put into each part of their messages."""
 
     def learn(self, envelope: RawEnvelope) -> None:
-        """Add the words of a message."""
-        for place, _, value in iter_keyed_parts(envelope[4].__name__, envelope[5]):
+        """Add the scalar values of a message, up to a limit for each field."""
+        _, _, _, _, message_class, fields, _, _ = envelope
+        for key, _, value in iter_keyed_parts(message_class.__name__, fields):
             if type(value) in SCALAR_TYPES:
-                known = self.get(place, [])
-                if len(known) < _MOST_WORDS and value not in known:
-                    self[place] = [*known, value]
+                known = self.get(key, [])
+                if len(known) < _MAX_VALUES_PER_FIELD and value not in known:
+                    # A new list, because each run's copy shares its lists with the calibration.
+                    self[key] = [*known, value]
 
-    def candidates_for(self, place: FieldKey, value: Any, plausible: bool) -> list[Scalar]:
-        """Return what a liar may put into a place, the true value perhaps among it."""
+    def candidates_for(self, key: FieldKey, value: Any, plausible: bool) -> list[Scalar]:
+        """Return what a Byzantine device may send in place of `value`, possibly including that.
+
+        If only one value has been seen in the field, another one is made up, unless the lie must be
+        `plausible`.
+        """
         if type(value) is bool:
             return [False, True]
         if type(value) not in SCALAR_TYPES:
             return []
-        known = self.get(place, [value])
+        known = self.get(key, [value])
         if plausible or len(known) > 1 or value is None:
             return known
-        return [value, f"{value}?" if type(value) is str else value - 1 if value > 0 else value + 1]
+        if type(value) is str:
+            return [value, f"{value}?"]
+        return [value, value - 1 if value > 0 else value + 1]
 
 
-class _Lie(NamedTuple):
-    """What happens to some messages. The `salt` says which part gets which word.
+class _Tampering(NamedTuple):
+    """What a Byzantine device does to a group of its messages."""
 
-    `copies` follow at once; one that `is_echoed` is sent again in the next round, out of turn.
-    """
-
-    is_omitted: bool
+    is_dropped: bool
     salt: int | None
+    """A random number that selects the part to change and its new value. None changes nothing."""
     copies: int
+    """How many duplicates follow at once."""
     is_echoed: bool
+    """Whether the message is sent again one round later, out of turn."""
 
 
 class MessageTamperer:
-    """The lies of one run. A liar sticks to its story: to a device, in a round, or not at all.
+    """Decides what the Byzantine devices of one run do to each of their messages.
 
-    `plausible` lies use only words that an honest device has put into the same place.
+    Depending on the run, they treat all messages to one destination alike, or those of one class,
+    or those sent at one time, or they decide anew for each message.
+
+    `luck` is the random number generator, `words` has the values from calibration, and `devices` is
+    the number of devices. `plausible` lies use only values that an honest device has sent in the
+    same field.
     """
 
     def __init__(self, luck: Random, words: ObservedValues, devices: int, plausible: bool) -> None:
-        self._luck, self._devices, self._plausible = luck, devices, plausible
+        self._rng = luck
+        self._device_count = devices
+        self._is_plausible = plausible
         self.observed_values = ObservedValues(words)
-        self._story = luck.choice(("device", "device", "kind", "moment", "message"))
-        self._omits, self._changes = luck.choice((0, 0, 0.2, 0.6)), luck.choice((0.5, 1, 1, 1))
-        self._repeats = luck.choice((0, 0, 0.5, 1))
-        self._echoes = luck.choice((0, 0, 0.5, 1))
-        self._lies: dict[Hashable, _Lie] = {}
-        self._targets: dict[str, float] = {}
+        self._consistent_per = luck.choice(("device", "device", "kind", "time", "message"))
+        self._drop_rate = luck.choice((0, 0, 0.2, 0.6))
+        self._change_rate = luck.choice((0.5, 1, 1, 1))
+        self._duplicate_rate = luck.choice((0, 0, 0.5, 1))
+        self._echo_rate = luck.choice((0, 0, 0.5, 1))
+        self._tamperings: dict[Hashable, _Tampering] = {}
+        self._target_positions: dict[str, float] = {}
 
     def faults(self, name: MessageName, envelope: RawEnvelope) -> Iterator[Fault]:
-        """Return what a liar does to a message."""
-        told = {"kind": name.kind, "moment": envelope[7], "message": envelope[1]}.get(self._story)
-        lie = self._lies.get((name.destination, told)) or self._invent()
-        self._lies[name.destination, told] = lie
-        if lie.is_omitted:
+        """Yield the faults that a Byzantine device applies to a message that it is sending."""
+        _, serial, _, _, _, fields, _, sent_at = envelope
+        groups = {"device": None, "kind": name.kind, "time": sent_at, "message": serial}
+        key = (name.destination, groups[self._consistent_per])
+        if key not in self._tamperings:
+            self._tamperings[key] = self._draw_tampering()
+        tampering = self._tamperings[key]
+
+        if tampering.is_dropped:
             yield Fault("lose", message=name)
             return
-        if lie.salt is not None:
-            yield from self._changed(name, envelope, lie.salt)
-        yield from [Fault("repeat", message=name)] * lie.copies
-        if lie.is_echoed:
-            yield Fault("repeat", envelope[7] + ROUND, message=name)
+        if tampering.salt is not None:
+            yield from self._change_message(name, fields, tampering.salt)
+        for _ in range(tampering.copies):
+            yield Fault("repeat", message=name)
+        if tampering.is_echoed:
+            yield Fault("repeat", at=sent_at + ROUND, message=name)
 
-    def _invent(self) -> _Lie:
-        luck = self._luck
-        salt = luck.getrandbits(30) if luck.random() < self._changes else None
-        copies = luck.choice((1, 2, self._devices)) if luck.random() < self._repeats else 0
-        return _Lie(luck.random() < self._omits, salt, copies, luck.random() < self._echoes)
+    def _draw_tampering(self) -> _Tampering:
+        """Draw what happens to a new group of messages."""
+        rng = self._rng
+        salt = None
+        if rng.random() < self._change_rate:
+            salt = rng.getrandbits(30)
+        copies = 0
+        if rng.random() < self._duplicate_rate:
+            copies = rng.choice((1, 2, self._device_count))
+        is_dropped = rng.random() < self._drop_rate
+        is_echoed = rng.random() < self._echo_rate
+        return _Tampering(is_dropped, salt, copies, is_echoed)
 
-    def _changed(self, name: MessageName, envelope: RawEnvelope, salt: int) -> Iterator[Fault]:
-        """Change one place in each class of messages, the same throughout a run."""
-        parts: dict[FieldKey, list[tuple[PartPath, Any]]] = {}
-        for place, path, value in iter_keyed_parts(name.kind, envelope[5]):
-            is_list = isinstance(value, (list, tuple)) and value and not self._plausible
-            if (
-                is_list
-                or len(self.observed_values.candidates_for(place, value, self._plausible)) > 1
-            ):
-                parts.setdefault(place, []).append((path, value))
-        if not parts:
+    def _change_message(
+        self, name: MessageName, fields: dict[str, Any], salt: int
+    ) -> Iterator[Fault]:
+        """Yield faults that change one field of a message, or shorten it if it is a list.
+
+        A field inside a list occurs once for each item. `salt` decides whether all occurrences
+        change or only one, and which value they get.
+        """
+        changeable = self._changeable_parts(name.kind, fields)
+        if not changeable:
             return
-        if name.kind not in self._targets:
-            self._targets[name.kind] = self._luck.random()
-        place = [*parts][int(self._targets[name.kind] * len(parts))]
-        chosen = parts[place]
-        for path, value in chosen if salt % 3 == 0 else [chosen[salt // 3 % len(chosen)]]:
+        key = self._target_field(name.kind, list(changeable))
+        occurrences = changeable[key]
+        if salt % 3 != 0:
+            occurrences = [occurrences[salt // 3 % len(occurrences)]]
+        for path, value in occurrences:
             if isinstance(value, (list, tuple)):
                 yield Fault("shorten", message=name, path=path)
-            elif words := self.observed_values.candidates_for(place, value, self._plausible):
-                word = words[salt // 64 % len(words)]
-                if word != value:
-                    yield Fault("change", message=name, path=path, value=word)
+                continue
+            candidates = self.observed_values.candidates_for(key, value, self._is_plausible)
+            new_value = candidates[salt // 64 % len(candidates)]
+            if new_value != value:
+                yield Fault("change", message=name, path=path, value=new_value)
+
+    def _changeable_parts(
+        self, kind: str, fields: dict[str, Any]
+    ) -> dict[FieldKey, list[tuple[PartPath, Any]]]:
+        """Return the path and value of each part that can be shortened or replaced, by field."""
+        parts: dict[FieldKey, list[tuple[PartPath, Any]]] = {}
+        for key, path, value in iter_keyed_parts(kind, fields):
+            if isinstance(value, (list, tuple)):
+                is_changeable = bool(value) and not self._is_plausible
+            else:
+                candidates = self.observed_values.candidates_for(key, value, self._is_plausible)
+                is_changeable = len(candidates) > 1
+            if is_changeable:
+                parts.setdefault(key, []).append((path, value))
+        return parts
+
+    def _target_field(self, kind: str, keys: list[FieldKey]) -> FieldKey:
+        """Choose the field to change in a class of messages, the same one throughout a run.
+
+        The choice is stored as a relative position, because the changeable fields can vary.
+        """
+        if kind not in self._target_positions:
+            self._target_positions[kind] = self._rng.random()
+        return keys[int(self._target_positions[kind] * len(keys))]

@@ -1,0 +1,87 @@
+"""Lists what the shrinker may remove from a run with a shared clock, and removes it.
+
+Such a run keeps its timing and its messages. Its *causes* are what was done to it from outside: the
+faults of its network and of its attack, the actions of a user, and the cues of a suite.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import Any, NamedTuple
+
+from emulators.runs.config import RunConfig
+from emulators.scenarios.attack import Attack, MessageName
+from emulators.scenarios.network import Network
+
+_NETWORK_TABLES = ("crashes", "partitions", "pauses")
+"""The attributes of a `Network` that list scheduled faults."""
+
+
+class Cause(NamedTuple):
+    """Something that may be removed from a run with a shared clock."""
+
+    device: int
+    """Not a real device. `minimize` first removes the items of each "device" in bulk, so this
+    numbers the groups of similar causes."""
+    source: str
+    """Where it comes from: one of `_NETWORK_TABLES`, "faults", "draws", "actions" or "cues"."""
+    item: Any
+    """The entry there. For "faults" it is an index, and for "draws" the name of a message."""
+
+
+PLACEHOLDER_CAUSE = Cause(device=-1, source="", item=None)
+"""Begins each list of causes, because `minimize` never removes the first item."""
+
+
+def list_causes(config: RunConfig, faulty_messages: Iterable[MessageName]) -> list[Cause]:
+    """Return everything that may be removed from a run with a shared clock, after a placeholder.
+
+    A faulty message for which the attack has no fault owes its fate to the network's random draws.
+    """
+    attack = config.attack or Attack()
+    network = config.network or Network()
+    attacked_messages = {fault.message for fault in attack.faults}
+    causes = [PLACEHOLDER_CAUSE]
+    for table in _NETWORK_TABLES:
+        causes += [Cause(0, table, entry) for entry in getattr(network, table)]
+    causes += [
+        Cause(1, "faults", index)
+        for index, fault in enumerate(attack.faults)
+        if fault.kind != "restart"
+    ]
+    causes += [Cause(2, "draws", name) for name in faulty_messages if name not in attacked_messages]
+    causes += [Cause(3, "actions", action) for action in config.actions]
+    causes += [Cause(4, "cues", cue) for cue in attack.cues]
+    return causes
+
+
+def items_from(causes: list[Cause], source: str) -> tuple[Any, ...]:
+    """Return the items of those causes that come from one source."""
+    return tuple(cause.item for cause in causes if cause.source == source)
+
+
+def drop_all_causes(causes: list[Cause]) -> Iterator[list[Cause]]:
+    """Propose the run without any of its causes, in case it fails by itself."""
+    yield [PLACEHOLDER_CAUSE]
+
+
+def keep_only_causes(config: RunConfig, causes: list[Cause]) -> RunConfig:
+    """Return the configuration with only these of its causes. Restarts always stay."""
+    network = config.network
+    if network is not None:
+        tables: dict[str, Any] = {table: items_from(causes, table) for table in _NETWORK_TABLES}
+        network = replace(network, **tables)
+
+    attack = config.attack or Attack()
+    kept_indices = set(items_from(causes, "faults"))
+    faults = tuple(
+        fault
+        for index, fault in enumerate(attack.faults)
+        if index in kept_indices or fault.kind == "restart"
+    )
+    # The variant may fail later than the original, so it is not cut off at the same time.
+    end = attack.end if attack.stays_open else None
+    attack = attack._replace(faults=faults, cues=items_from(causes, "cues"), end=end)
+    actions = items_from(causes, "actions")
+    return replace(config, network=network, attack=attack, actions=actions, decisions=())
