@@ -1,4 +1,8 @@
-"""The variables of a device as text, one line for each value."""
+"""Formats the variables of a device for display, each on one line.
+
+The text is like `repr`, but it is the same in every run, and it shows the attributes of the
+program's objects that have no `__repr__` of their own.
+"""
 
 from __future__ import annotations
 
@@ -15,18 +19,19 @@ from emulators.inspection.attributes import variables_of
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 
-_DEEPEST = 3
-_PLAIN = frozenset({int, float, str, bytes, bool, type(None)})
+_MAX_DEPTH = 3
+_SCALAR_TYPES = frozenset({int, float, str, bytes, bool, type(None)})
 _BRACKETS: dict[type, tuple[str, str]] = {list: ("[", "]"), tuple: ("(", ")"), set: ("{", "}")}
-_HIDDEN = ("_medium", "_id", "_number_of_devices", "_finished")
+_FRAMEWORK_ATTRIBUTES = ("_medium", "_id", "_number_of_devices", "_finished")
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
-"""Where an object lies in memory: it says nothing, and is another one each time."""
+"""The memory address in a `repr`, which means nothing to the user and differs from run to run."""
+_SEPARATOR = ", "
 
 
 def device_fields(device: object) -> dict[str, Any]:
     """Return the attributes of a device by name, without those of the framework."""
-    found = variables_of(device)
-    return {name: value for name, value in found.items() if name not in _HIDDEN}
+    variables = variables_of(device)
+    return {name: value for name, value in variables.items() if name not in _FRAMEWORK_ATTRIBUTES}
 
 
 def format_attributes(device: object) -> dict[str, str]:
@@ -35,80 +40,97 @@ def format_attributes(device: object) -> dict[str, str]:
 
 
 def format_value(value: Any, most: int = sys.maxsize) -> str:
-    """Return a value as one line of text, or the exception that its ``__repr__`` raised.
+    """Return a value as one line of text, or describe the exception that its ``__repr__`` raised.
 
-    Of a collection no more items are looked at than `most` characters need.
+    `most` is the number of characters that the caller will show. Items of a collection beyond that
+    are skipped to save time, but the result may still be longer.
     """
     try:
-        return _ADDRESS.sub("", " ".join(_text(value, (), most).split("\n")))
+        text = _format_nested(value, (), most)
+        return _ADDRESS.sub("", text.replace("\n", " "))
     except Exception as error:
         return f"<its __repr__ raises {describe(error)}>"
 
 
-def _text(value: Any, above: tuple[object, ...], most: int) -> str:
-    """Return a value as text; `above` are the objects that contain it."""
-    kind: Any = type(value)
+def _format_nested(value: Any, parents: tuple[object, ...], max_length: int) -> str:
+    """Format a value that lies inside `parents`, which are listed from the outermost inward."""
+    cls: Any = type(value)
     if isinstance(value, Enum):
-        return f"{kind.__name__}.{value.name}"
-    if kind.__repr__ is not object.__repr__:
-        return _collection(value, above, most)
+        return f"{cls.__name__}.{value.name}"
+    if cls.__repr__ is not object.__repr__:
+        return _format_collection(value, parents, max_length)
     if isinstance(value, MessageStub):
         return safe_str(value)
-    return _fields(value, above, most)
+    return _format_object(value, parents, max_length)
 
 
-def _collection(value: Any, above: tuple[object, ...], most: int) -> str:
-    """Return a collection as text with its items; other values by their ``repr``."""
-    kind = type(value)
-    if (kind in _BRACKETS or kind is dict) and len(value) > most // 2:  # each has a comma, too
-        value = kind(islice(value.items() if kind is dict else value, most // 2))
-    if len(above) == _DEEPEST or _is_part(value, above):
+def _format_collection(value: Any, parents: tuple[object, ...], max_length: int) -> str:
+    """Format a dictionary, list, tuple or set item by item, and any other value with `repr`."""
+    cls = type(value)
+    if cls is not dict and cls not in _BRACKETS:
         return repr(value)
-    below = (*above, value)
-    if kind is dict and not _is_plain(value.values()):
-        items = (f"{key!r}: {_text(one, below, most)}" for key, one in value.items())
-        return f"{{{_joined(items, most)}}}"
-    if kind not in _BRACKETS or _is_plain(value):
+    max_items = max_length // len(_SEPARATOR)  # Each item takes at least a separator.
+    if len(value) > max_items:
+        value = cls(islice(value.items() if cls is dict else value, max_items))
+    contents = value.values() if cls is dict else value
+    if _is_too_deep_or_cyclic(value, parents) or _are_all_scalars(contents):
         return repr(value)
-    first, last = _BRACKETS[kind]
-    comma = "," if kind is tuple and len(value) == 1 else ""
-    return f"{first}{_joined((_text(one, below, most) for one in value), most)}{comma}{last}"
+    item_parents = (*parents, value)
+    if cls is dict:
+        entries = (
+            f"{key!r}: {_format_nested(item, item_parents, max_length)}"
+            for key, item in value.items()
+        )
+        return "{" + _join_until_full(entries, max_length) + "}"
+    items = (_format_nested(item, item_parents, max_length) for item in value)
+    text = _join_until_full(items, max_length)
+    if cls is tuple and len(value) == 1:
+        text += ","
+    opening, closing = _BRACKETS[cls]
+    return opening + text + closing
 
 
-def _joined(items: Iterator[str], most: int) -> str:
-    """Return items as one text; the rest of them is left out when `most` characters are there."""
-    found, length = [], 0
+def _join_until_full(items: Iterator[str], max_length: int) -> str:
+    """Join items with commas, and stop after the one that takes the text beyond `max_length`."""
+    included = []
+    length = 0
     for item in items:
-        found.append(item)
-        length += len(item) + 2
-        if length > most:
+        included.append(item)
+        length += len(item) + len(_SEPARATOR)
+        if length > max_length:
             break
-    return ", ".join(found)
+    return _SEPARATOR.join(included)
 
 
-def _is_plain(values: Iterable[Any]) -> bool:
-    return all(type(one) in _PLAIN for one in values)
+def _are_all_scalars(values: Iterable[Any]) -> bool:
+    return all(type(value) in _SCALAR_TYPES for value in values)
 
 
-def _is_part(value: object, above: tuple[object, ...]) -> bool:
-    return any(one is value for one in above)
+def _is_too_deep_or_cyclic(value: object, parents: tuple[object, ...]) -> bool:
+    """Return whether a value inside `parents` is at the depth limit, or contains itself."""
+    return len(parents) == _MAX_DEPTH or any(parent is value for parent in parents)
 
 
-def _fields(value: Any, above: tuple[object, ...], most: int) -> str:
-    """Return an object of the exercise as text: its class and its attributes.
+def _format_object(value: Any, parents: tuple[object, ...], max_length: int) -> str:
+    """Format an object of the program as `Class(name=value, ...)`, with the scalars first.
 
-    What is not of the file, lies too deep, or is a part of itself is shown by its class.
+    Only `<Class>` is shown for a device, for an object of the framework or a lecture, and for one
+    that has no attributes, is nested too deeply or contains itself.
     """
-    kind = type(value)
-    given = kind.__module__.startswith(("emulators.", "lectures.")) or isinstance(value, Device)
-    fields = variables_of(value)
-    if given or not fields or len(above) == _DEEPEST or _is_part(value, above):
-        return f"<{kind.__name__}>"
-    own = {
-        name: one
-        for name, one in fields.items()
-        if name not in _HIDDEN and not isinstance(one, (Device, Medium))
+    cls = type(value)
+    is_provided = cls.__module__.startswith(("emulators.", "lectures."))
+    is_opaque = is_provided or isinstance(value, Device)
+    attributes = variables_of(value)
+    if is_opaque or not attributes or _is_too_deep_or_cyclic(value, parents):
+        return f"<{cls.__name__}>"
+    shown = {
+        name: item
+        for name, item in attributes.items()
+        if name not in _FRAMEWORK_ATTRIBUTES and not isinstance(item, (Device, Medium))
     }
-    order = sorted(own, key=lambda name: type(own[name]) not in _PLAIN)
-    parts = (f"{name}={_text(own[name], (*above, value), most)}" for name in order)
-    return f"{kind.__name__}({', '.join(parts)})"
+    scalars_first = sorted(shown, key=lambda name: type(shown[name]) not in _SCALAR_TYPES)
+    item_parents = (*parents, value)
+    arguments = ", ".join(
+        f"{name}={_format_nested(shown[name], item_parents, max_length)}" for name in scalars_first
+    )
+    return f"{cls.__name__}({arguments})"

@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from types import MethodType
 from typing import TYPE_CHECKING, Any
 
+from emulators.events.envelopes import as_envelope
 from emulators.events.model import CALL, AnyEvent, RawEvent
 from emulators.inspection.attributes import variables_of
 from emulators.kernel.time_units import Limits
@@ -18,8 +19,8 @@ from emulators.properties.subjects import Subject, Subjects
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
-_MOST_LIES = 8
-"""So many messages of liars are shown with a violation."""
+_MAX_BYZANTINE_SENDS_SHOWN = 8
+"""The number of messages from Byzantine devices that a violation shows at most."""
 
 
 class Consensus(Property):
@@ -47,7 +48,7 @@ class Consensus(Property):
         self, decided: Callable[[Any], Any] | None = None, faulty: Collection[int] = ()
     ) -> None:
         super().__init__()
-        self._decided = decided
+        self._read_decision = decided
         self.faulty = set(faulty)
         """The indices of the devices that are not checked, because they are Byzantine or have
         crashed.
@@ -56,54 +57,68 @@ class Consensus(Property):
         """The value that each device has proposed, by index."""
         self.decisions: dict[int, list[Hashable]] = {}
         """The values that each correct device has decided, by index."""
-        self._events: dict[tuple[int, Hashable], RawEvent] = {}
-        self._reasons: dict[int, str] = {}
-        self._lies: list[RawEvent] = []
-        self._ends: dict[int, RawEvent] = {}
-        self._slip = ""
-        self._asked: set[int] = set()
-        self._replaced: set[Hashable] = set()
+        self._decision_events: dict[tuple[int, Hashable], RawEvent] = {}
+        self._exemption_reasons: dict[int, str] = {}
+        self._byzantine_sends: list[RawEvent] = []
+        self._end_events: dict[int, RawEvent] = {}
+        self._non_value_hint = ""
+        self._may_propose_again: set[int] = set()
+        self._earlier_proposals: set[Hashable] = set()
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind matter; messages and ends are only kept to be shown."""
-        only_shown = kind == "end" or (kind == "send" and type(self).on_send is Consensus.on_send)
-        return not only_shown and super().hears(kind)
+        """Return whether events of this kind can change the verdict.
+
+        Sends and ends are stored only for the report, unless a subclass has its own `on_send`.
+        """
+        if kind == "end":
+            return False
+        if kind == "send" and type(self).on_send is Consensus.on_send:
+            return False
+        return super().hears(kind)
 
     def ignores(self, kind: str) -> bool:
-        """Return whether events of a kind are of no use: messages, where nobody lies."""
+        """Return whether events of this kind are useless, as sends are if no device is faulty."""
         return kind == "send" and not self.hears(kind) and not self.faulty
 
     def on_send(self, event: AnyEvent) -> None:
-        """Keep what a liar sends."""
-        if event[2] in self.faulty and event[2] not in self._reasons:
-            self._lies.append(event)
+        """Store the messages of Byzantine devices, to show them with a violation."""
+        _, _, sender, _ = event
+        # A faulty device is Byzantine unless `leave_out` has recorded another reason.
+        if sender in self.faulty and sender not in self._exemption_reasons:
+            self._byzantine_sends.append(event)
 
     def on_end(self, event: AnyEvent) -> None:
-        """Keep the end of a device, so that what is shown with lies leads up to its decision."""
-        self._ends[event[2]] = event
-        if self._lies and self.violation:
-            self._judge()
+        """Store the end of a device, which a report shows after the Byzantine messages to it."""
+        _, _, device, _ = event
+        self._end_events[device] = event
+        if self._byzantine_sends and self.violation:
+            self._recheck()  # Builds the report again, so that it can include this event.
 
     def on_crash(self, event: AnyEvent) -> None:
         """Leave a crashed device out of the check."""
-        self.leave_out(event[2], "crashed")
+        _, _, device, _ = event
+        self.leave_out(device, "crashed")
 
     def leave_out(self, device: int, reason: str) -> None:
         """Treat a device as faulty from now on. The report gives the reason."""
         if device not in self.faulty:
-            self._reasons[device] = reason
+            self._exemption_reasons[device] = reason
             self.faulty.add(device)
         self.decisions.pop(device, None)
-        self._judge()
+        self._recheck()
 
     def exempt(self) -> Mapping[int, str]:
         """Return the faulty devices, each with the reason."""
-        return {device: self._reasons.get(device, "byzantine") for device in sorted(self.faulty)}
+        return {
+            device: self._exemption_reasons.get(device, "byzantine")
+            for device in sorted(self.faulty)
+        }
 
     def not_judged(self) -> str:
-        """Return that no device is correct or that none has decided, where that is so."""
-        is_nobody_left = self.number_of_devices and not self.correct
-        return "no correct device is left" if is_nobody_left else super().not_judged()
+        """Return why there is nothing to check, or an empty string if there is something."""
+        if self.number_of_devices and not self.correct:
+            return "no correct device is left"
+        return super().not_judged()
 
     def looked_at(self) -> str:
         """Return how many devices have decided."""
@@ -116,56 +131,80 @@ class Consensus(Property):
         return set(range(self.number_of_devices)) - self.faulty
 
     def on_request(self, event: AnyEvent) -> None:
-        """Let a device propose anew: a person may have given it another value."""
-        self._asked.add(event[2])
+        """Allow a device to propose again, because the user may have given it another value."""
+        _, _, device, _ = event
+        self._may_propose_again.add(device)
 
     def note_proposal(self, device: int, value: Hashable) -> bool:
-        """Note the first value that a device reads, or the first after a request; return if so."""
+        """Record a value that a device has read as its proposal, and return whether it counts.
+
+        Only the first value counts, and the first one after each request of the user.
+        """
         if device in self.proposals:
-            if device not in self._asked:
+            if device not in self._may_propose_again:
                 return False
-            self._replaced.add(self.proposals[device])
-        self._asked.discard(device)
+            self._earlier_proposals.add(self.proposals[device])
+        self._may_propose_again.discard(device)
         self.proposals[device] = value
         return True
 
     def on_call(self, event: AnyEvent) -> None:
         """Note that a device proposes or decides a value."""
-        _, _, device, (name, value) = event
-        if name == "initial_value" and self.note_proposal(device, frozen(value)):
-            self._judge()
-        elif name == "consensus_reached":
-            self._slip = self._slip or _slip(value)
+        _, _, device, (method_name, value) = event
+        if method_name == "initial_value":
+            if self.note_proposal(device, frozen(value)):
+                self._recheck()
+        elif method_name == "consensus_reached":
+            if not self._non_value_hint:
+                self._non_value_hint = _hint_if_not_a_value(value)
             self.note_decision(device, frozen(value), event)
 
     def note_decision(self, device: int, value: Hashable, *event: RawEvent) -> None:
-        """Note that a device decides on a value, in an event if there is one."""
-        known = self.decisions.get(device, [])
-        if device in self.faulty or value in known:
-            return
-        self.decisions[device] = [*known, value]
-        for one in event:
-            self._events[device, value] = one
-        self._judge()
+        """Record that a device decides a value, and check all decisions again.
 
-    def _judge(self) -> None:
+        Pass the event of the decision if there is one, so that a report can show it.
+        """
+        earlier_values = self.decisions.get(device, [])
+        if device in self.faulty or value in earlier_values:
+            return
+        self.decisions[device] = [*earlier_values, value]
+        if event:
+            self._decision_events[device, value] = event[-1]
+        self._recheck()
+
+    def _recheck(self) -> None:
+        """Discard the verdict so far, and check all decisions of correct devices from scratch."""
         self.violation = None
-        decided = [(device, value) for device, all_ in self.decisions.items() for value in all_]
+        decided = [(device, value) for device, values in self.decisions.items() for value in values]
         if decided:
             self.judge(decided)
 
     def told(self, *decisions: tuple[int, Hashable]) -> list[RawEvent]:
-        """Return what liars told some devices last, and the events in which these decided."""
+        """Return the events that a report shows for these `(device, value)` decisions.
+
+        These are the calls that announced them. If Byzantine devices have sent messages to the
+        deciding devices, the latest of those come first, and the ends of the devices come last.
+        """
         deciders = {device for device, _ in decisions}
-        lies = [event for event in self._lies if event[3][3] in deciders]
-        decided = [self._events[decision] for decision in decisions if decision in self._events]
-        ends = [event for device, event in self._ends.items() if lies and device in deciders]
-        return [*lies[-_MOST_LIES:], *decided, *ends]
+        byzantine_sends = []
+        for event in self._byzantine_sends:
+            _, _, _, envelope = event
+            if as_envelope(envelope).destination in deciders:
+                byzantine_sends.append(event)
+        calls = [
+            self._decision_events[decision]
+            for decision in decisions
+            if decision in self._decision_events
+        ]
+        if not byzantine_sends:
+            return calls
+        ends = [event for device, event in self._end_events.items() if device in deciders]
+        return byzantine_sends[-_MAX_BYZANTINE_SENDS_SHOWN:] + calls + ends
 
     def deciding(self, *deciders: int) -> list[Subject]:
-        """Return the calls by which some devices have told their decisions."""
-        told = {device for device, _ in self._events}
-        return [about.call(device, "consensus_reached") for device in deciders if device in told]
+        """Return the `consensus_reached` calls of these devices, as the subjects of a violation."""
+        callers = {device for device, _ in self._decision_events}
+        return [about.call(device, "consensus_reached") for device in deciders if device in callers]
 
     def violated(
         self,
@@ -175,8 +214,14 @@ class Consensus(Property):
         notes: Sequence[str] = (),
         about: Subjects = (),
     ) -> None:
-        """Store a violation. If something was decided that is no value, that is its cause."""
-        hint, notes = self._slip or hint, notes or _notes(events)
+        """Report a violation, by default with a note beside each decision among the events.
+
+        If a device has decided a message or a method instead of a value, that is the likely cause,
+        so the hint about it replaces `hint`.
+        """
+        hint = self._non_value_hint or hint
+        if not notes:
+            notes = [_describe_decision(event) for event in events]
         super().violated(reason, *events, hint=hint, notes=notes, about=about)
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
@@ -185,40 +230,53 @@ class Consensus(Property):
         """
 
     def end(self, run: RunView) -> None:
-        """Read the decisions from attributes of the devices, where a program keeps them there."""
-        for device in run.devices if self._decided else ():
-            value = self._decided(device) if self._decided else None
+        """Read the decisions from the devices, if a `decided` function was passed."""
+        if not self._read_decision:
+            return
+        for device in run.devices:
+            value = self._read_decision(device)
             if value is not None:
                 self.note_decision(device._id, frozen(value))
 
     def _sees_all_proposals(self, run: RunView) -> bool:
-        """Return whether a device without a known proposal really has not read one."""
+        """Return whether we can be sure that a device with no recorded proposal never read one."""
         if not self.requires_reading or "initial_value" in self.absent_calls:
             return False
-        # Reading a plain attribute of an application leaves no trace.
-        held = (value for device in run.devices for value in variables_of(device).values())
-        return not any("initial_value" in getattr(value, "__dict__", ()) for value in held)
+        # If an application has `initial_value` as a plain attribute, reading it causes no event.
+        for device in run.devices:
+            for value in variables_of(device).values():
+                if "initial_value" in getattr(value, "__dict__", ()):
+                    return False
+        return True
 
-    def _report_unread(self, whose: str) -> None:
-        """Report a decision that cannot depend on the proposals, because none of them was read."""
+    def _report_unread_proposals(self, expected_reader: str) -> None:
+        """Report a decision that cannot depend on the proposals, because none of them was read.
+
+        `expected_reader` says who should have read one, such as "correct device".
+        """
         device = min(self.decisions)
         value = self.decisions[device][0]
         self.violated(
-            f"device {device} decides {value!r}, but no {whose} has read its proposal",
+            f"device {device} decides {value!r}, but no {expected_reader} has read its proposal",
             *self.told((device, value)),
             hint="a device starts with its own value, the initial_value of its application",
             about=self.deciding(device),
         )
 
 
-def _notes(events: Sequence[RawEvent]) -> list[str]:
-    """Return for each event what is decided in it, or an empty text."""
-    calls = (subject if kind == CALL else ("", None) for kind, _, _, subject in events)
-    return [f"decides {frozen(value)!r}" * (name == "consensus_reached") for name, value in calls]
+def _describe_decision(event: RawEvent) -> str:
+    """Return a note such as "decides 1" if the event is a decision, or else an empty string."""
+    kind, _, _, subject = event
+    if kind != CALL:
+        return ""
+    method_name, value = subject
+    if method_name != "consensus_reached":
+        return ""
+    return f"decides {frozen(value)!r}"
 
 
-def _slip(decision: object) -> str:
-    """Return a hint if a decision is a message or a method and not a value, or an empty text."""
+def _hint_if_not_a_value(decision: object) -> str:
+    """Return a hint if a device has decided a message or a method, or else an empty string."""
     if isinstance(decision, MessageStub):
         return "the decision is a whole message: decide on the value inside it"
     if isinstance(decision, MethodType):
@@ -240,29 +298,31 @@ class Agreement(Consensus):
     sentence = "No two correct devices decide different values."
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
-        """Report a decision that differs from the first one."""
-        for device, (before, *later) in self.decisions.items():
-            for value in later:
+        """Report a device that changes its decision, or two devices that decide differently."""
+        for device, (original, *later_values) in self.decisions.items():
+            for value in later_values:
                 self.violated(
-                    f"device {device} decides {value!r}, but it already decided {before!r}",
-                    *self.told((device, before), (device, value)),
+                    f"device {device} decides {value!r}, but it already decided {original!r}",
+                    *self.told((device, original), (device, value)),
                     hint="a decision is final",
                     about=self.deciding(device),
                 )
-        other, first = decided[0]
+        first_device, first_value = decided[0]
         for device, value in decided:
-            if value != first:
+            if value != first_value:
                 self.violated(
-                    f"device {device} decides {value!r}, but device {other} has decided {first!r}",
-                    *self.told(decided[0], (device, value)),
-                    about=self.deciding(device, other),
+                    f"device {device} decides {value!r}, "
+                    f"but device {first_device} has decided {first_value!r}",
+                    *self.told((first_device, first_value), (device, value)),
+                    about=self.deciding(device, first_device),
                 )
                 return
 
     def not_judged(self) -> str:
-        """Return that there are no two decisions to compare, where that is so."""
-        is_alone = len(self.decisions) == 1 < len(self.correct)
-        return "only one device has decided" if is_alone else super().not_judged()
+        """Return why there are no two decisions to compare, or an empty string if there are."""
+        if len(self.decisions) == 1 and len(self.correct) > 1:
+            return "only one device has decided"
+        return super().not_judged()
 
 
 class Validity(Consensus):
@@ -292,17 +352,21 @@ class Validity(Consensus):
         self._or_default = or_default
 
     def not_judged(self) -> str:
-        """Return that a device was faulty, where nothing is asked then."""
+        """Return why validity is not required or cannot be checked, or else an empty string."""
         if self._of_correct and self.faulty:
             return f"{devices(self.faulty)} may lie, or say nothing"
         if self._or_default:
             return "if the votes are split, a default value may be decided"
-        return super().not_judged() or ("" if self.proposals else "no device has proposed a value")
+        if reason := super().not_judged():
+            return reason
+        return "" if self.proposals else "no device has proposed a value"
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Report a decided value that no device has proposed."""
-        proposed = {*self.proposals.values(), *self._replaced}
-        for device, value in decided if proposed and self._is_required else ():
+        proposed = set(self.proposals.values()) | self._earlier_proposals
+        if not proposed or not self._is_required:
+            return
+        for device, value in decided:
             if value not in proposed:
                 self.violated(
                     f"device {device} decides {value!r}; the proposed values were "
@@ -314,14 +378,18 @@ class Validity(Consensus):
 
     @property
     def _is_required(self) -> bool:
-        return not (self._or_default or (self._of_correct and self.faulty))
+        """Whether the algorithm promises validity in this run."""
+        if self._or_default:
+            return False
+        return not (self._of_correct and self.faulty)
 
     def end(self, run: RunView) -> None:
         """Report a decision in a run in which no device has read its proposal."""
         super().end(run)
-        is_unfounded = self._is_required and self.decisions and not self.proposals
-        if is_unfounded and self._sees_all_proposals(run):
-            self._report_unread("device")
+        if not self._is_required:
+            return
+        if self.decisions and not self.proposals and self._sees_all_proposals(run):
+            self._report_unread_proposals("device")
 
 
 class ByzantineIntegrity(Consensus):
@@ -349,19 +417,25 @@ class ByzantineIntegrity(Consensus):
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Report a decision that differs from the value that all correct devices propose."""
-        proposers, proposed = self._proposed()
-        for device, value in decided if len(proposed) == 1 else ():
+        proposers, proposed = self._proposers_and_values()
+        if len(proposed) != 1:
+            return
+        (proposal,) = proposed
+        for device, value in decided:
             if value not in proposed:
                 self.violated(
                     f"device {device} decides {value!r}, although {devices(proposers)} proposed "
-                    f"{next(iter(proposed))!r}",
+                    f"{proposal!r}",
                     *self.told((device, value)),
                     about=self.deciding(device),
                 )
                 return
 
     def end(self, run: RunView) -> None:
-        """Report a decision that is wrong for some values of the proposals that were not read."""
+        """Check the decisions of a run in which some proposers never read their proposals.
+
+        An unread proposal could have been any value, including the one that the others proposed.
+        """
         super().end(run)
         proposers = set(self._proposers or self.correct)
         readers = proposers & self.proposals.keys()
@@ -372,12 +446,15 @@ class ByzantineIntegrity(Consensus):
         proposed = {self.proposals[reader] for reader in readers}
         # If only faulty devices have read a proposal, they may be the only ones that propose.
         if not proposed and (self._proposers or not self.proposals):
-            self._report_unread("proposing device" if self._proposers else "correct device")
+            expected_reader = "proposing device" if self._proposers else "correct device"
+            self._report_unread_proposals(expected_reader)
         elif len(proposed) == 1:
-            self._judge_by_readers(readers, proposed.pop())
+            self._check_against_read_proposal(readers, proposed.pop())
 
-    def _judge_by_readers(self, readers: set[int], proposal: Hashable) -> None:
-        for device, (value, *_) in self.decisions.items():
+    def _check_against_read_proposal(self, readers: set[int], proposal: Hashable) -> None:
+        """Report a device whose first decision differs from the only proposal that was read."""
+        for device, values in self.decisions.items():
+            value = values[0]
             if value != proposal:
                 self.violated(
                     f"device {device} decides {value!r}, although {devices(readers)} proposed "
@@ -386,18 +463,22 @@ class ByzantineIntegrity(Consensus):
                     about=self.deciding(device),
                 )
 
-    def _proposed(self) -> tuple[set[int], set[Hashable]]:
-        """Return who proposes, and the values; none where a faulty or silent device proposes."""
+    def _proposers_and_values(self) -> tuple[set[int], set[Hashable]]:
+        """Return the devices whose proposals count, and the values that they have proposed.
+
+        There are no values if one of these devices is faulty or has not proposed yet.
+        """
         proposers = set(self._proposers or self.correct)
         if self.faulty & proposers or not proposers <= self.proposals.keys():
             return proposers, set()
-        return proposers, {self.proposals[one] for one in proposers}
+        return proposers, {self.proposals[device] for device in proposers}
 
     def not_judged(self) -> str:
-        """Return that the correct devices did not propose one value, where that is so."""
-        proposed = self._proposed()[1]
-        differ = "no value was proposed by all correct devices" if len(proposed) != 1 else ""
-        return super().not_judged() or differ
+        """Return why there is nothing to check, such as differing proposals, or an empty string."""
+        if reason := super().not_judged():
+            return reason
+        _, proposed = self._proposers_and_values()
+        return "" if len(proposed) == 1 else "no value was proposed by all correct devices"
 
 
 class Decision(Consensus):
@@ -415,19 +496,23 @@ class Decision(Consensus):
     def end(self, run: RunView) -> None:
         """Report the devices that have not decided."""
         super().end(run)
-        silent = set(run.ids) - self.decisions.keys() - self.faulty
-        if silent:
-            stood = run.standing.get(min(silent))
-            is_cut = run.stopped_by in Limits._fields and not run.standstill
-            question = "Does it need longer?" if is_cut else "Which message was it waiting for?"
-            self.violated(
-                f"{devices(silent)} had not decided when the run ended",
-                hint=f"device {min(silent)} was at {stood}. {question}"
-                if stood
-                else f"device {min(silent)} returned without a decision",
-                about=self.undecided(min(silent)),
-            )
+        undecided = set(run.ids) - self.decisions.keys() - self.faulty
+        if not undecided:
+            return
+        device = min(undecided)
+        location = run.standing.get(device)
+        if not location:
+            hint = f"device {device} returned without a decision"
+        elif run.stopped_by in Limits._fields and not run.standstill:
+            hint = f"device {device} was at {location}. Does it need longer?"
+        else:
+            hint = f"device {device} was at {location}. Which message was it waiting for?"
+        self.violated(
+            f"{devices(undecided)} had not decided when the run ended",
+            hint=hint,
+            about=self.undecided(device),
+        )
 
     def undecided(self, device: int) -> list[Subject]:
-        """Return what is missing at a device that has not decided."""
+        """Return the subjects of a violation by this device: its missing call, and the device."""
         return [about.missing(device, "consensus_reached"), about.device(device)]

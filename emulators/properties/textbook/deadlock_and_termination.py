@@ -16,7 +16,9 @@ if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
 QUIET = 50
-"""Rounds of 0.1 virtual seconds without an event after which nothing is expected any more."""
+"""After this many rounds of 0.1 virtual seconds without an event, no further event is expected."""
+_LIMIT_NAMES = ("rounds", "time", "messages")
+"""The values of `run.stopped_by` which mean that a limit has stopped the run."""
 
 
 class Deadlock(Property):
@@ -41,57 +43,64 @@ class Deadlock(Property):
         self.waiting: set[int] = set()
         self.inside: set[int] = set()
         self.in_flight = 0
-        self._asked: dict[int, RawEvent] = {}
-        self._last = 0
-        self._seen = ""
+        self._ask_events: dict[int, RawEvent] = {}
+        self._last_activity = 0
+        self._checked_extent = ""
 
     def on_ask(self, event: AnyEvent) -> None:
         """Note that a device waits for the critical section."""
-        self.waiting.add(event[2])
-        self._asked[event[2]] = event
-        self._last = event[1]
+        _, time, device, _ = event
+        self.waiting.add(device)
+        self._ask_events[device] = event
+        self._last_activity = time
 
     def on_enter(self, event: AnyEvent) -> None:
         """Note that a device is in the critical section."""
-        self.waiting.discard(event[2])
-        self.inside.add(event[2])
-        self._last = event[1]
+        _, time, device, _ = event
+        self.waiting.discard(device)
+        self.inside.add(device)
+        self._last_activity = time
 
     def on_leave(self, event: AnyEvent) -> None:
         """Note that a device has left the critical section."""
-        self.inside.discard(event[2])
-        self._last = event[1]
+        _, time, device, _ = event
+        self.inside.discard(device)
+        self._last_activity = time
 
     def on_end(self, event: AnyEvent) -> None:
         """Forget a device that has ended or crashed."""
-        self.waiting.discard(event[2])
+        _, _, device, _ = event
+        self.waiting.discard(device)
         self.on_leave(event)
 
     on_crash = on_end
 
     def on_send(self, event: AnyEvent) -> None:
         """Count a message in transit."""
+        _, time, _, _ = event
         self.in_flight += 1
-        self._last = event[1]
+        self._last_activity = time
 
     on_duplicate = on_send
 
     def on_receive(self, event: AnyEvent) -> None:
         """Remove a message from the count of those in transit."""
+        _, time, _, _ = event
         self.in_flight -= 1
-        self._last = event[1]
+        self._last_activity = time
 
     on_lose = on_receive
 
     def end(self, run: RunView) -> None:
         """Report a deadlock if devices still wait and no message is in transit."""
-        quiet = (run.time - self._last) // ROUND
-        self._seen = _how_far(run, bool(self._asked))
-        if self.waiting and not self.inside and self.in_flight <= 0 and quiet >= QUIET:
-            self._report(quiet)
+        quiet_rounds = (run.time - self._last_activity) // ROUND
+        self._checked_extent = _describe_extent(run, has_requests=bool(self._ask_events))
+        if self.waiting and not self.inside and self.in_flight <= 0 and quiet_rounds >= QUIET:
+            self._report_stuck_requests(quiet_rounds)
         elif run.deadlocked or run.standstill:
             self.violated(
-                f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, and no message can arrive",
+                f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, "
+                "and no message can arrive",
                 hint=(
                     "find the device that should have sent or released what the others are "
                     "waiting for"
@@ -100,33 +109,38 @@ class Deadlock(Property):
             )
 
     def not_judged(self) -> str:
-        """Return that there was nothing to wait for, in a run in which nothing happened."""
-        return "" if self._seen else _IDLE
+        """Return why there is nothing to check if the devices did nothing, or an empty string."""
+        return "" if self._checked_extent else "no device sent a message or asked for anything"
 
     def looked_at(self) -> str:
-        """Return how far the run was followed: a deadlock may lie behind its limit."""
-        return self._seen
+        """Return how far the run was checked, because a deadlock may lie beyond its limit."""
+        return self._checked_extent
 
-    def _report(self, quiet: int) -> None:
+    def _report_stuck_requests(self, quiet_rounds: int) -> None:
+        """Report that devices wait for a free critical section, and nothing will let them in."""
         waiting = sorted(self.waiting)
         self.violated(
-            f"{devices(waiting)} {wait_or_waits(waiting)} for the critical section, no device is inside, "
-            f"no message is in transit, and nothing has happened for {quiet} rounds",
-            *(self._asked[device] for device in waiting),
+            f"{devices(waiting)} {wait_or_waits(waiting)} for the critical section, "
+            "no device is inside, no message is in transit, "
+            f"and nothing has happened for {quiet_rounds} rounds",
+            *(self._ask_events[device] for device in waiting),
             about=map(about.device, waiting),
         )
 
 
-_LIMITS = ("rounds", "time", "messages")
-_FOR_WHICH = "Which message was it waiting for?"
-_IDLE = "no device sent a message or asked for anything"
+def _describe_extent(run: RunView, has_requests: bool) -> str:
+    """Say how far a run was checked, or return an empty string if its devices did nothing.
 
-
-def _how_far(run: RunView, has_asked: bool) -> str:
-    """Return in words up to where the devices went on; nothing if they did nothing."""
-    if not (has_asked or getattr(run, "sent", True)):  # the end of a search counts no messages
+    `has_requests` is whether any device has asked for the critical section.
+    """
+    if not has_requests and not _may_have_sent(run):
         return ""
     return "up to the limit of the run" if run.standing else "up to the end of the run"
+
+
+def _may_have_sent(run: RunView) -> bool:
+    """Return False only if it is known that no message was sent. A search does not count them."""
+    return bool(getattr(run, "sent", True))
 
 
 class Termination(Property):
@@ -144,25 +158,28 @@ class Termination(Property):
         super().__init__()
         self.crashed: set[int] = set()
         self.failed: set[int] = set()
-        self._is_silent = False
+        self._nothing_was_sent = False
         self._servers: set[int] = set()
 
     def on_fail(self, event: AnyEvent) -> None:
-        """Note that a device ended by a failure."""
-        if event[2] is not None and event[3].fatal:
-            self.failed.add(event[2])
+        """Note a device that a fatal failure has ended."""
+        _, _, device, failure = event
+        if device is not None and failure.fatal:
+            self.failed.add(device)
 
     def on_crash(self, event: AnyEvent) -> None:
-        """Leave a crashed device out: it need not end."""
-        self.crashed.add(event[2])
+        """Exempt a crashed device from having to terminate."""
+        _, _, device, _ = event
+        self.crashed.add(device)
 
     def on_restart(self, event: AnyEvent) -> None:
-        """Include a restarted device again: it has to end."""
-        self.crashed.discard(event[2])
+        """Require a restarted device to terminate after all."""
+        _, _, device, _ = event
+        self.crashed.discard(device)
 
     def end(self, run: RunView) -> None:
-        """Report the devices that have not ended."""
-        self._is_silent = not getattr(run, "sent", True)
+        """Report the devices that have failed or are still running."""
+        self._nothing_was_sent = not _may_have_sent(run)
         self._servers = {device._id for device in run.devices if serves(device)}
         if self.failed:
             self.violated(
@@ -170,35 +187,41 @@ class Termination(Property):
                 hint="see the failure report",
                 about=about.device(min(self.failed)),
             )
-        lasting = [device for device in run.standing if device not in self.crashed]
-        if lasting:
-            stood = run.standing[lasting[0]]
-            is_cut = run.stopped_by in _LIMITS and not run.standstill
-            question = "Does it need more time, or does it never end?" if is_cut else _FOR_WHICH
-            self.violated(
-                f"{devices(lasting)} had not ended when the run was over",
-                hint=f"device {lasting[0]} was at {stood}. {question}",
-                about=map(about.device, lasting),
-            )
+        running = [device for device in run.standing if device not in self.crashed]
+        if not running:
+            return
+        location = run.standing[running[0]]
+        if run.stopped_by in _LIMIT_NAMES and not run.standstill:
+            question = "Does it need more time, or does it never end?"
+        else:
+            question = "Which message was it waiting for?"
+        self.violated(
+            f"{devices(running)} had not ended when the run was over",
+            hint=f"device {running[0]} was at {location}. {question}",
+            about=map(about.device, running),
+        )
 
     def holds_at_rest(self) -> bool:
-        """Return whether no device has failed: servers need not end."""
+        """Return whether the property holds once only servers are left, which need not end."""
         return not self.failed
 
     def not_judged(self) -> str:
-        """Return that nobody is left to end, if all have crashed."""
+        """Return why no device has to terminate, or an empty string if some device has to."""
         if len(self.crashed | self._servers) < self.number_of_devices:
             return ""
         return "only servers are left" if self._servers else "every device has crashed"
 
     def looked_at(self) -> str:
         """Return how many devices have ended."""
-        living = self.number_of_devices - len(self.crashed | self._servers)
-        who = "clients" if self._servers else "devices"
-        return f"{living} of {living} {who} ended{', none sent a message' * self._is_silent}"
+        count = self.number_of_devices - len(self.crashed | self._servers)
+        noun = "clients" if self._servers else "devices"
+        text = f"{count} of {count} {noun} ended"
+        if self._nothing_was_sent:
+            text += ", none sent a message"
+        return text
 
     def exempt(self) -> dict[int, str]:
-        """Return the crashed devices."""
+        """Return the crashed devices other than servers, each with the reason."""
         return dict.fromkeys(self.crashed - self._servers, "it has crashed")
 
 
@@ -216,14 +239,17 @@ class MessageBudget(Property):
 
     def __init__(self, most: int | Callable[[int], int]) -> None:
         super().__init__()
-        self._most = most
+        self._budget = most
         self.sent = 0
         self.allowed = 0
 
     def begin(self, number_of_devices: int) -> None:
         """Compute the allowed number of messages for this number of devices."""
         super().begin(number_of_devices)
-        self.allowed = self._most if isinstance(self._most, int) else self._most(number_of_devices)
+        if isinstance(self._budget, int):
+            self.allowed = self._budget
+        else:
+            self.allowed = self._budget(number_of_devices)
 
     def looked_at(self) -> str:
         """Return how much of the budget was used."""
@@ -233,8 +259,9 @@ class MessageBudget(Property):
         """Count a message, and report a violation above the limit."""
         self.sent += 1
         if self.sent > self.allowed:
+            _, _, sender, _ = event
             self.violated(
-                f"device {event[2]} sends message number {self.sent}; "
+                f"device {sender} sends message number {self.sent}; "
                 f"{self.allowed} are enough for {self.number_of_devices} devices",
                 event,
                 about=about.message(event),

@@ -1,6 +1,4 @@
-"""Properties of leader election: all devices know the same leader, and the correct one ([CDK]
-15.3).
-"""
+"""Properties of leader election: all devices learn the same, correct leader ([CDK] 15.3)."""
 
 from __future__ import annotations
 
@@ -18,8 +16,8 @@ from emulators.properties.property import Property
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
-_LATELY = 10 * ROUND
-"""A message that has been in an inbox for longer is one that nobody reads."""
+_MAX_INBOX_TIME = 10 * ROUND
+"""If a message has been in an inbox for longer than this, we assume that it will never be read."""
 
 
 def leader_of(device: Any) -> Any:
@@ -27,7 +25,8 @@ def leader_of(device: Any) -> Any:
     return attribute(device, "leader")
 
 
-def _has_leader(device: Any) -> bool:
+def _has_leader_attribute(device: Any) -> bool:
+    """Return whether a device has an attribute for the leader, even if its value is None."""
     try:
         required(device, "leader")
     except Missing:
@@ -47,35 +46,44 @@ class Election(Property):
         self, leader: Callable[[Any], Any] = leader_of, failed: Collection[int] | None = None
     ) -> None:
         super().__init__()
-        self._leader, self._failed = leader, failed
-        self._following = self._taking_part = 0
+        self._read_leader = leader
+        self._failed = failed
+        self._informed_count = 0
+        self._participant_count = 0
         self.active: set[int] = set()
+        """The devices that have sent or received a message."""
         self.winners: set[int] = set()
         """The devices that have announced themselves as the leader. A subclass that can read the
         messages adds them here.
         """
         self.excluded: dict[int, str] = {}
+        """The devices that do not take part, each with the reason."""
 
     def begin(self, number_of_devices: int) -> None:
-        """Leave out the devices that are named as failed."""
+        """Exclude the devices that are listed as failed."""
         super().begin(number_of_devices)
-        failed = (device for device in self._failed or () if device in range(number_of_devices))
-        self.excluded = dict.fromkeys(failed, "it is listed as failed")
+        self.excluded = {}
+        for device in self._failed or ():
+            if device in range(number_of_devices):
+                self.excluded[device] = "it is listed as failed"
 
     def on_send(self, event: AnyEvent) -> None:
-        """Note that a device takes part in the election, because it sends."""
-        self.active.add(event[2])
+        """Note that a device takes part in the election, because it sends or receives."""
+        _, _, device, _ = event
+        self.active.add(device)
 
     on_receive = on_send
 
     def on_crash(self, event: AnyEvent) -> None:
-        """Note that a crashed device takes part no more."""
-        self.excluded[event[2]] = "it has crashed"
+        """Exclude a crashed device from the election."""
+        _, _, device, _ = event
+        self.excluded[device] = "it has crashed"
 
     def on_end(self, event: AnyEvent) -> None:
-        """Note that a device has ended without sending anything."""
-        if self._failed is None and event[2] not in self.active:
-            self.excluded.setdefault(event[2], "it ends without sending anything")
+        """Exclude a device that ends without any message, unless the failed devices were listed."""
+        _, _, device, _ = event
+        if self._failed is None and device not in self.active:
+            self.excluded.setdefault(device, "it ends without sending anything")
 
     def leaders(self, run: RunView) -> dict[int, Any]:
         """Return a dictionary from the index of each participating device to the leader that it
@@ -83,49 +91,61 @@ class Election(Property):
 
         Raises `Missing` if no device has the attribute `leader`.
         """
-        living = [device for device in run.devices if device._id not in self.excluded]
-        if living and self._leader is leader_of and not any(map(_has_leader, living)):
-            raise Missing(type(living[0]).__name__, "leader")
-        known = {device._id: self._leader(device) for device in living}
-        self._taking_part = len(known)
-        self._following = sum(leader is not None for leader in known.values())
-        return known
+        participants = [device for device in run.devices if device._id not in self.excluded]
+        reads_attribute = self._read_leader is leader_of
+        if participants and reads_attribute and not any(map(_has_leader_attribute, participants)):
+            raise Missing(type(participants[0]).__name__, "leader")
+        leaders = {device._id: self._read_leader(device) for device in participants}
+        self._participant_count = len(leaders)
+        self._informed_count = sum(leader is not None for leader in leaders.values())
+        return leaders
 
     def current_leaders(self, run: RunView) -> dict[int, Any]:
-        """Return the `leaders` but for the devices that follow a larger one which won and crashed.
+        """Return `leaders`, without the devices that follow a larger device that won and crashed.
 
-        It may have told only some. These have yet to notice, while the others elect the next.
+        The winner may have informed only some devices. Those have not noticed its crash yet, while
+        the others may already be electing a successor.
         """
-        failed = (device for device in run.devices if device._id in self.excluded)
-        fallen = [
+        crashed_winners = [
             device._id
-            for device in failed
-            if device._id in self.winners
-            or (device._id in self.active and self._leader(device) == device._id)
+            for device in run.devices
+            if device._id in self.excluded and self._has_won(device)
         ]
-        known = self.leaders(run).items()
-        return {
-            device: leader for device, leader in known if not (leader in fallen and leader > device)
-        }
+        current = {}
+        for device, leader in self.leaders(run).items():
+            follows_crashed_winner = leader in crashed_winners and leader > device
+            if not follows_crashed_winner:
+                current[device] = leader
+        return current
+
+    def _has_won(self, device: Any) -> bool:
+        """Return whether a device announced its victory, or took part and thinks that it leads."""
+        if device._id in self.winners:
+            return True
+        return device._id in self.active and self._read_leader(device) == device._id
 
     def leader_subjects(self, *believers: int) -> list[about.Subject]:
-        """Return whom some devices take for the leader; the devices, if a function reads that."""
-        if self._leader is not leader_of:
+        """Return the `leader` attributes of these devices, as the subjects of a violation.
+
+        If a custom function reads the leader, the attribute is unknown, so the subjects are the
+        devices themselves.
+        """
+        if self._read_leader is not leader_of:
             return [about.device(device) for device in believers]
         return [about.value(device, "leader") for device in believers]
 
     def not_judged(self) -> str:
-        """Return that nobody takes part, or that nobody leads."""
-        if not self._taking_part:
+        """Return why there is no election result to check, or an empty string if there is one."""
+        if not self._participant_count:
             return "no device takes part"
-        return "" if self._following else "there is no leader"
+        return "" if self._informed_count else "there is no leader"
 
     def looked_at(self) -> str:
         """Return how many devices know a leader."""
-        return f"{self._following} of {self._taking_part} devices know one"
+        return f"{self._informed_count} of {self._participant_count} devices know one"
 
     def exempt(self) -> dict[int, str]:
-        """Return the devices that take no part."""
+        """Return the devices that do not take part, each with the reason."""
         return self.excluded
 
 
@@ -139,37 +159,46 @@ class EveryoneKnows(Election):
 
     name = "leader_known"
     sentence = "Every device learns who the leader is."
-    _is_cut_off = False
+    _is_unfinished = False
 
     def end(self, run: RunView) -> None:
         """Report the devices that know no leader, unless a limit has cut the election off."""
         leaders = self.leaders(run)
-        ignorant = [device for device, leader in leaders.items() if leader is None]
-        self._is_cut_off = bool(ignorant) and _goes_on(run)
-        if ignorant and not self._is_cut_off:
-            first = ignorant[0] if self._following else max(leaders)
-            self.violated(
-                f"{devices(ignorant)} {'knows' if len(ignorant) == 1 else 'know'} no leader when "
-                "the run ends",
-                hint=""
-                if self._following
-                else (
-                    f"there is no leader: what keeps device {first}, the largest, from becoming "
-                    "leader?"
-                ),
-                about=[*self.leader_subjects(first), about.device(first)],
+        uninformed = [device for device, leader in leaders.items() if leader is None]
+        self._is_unfinished = bool(uninformed) and _has_pending_messages(run)
+        if not uninformed or self._is_unfinished:
+            return
+        if self._informed_count:
+            suspect = uninformed[0]
+            hint = ""
+        else:
+            suspect = max(leaders)
+            hint = (
+                f"there is no leader: what keeps device {suspect}, the largest, from becoming "
+                "leader?"
             )
+        verb = "knows" if len(uninformed) == 1 else "know"
+        self.violated(
+            f"{devices(uninformed)} {verb} no leader when the run ends",
+            hint=hint,
+            about=[*self.leader_subjects(suspect), about.device(suspect)],
+        )
 
     def not_judged(self) -> str:
-        """Return that the election is not over, or that nobody takes part."""
-        return "the election was still going on" if self._is_cut_off else super().not_judged()
+        """Return why there is no election result to check, or an empty string if there is one."""
+        return "the election was still going on" if self._is_unfinished else super().not_judged()
 
 
-def _goes_on(run: RunView) -> bool:
-    """Return whether a message is on its way to a device that has not ended."""
-    lately, standing = run.time - _LATELY, run.standing
-    coming = (envelope.destination for envelope in run.in_transit() if envelope.arrives >= lately)
-    return not run.deadlocked and any(device in standing for device in coming)
+def _has_pending_messages(run: RunView) -> bool:
+    """Return whether a device that is still running can be expected to receive a message."""
+    if run.deadlocked:
+        return False
+    earliest_arrival = run.time - _MAX_INBOX_TIME
+    running = run.standing
+    return any(
+        envelope.arrives >= earliest_arrival and envelope.destination in running
+        for envelope in run.in_transit()
+    )
 
 
 class OneLeader(Election):
@@ -185,14 +214,17 @@ class OneLeader(Election):
 
     def end(self, run: RunView) -> None:
         """Report two devices that know different leaders."""
-        known = [pair for pair in self.current_leaders(run).items() if pair[1] is not None]
-        for device, leader in known:
-            first, first_leader = known[0]
+        leaders = self.current_leaders(run)
+        informed = [(device, leader) for device, leader in leaders.items() if leader is not None]
+        if not informed:
+            return
+        first_device, first_leader = informed[0]
+        for device, leader in informed:
             if leader != first_leader:
                 self.violated(
-                    f"device {first} thinks that the leader is {first_leader}, but device "
+                    f"device {first_device} thinks that the leader is {first_leader}, but device "
                     f"{device} thinks that it is {leader}",
-                    about=self.leader_subjects(first, device),
+                    about=self.leader_subjects(first_device, device),
                 )
 
 
@@ -211,9 +243,11 @@ class RightLeader(Election):
         """Report a leader that is not the largest of the devices that take part."""
         leaders = self.current_leaders(run)
         largest = max(leaders, default=-1)
-        right = [None, largest, *(device for device in self.active if device > largest)]
+        # A larger device that took part may have won before it crashed.
+        larger_devices = [device for device in self.active if device > largest]
+        acceptable = [None, largest, *larger_devices]
         for device, leader in leaders.items():
-            if leader not in right:
+            if leader not in acceptable:
                 self.violated(
                     f"device {device} thinks that the leader is {leader}; the largest is {largest}",
                     about=self.leader_subjects(device),

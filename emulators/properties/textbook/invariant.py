@@ -1,4 +1,8 @@
-"""Invariants: functions of the list of devices that are true while all is well, as properties."""
+"""Turns a function of the list of devices into a property: the function must always be true.
+
+To explain a violation, the function is called again while its reads are tracked. The report then
+shows the attributes that it has looked at.
+"""
 
 from __future__ import annotations
 
@@ -15,93 +19,149 @@ from emulators.properties.read_tracking import AttributeReads, reads_as_subjects
 
 Predicate = Callable[[list[Any]], object]
 IS_FALSE_PREFIX = "it is false"
-"""How the reason begins; "it" is the sentence of the invariant."""
-_MOST_SHOWN = 5
-"""Devices, and attributes of each, in the reason of a violation."""
-_MOST_IN_SENTENCE = 2
-_MOST_RIVALS = 100
+"""The start of the reason for a violation, where "it" refers to the invariant's sentence."""
+_MAX_IN_SUMMARY = 2
+"""The number of devices, and of attributes of each, in the first line of a reason."""
+_MAX_IN_DETAILS = 5
+"""The number of devices, and of attributes of each, in the second line of a reason."""
+_MAX_CONFLICT_CANDIDATES = 100
+"""The number of devices that are tried when looking for one that conflicts with another."""
+
+_short_repr = reprlib.Repr()
+_short_repr.maxother = _short_repr.maxstring = 60
 
 
 class Invariant(Property):
-    """Base class of the properties that `make_invariant` makes: it asks its `function`."""
+    """The base class of the properties that `make_invariant` creates, which check `function`."""
 
     sealed = True
     function: Predicate
     has_begun = False
 
-    def _require(self, event: RawEvent, moment: str) -> None:
-        holds = type(self).function(self.devices)
+    def _check(self, event: RawEvent, occasion: str) -> None:
+        """Call the function on the current devices, and report a violation if it is false.
+
+        `occasion` describes an event other than a change, as in "when the network is quiet".
+        """
+        function = type(self).function
+        holds = function(self.devices)
         if holds is None or hasattr(holds, "__next__"):
-            what = "None" if holds is None else "a generator (is all(…) missing?)"
-            raise mistake_at_definition(
-                f"it returns {what}, not True or False", type(self).function
-            )
-        if not holds:
-            changed = [event[2], *self._rival_of(event[2])] if event[0] == CHANGE else []
-            read = track_reads(type(self).function, self.devices)
-            reason = self._reason(event, moment, changed, read)
-            self.violated(reason, about=reads_as_subjects(read, changed))
+            result = "None" if holds is None else "a generator (is all(…) missing?)"
+            raise mistake_at_definition(f"it returns {result}, not True or False", function)
+        if holds:
+            return
+        kind, _, device, _ = event
+        suspects = []
+        if kind == CHANGE:
+            suspects.append(device)
+            conflicting = self._find_conflicting_device(device)
+            if conflicting is not None:
+                suspects.append(conflicting)
+        reads = track_reads(function, self.devices)
+        summary = _summarize_violation(reads, suspects, occasion)
+        details = self.when(event)
+        if reads:
+            details += f": {_describe_reads(reads)}"
+        self.violated(f"{summary}\n  {details}", about=reads_as_subjects(reads, suspects))
 
-    def _reason(
-        self, event: RawEvent, moment: str, changed: list[int], read: AttributeReads
-    ) -> str:
-        """Return a sentence on the devices that matter most, and a line with all that was read."""
-        first = [index for index in changed or read if index in read][:_MOST_IN_SENTENCE]
-        facts = " and ".join(_has(index, read[index], _MOST_IN_SENTENCE) for index in first)
-        if facts and changed:
-            sentence = f"{IS_FALSE_PREFIX} when {facts}"
-        elif changed:
-            sentence = f"{IS_FALSE_PREFIX} after a change of device {event[2]}"
-        else:
-            sentence = f"{IS_FALSE_PREFIX} {moment}{f': {facts}' if facts else ''}"
-        lines = [_has(index, read[index], _MOST_SHOWN) for index in sorted(read)]
-        lines[_MOST_SHOWN:] = ["…"] * (len(lines) > _MOST_SHOWN)
-        return f"{sentence}\n  {self.when(event)}{': ' * bool(lines)}{'; '.join(lines)}"
+    def _find_conflicting_device(self, index: int) -> int | None:
+        """Return a device that violates the invariant together with device `index`, or None.
 
-    def _rival_of(self, index: int) -> list[int]:
-        """Return a device that makes the function false together with another, if one does."""
-        function, device = type(self).function, self.device
-        with contextlib.suppress(Exception):  # it may need all devices
-            for other in [*device][:_MOST_RIVALS] if function([device[index]]) else ():
-                pair = [device[at] for at in sorted({index, other})]
-                if function([device[other]]) and not function(pair):
-                    return [other]
-        return []
+        Each of the two must satisfy the invariant on its own.
+        """
+        function = type(self).function
+        devices = self.device
+        with contextlib.suppress(Exception):  # The function may fail without all the devices.
+            if not function([devices[index]]):
+                return None
+            for other in list(devices)[:_MAX_CONFLICT_CANDIDATES]:
+                pair = [devices[member] for member in sorted({index, other})]
+                if function([devices[other]]) and not function(pair):
+                    return other
+        return None
 
 
-def _has(index: int, values: dict[str, Any], most: int) -> str:
-    shown = (f"{name} {_text(value)}" for name, value in [*values.items()][:most])
-    return f"device {index} has {', '.join(shown)}"
+def _summarize_violation(reads: AttributeReads, suspects: list[int], occasion: str) -> str:
+    """Return a sentence that says when an invariant is false, with the most relevant values.
+
+    After a change, `suspects` holds the changed device, followed by any that conflicts with it.
+    For other events it is empty, and `occasion` describes the event.
+    """
+    candidates = suspects or list(reads)
+    relevant = [index for index in candidates if index in reads]
+    facts = " and ".join(
+        _describe_device(index, reads[index], _MAX_IN_SUMMARY)
+        for index in relevant[:_MAX_IN_SUMMARY]
+    )
+    if suspects and facts:
+        return f"{IS_FALSE_PREFIX} when {facts}"
+    if suspects:
+        return f"{IS_FALSE_PREFIX} after a change of device {suspects[0]}"
+    if facts:
+        return f"{IS_FALSE_PREFIX} {occasion}: {facts}"
+    return f"{IS_FALSE_PREFIX} {occasion}"
 
 
-def _text(value: object) -> str:
-    return value.name if isinstance(value, Enum) else _short.repr(value)
+def _describe_reads(reads: AttributeReads) -> str:
+    """Return the attributes that an invariant has read, device by device, on one line."""
+    phrases = [_describe_device(index, reads[index], _MAX_IN_DETAILS) for index in sorted(reads)]
+    if len(phrases) > _MAX_IN_DETAILS:
+        phrases = [*phrases[:_MAX_IN_DETAILS], "…"]
+    return "; ".join(phrases)
 
 
-_short = reprlib.Repr()
-_short.maxother = _short.maxstring = 60
+def _describe_device(index: int, attributes: dict[str, Any], max_attributes: int) -> str:
+    """Return a phrase such as "device 2 has state HELD, clock 7"."""
+    shown = list(attributes.items())[:max_attributes]
+    values = ", ".join(f"{name} {_format_briefly(value)}" for name, value in shown)
+    return f"device {index} has {values}"
+
+
+def _format_briefly(value: object) -> str:
+    return value.name if isinstance(value, Enum) else _short_repr.repr(value)
+
+
+# `make_invariant` adds only the handlers that an invariant needs, because a property is told about
+# every kind of event for which it has a handler.
 
 
 def _on_change(self: Invariant, event: RawEvent) -> None:
-    if not self.has_begun:  # at first each device is announced, and once is enough
-        self.has_begun = event[2] == max(self.device)
+    """Check the invariant after a device has changed."""
+    if not self.has_begun:
+        # A run starts with a change event for each device. Checking at the last one is enough.
+        _, _, device, _ = event
+        self.has_begun = device == max(self.device)
     if self.has_begun:
-        self._require(event, "")
+        self._check(event, occasion="")
 
 
 def _on_crash(self: Invariant, event: RawEvent) -> None:
-    self._require(event, f"after device {event[2]} has crashed")
+    """Check the invariant on the devices that are left after a crash."""
+    _, _, device, _ = event
+    self._check(event, f"after device {device} has crashed")
 
 
 def _on_quiet(self: Invariant, event: RawEvent) -> None:
-    self._require(event, "when the network is quiet")
+    """Check the invariant when the network has become quiet."""
+    self._check(event, "when the network is quiet")
 
 
 def make_invariant(function: Predicate) -> type[Invariant]:
-    """Return the property that a function is true: always, or `when_quiet`."""
-    handlers: dict[str, object] = {"on_change": _on_change, "on_crash": _on_crash}
+    """Create a property class that checks a function of the devices.
+
+    The function must be true after every change and crash. If it is decorated with `when_quiet`,
+    it must be true only when the network is quiet.
+    """
     if getattr(function, "when_quiet", False):
         handlers = {"on_quiet": _on_quiet}
-    name = getattr(function, "__name__", "invariant").strip("<>")
-    members = {"function": staticmethod(function), "__doc__": function.__doc__, **handlers}
-    return type(name, (Invariant,), {**members, "name": name, "__module__": "invariants"})
+    else:
+        handlers = {"on_change": _on_change, "on_crash": _on_crash}
+    name = getattr(function, "__name__", "invariant").strip("<>")  # A lambda is named "<lambda>".
+    namespace = {
+        "function": staticmethod(function),
+        "__doc__": function.__doc__,
+        **handlers,
+        "name": name,
+        "__module__": "invariants",
+    }
+    return type(name, (Invariant,), namespace)

@@ -1,7 +1,7 @@
 """Properties of mutual exclusion: safety, no starvation, and entry in the order of requests.
 
-ME1 safety, ME2 liveness and ME3 order of [CDK] 15.2. The events of `WorkerDevice` say who asks,
-enters and leaves, so these properties know no algorithm.
+These are ME1, ME2 and ME3 of [CDK] 15.2. They rely only on the `ask`, `enter` and `leave` events of
+`WorkerDevice`, so they work for any algorithm.
 """
 
 from __future__ import annotations
@@ -19,8 +19,19 @@ if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
 
-def _entries(number: int) -> str:
-    return "1 entry" if number == 1 else f"{number:,} entries"
+_TIMING_ONLY_KINDS = ("send", "receive", "lose")
+"""The kinds of events that only move a deadline. A search has no time, so it can ignore them."""
+
+# The default deadline of `EveryoneEnters` is one turn for each device, and some spare rounds. A
+# turn is long enough for the work in the critical section and for a few messages in a row.
+_MIN_TURN_ROUNDS = 20
+_WORK_ROUNDS = 5
+_MESSAGES_PER_TURN = 3
+_SPARE_ROUNDS = 50
+
+
+def _format_entries(count: int) -> str:
+    return "1 entry" if count == 1 else f"{count:,} entries"
 
 
 class MutualExclusion(Property):
@@ -32,21 +43,21 @@ class MutualExclusion(Property):
 
     name = "mutual_exclusion"
     sentence = "At most one device is in the critical section."
-    vacuous = ("_entries", "no device has entered the critical section")
+    vacuous = ("_entry_count", "no device has entered the critical section")
 
     def __init__(self) -> None:
         super().__init__()
         self.inside: set[int] = set()
-        self._entries = 0
-        self._entered: dict[int, RawEvent] = {}
+        self._entry_count = 0
+        self._enter_events: dict[int, RawEvent] = {}
 
     def on_enter(self, event: AnyEvent) -> None:
         """Report a violation if another device is in the critical section."""
-        device = event[2]
+        _, _, device, _ = event
         for other in sorted(self.inside - {device}):
             self.violated(
                 f"device {device} enters the critical section while device {other} is inside",
-                self._entered[other],
+                self._enter_events[other],
                 event,
                 hint=(
                     f"find out what allowed device {device} to enter before device {other} had left"
@@ -54,63 +65,68 @@ class MutualExclusion(Property):
                 notes=["enters", "enters, too"],
                 about=about.event(event),
             )
-        self._entries += 1
+        self._entry_count += 1
         self.inside.add(device)
-        self._entered[device] = event
+        self._enter_events[device] = event
 
     def on_leave(self, event: AnyEvent) -> None:
         """Note that a device has left the critical section."""
-        self.inside.discard(event[2])
+        _, _, device, _ = event
+        self.inside.discard(device)
 
     on_crash = on_leave
 
     def looked_at(self) -> str:
         """Return how many entries there were, and how many devices have entered."""
-        workers = f"{len(self._entered)} of {self.number_of_devices} devices"
-        return f"{_entries(self._entries)} by {workers}"
+        workers = f"{len(self._enter_events)} of {self.number_of_devices} devices"
+        return f"{_format_entries(self._entry_count)} by {workers}"
 
 
 class WaitingProperty(Property):
-    """Base class for properties of waiting devices: notes when each asked for the critical section.
+    """The base class of properties about devices that wait for the critical section.
 
-    Who crashes or ends its run waits no more.
+    It stores the `ask` event of each waiting device. A device stops waiting when it enters, crashes
+    or ends.
     """
 
     def __init__(self) -> None:
         super().__init__()
-        self._asked: dict[int, RawEvent] = {}
-        self._requests = self._granted = 0
+        self._open_requests: dict[int, RawEvent] = {}
+        self._request_count = 0
+        self._granted_count = 0
 
     def on_ask(self, event: AnyEvent) -> None:
-        """Note that a device waits for the critical section, and since when."""
-        self._requests += event[2] not in self._asked
-        self._asked.setdefault(event[2], event)
+        """Open a request for the critical section, unless the device is already waiting."""
+        _, _, device, _ = event
+        if device not in self._open_requests:
+            self._open_requests[device] = event
+            self._request_count += 1
 
     def on_enter(self, event: AnyEvent) -> None:
-        """Note that a device waits no more, because it enters."""
-        self._granted += self._asked.pop(event[2], None) is not None
+        """Count the request of the entering device as granted."""
+        _, _, device, _ = event
+        if device in self._open_requests:
+            del self._open_requests[device]
+            self._granted_count += 1
 
     def on_end(self, event: AnyEvent) -> None:
-        """Forget a device that waits no more, because it has ended or crashed."""
-        self._asked.pop(event[2], None)
+        """Drop the request of a device that has ended or crashed."""
+        _, _, device, _ = event
+        self._open_requests.pop(device, None)
 
     def on_crash(self, event: AnyEvent) -> None:
         """Forget a device that has crashed."""
         self.on_end(event)
 
     def not_judged(self) -> str:
-        """Return that nobody has asked, or that no request was granted."""
-        if not self._requests:
+        """Return why there is no granted request to check, or an empty string if there is one."""
+        if not self._request_count:
             return "no device has asked for the critical section"
-        return "" if self._granted else "no request was granted"
+        return "" if self._granted_count else "no request was granted"
 
     def looked_at(self) -> str:
         """Return how many requests were granted."""
-        return f"{self._granted:,} of {self._requests:,} requests were granted"
-
-
-_OF_TIME = ("send", "receive", "lose")
-"""Kinds of events that only move a deadline. In a search there is no time."""
+        return f"{self._granted_count:,} of {self._request_count:,} requests were granted"
 
 
 class EveryoneEnters(WaitingProperty):
@@ -131,57 +147,78 @@ class EveryoneEnters(WaitingProperty):
 
     def __init__(self, rounds: int | None = None) -> None:
         super().__init__()
-        self._rounds = rounds
-        self._slowest = self._lost_at = 0
+        self._fixed_rounds = rounds
+        self._longest_transit = 0
+        self._last_loss_time = 0
 
     def hears(self, kind: str) -> bool:
         """Return whether events of a kind can matter in a search."""
-        return kind not in _OF_TIME and super().hears(kind)
+        return kind not in _TIMING_ONLY_KINDS and super().hears(kind)
 
     def on_receive(self, event: AnyEvent) -> None:
-        """Note how slow the network is."""
-        way = event[3][0] - event[3][7]
-        if way > self._slowest:
-            self._slowest = way
+        """Track the longest transit time, which extends the deadline."""
+        _, _, _, envelope = event
+        arrives, _, _, _, _, _, _, sent = envelope  # Hot path: a plain tuple, and no call of `max`.
+        transit_time = arrives - sent
+        if transit_time > self._longest_transit:
+            self._longest_transit = transit_time
 
     def on_lose(self, event: AnyEvent) -> None:
-        """Note when a message was lost: it takes time to notice that, and to send it again."""
-        self._lost_at = event[1]
+        """Restart the deadline, because it takes time to notice a loss and to send again."""
+        _, time, _, _ = event
+        self._last_loss_time = time
 
     def on_enter(self, event: AnyEvent) -> None:
         """Report a violation if the device has waited too long."""
-        asked = self._asked.get(event[2])
-        if asked is not None:
-            self._judge(asked, event[1], "enters it only", event)
+        _, time, device, _ = event
+        request = self._open_requests.get(device)
+        if request is not None:
+            self._check_deadline(request, time, "enters it only", event)
         super().on_enter(event)
 
     def end(self, run: RunView) -> None:
-        """Report a device that still waits, for too long."""
-        self._slowest = longest_way(run.in_transit(), self._slowest)
-        for asked in self._asked.values():
+        """Report a device that is still waiting after its deadline, or in a deadlock."""
+        self._longest_transit = longest_way(run.in_transit(), self._longest_transit)
+        for device, request in self._open_requests.items():
             if run.deadlocked:
-                reason = f"device {asked[2]} asks for the critical section and waits forever"
-                hint = "see the deadlock report"
-                self.violated(reason, asked, hint=hint, about=about.device(asked[2]))
-            self._judge(asked, run.time, "is not inside when the run ends,")
+                self.violated(
+                    f"device {device} asks for the critical section and waits forever",
+                    request,
+                    hint="see the deadlock report",
+                    about=about.device(device),
+                )
+            self._check_deadline(request, run.time, "is not inside when the run ends,")
 
     def looked_at(self) -> str:
         """Return how many requests were granted, and how many may still be."""
-        early = f", {len(self._asked):,} still had time" if self._asked else ""
-        return super().looked_at() + early
+        text = super().looked_at()
+        if self._open_requests:
+            text += f", {len(self._open_requests):,} still had time"
+        return text
 
-    def _judge(self, asked: RawEvent, now: int, what: str, *more: RawEvent) -> None:
-        allowed, since = self._rounds, asked[1]
-        if allowed is None:
-            turn = max(20, 5 + 3 * self._slowest // ROUND)  # work, and three messages in a row
-            allowed, since = turn * self.number_of_devices + 50, max(since, self._lost_at)
-        if now - since > allowed * ROUND:
+    def _check_deadline(
+        self, request: RawEvent, now: int, outcome: str, *later_events: RawEvent
+    ) -> None:
+        """Report a violation if the deadline of a request has passed at the time `now`.
+
+        `outcome` says what has become of the request, and `later_events` are shown after it.
+        """
+        _, asked_at, device, _ = request
+        if self._fixed_rounds is None:
+            message_rounds = _MESSAGES_PER_TURN * self._longest_transit // ROUND
+            turn_rounds = max(_MIN_TURN_ROUNDS, _WORK_ROUNDS + message_rounds)
+            allowed_rounds = turn_rounds * self.number_of_devices + _SPARE_ROUNDS
+            start = max(asked_at, self._last_loss_time)
+        else:
+            allowed_rounds = self._fixed_rounds
+            start = asked_at
+        if now - start > allowed_rounds * ROUND:
             self.violated(
-                f"device {asked[2]} asks for the critical section and {what} "
-                f"{(now - asked[1]) / ROUND:.0f} rounds later; {allowed} are allowed",
-                asked,
-                *more,
-                about=about.device(asked[2]),
+                f"device {device} asks for the critical section and {outcome} "
+                f"{(now - asked_at) / ROUND:.0f} rounds later; {allowed_rounds} are allowed",
+                request,
+                *later_events,
+                about=about.device(device),
             )
 
 
@@ -202,61 +239,71 @@ class Fairness(WaitingProperty):
 
     def __init__(self, most: int = 3) -> None:
         super().__init__()
-        self._most = most
+        self._max_entries = most
         self.overtaken: dict[int, dict[int, int]] = {}
-        self._on_their_way: dict[int, set[int]] = defaultdict(set)  # sender -> numbers
-        self._unheard: set[int] = set()
+        """For each waiting device, how often each other device has entered in the meantime."""
+        self._serials_in_transit: dict[int, set[int]] = defaultdict(set)  # by sender
+        self._senders_with_loss: set[int] = set()
 
     def hears(self, kind: str) -> bool:
         """Return whether events of a kind can matter in a search."""
-        return kind not in _OF_TIME and super().hears(kind)
+        return kind not in _TIMING_ONLY_KINDS and super().hears(kind)
 
     def on_ask(self, event: AnyEvent) -> None:
         """Begin to count how often the others enter while this device waits."""
         super().on_ask(event)
-        self.overtaken.setdefault(event[2], {})
+        _, _, device, _ = event
+        self.overtaken.setdefault(device, {})
 
     def on_send(self, event: AnyEvent) -> None:
-        """Note that a message is on its way."""
-        self._on_their_way[event[2]].add(event[3][1])
+        """Note that a message of this sender is in transit."""
+        _, _, sender, envelope = event
+        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
+        self._serials_in_transit[sender].add(serial)
 
     def on_receive(self, event: AnyEvent) -> None:
-        """Note that a message is on its way no more."""
-        self._on_their_way[event[3][2]].discard(event[3][1])
+        """Note that a message is no longer in transit."""
+        _, _, _, envelope = event
+        _, serial, sender, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
+        self._serials_in_transit[sender].discard(serial)
 
     def on_lose(self, event: AnyEvent) -> None:
-        """Note a device whose request may have been lost."""
+        """Note that the sender has lost a message, which may have been its request."""
         self.on_receive(event)
-        self._unheard.add(event[3][2])
+        _, _, _, envelope = event
+        _, _, sender, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
+        self._senders_with_loss.add(sender)
 
     def on_enter(self, event: AnyEvent) -> None:
-        """Count this entry for all devices that wait; report a violation above the limit."""
+        """Count this entry against each waiting device, and report a violation above the limit."""
         super().on_enter(event)
-        device = event[2]
+        _, _, device, _ = event
         self.overtaken.pop(device, None)
-        self._unheard.discard(device)
-        for waiting, entered in self.overtaken.items():
-            if waiting in self._unheard or self._on_their_way.get(waiting):
-                continue
-            entered[device] = entered.get(device, 0) + 1
-            if entered[device] > self._most:
+        self._senders_with_loss.discard(device)
+        for waiting, entry_counts in self.overtaken.items():
+            if waiting in self._senders_with_loss or self._serials_in_transit.get(waiting):
+                continue  # The entering device may not know of this request.
+            count = entry_counts.get(device, 0) + 1
+            entry_counts[device] = count
+            if count > self._max_entries:
                 self.violated(
-                    f"device {device} enters {entered[device]} times while device {waiting} waits; "
-                    f"{self._most} times are allowed",
-                    self._asked[waiting],
+                    f"device {device} enters {count} times while device {waiting} waits; "
+                    f"{self._max_entries} times are allowed",
+                    self._open_requests[waiting],
                     event,
                     about=[about.event(event), about.device(waiting)],
-                    notes=["asks", f"enters {entered[device]} times"],
+                    notes=["asks", f"enters {count} times"],
                 )
 
     def on_end(self, event: AnyEvent) -> None:
-        """Forget a device that waits no more, because it has ended or crashed."""
+        """Drop the request of a device that has ended or crashed."""
         super().on_end(event)
-        self.overtaken.pop(event[2], None)
+        _, _, device, _ = event
+        self.overtaken.pop(device, None)
 
     def looked_at(self) -> str:
         """Return how many entries were counted."""
-        return _entries(self._granted)
+        return _format_entries(self._granted_count)
 
 
 class EntryOrder(WaitingProperty):
@@ -266,66 +313,85 @@ class EntryOrder(WaitingProperty):
     messages, it must not overtake that request. Concurrent requests may be granted in any order.
     """
 
-    # Each device and each message has a causal history (Schwarz and Mattern 1994): the requests
-    # that happened before it, each a bit of a number.
+    # Each device and each message has a causal history (Schwarz and Mattern 1994): the set of
+    # requests that happened before it. The set is stored as an integer with one bit per request.
     name = "entry_order"
     sentence = "If one request happened before another, its device enters first."
 
     def __init__(self) -> None:
         super().__init__()
-        self.request_counts: dict[int, int] = {}  # device -> how often it has asked
-        self.request_histories: dict[int, int] = {}  # waiting device -> history of its request
+        self.request_counts: dict[int, int] = {}
+        """How often each device has asked."""
+        self.request_histories: dict[int, int] = {}
+        """For each waiting device, its history at the time when it asked."""
         self.histories: dict[int, int] = {}
-        self.message_histories: dict[int, int] = {}  # number of a message -> its history
+        """The current history of each device."""
+        self.message_histories: dict[int, int] = {}
+        """The history of each message in transit, by serial number."""
 
     def on_send(self, event: AnyEvent) -> None:
-        """Attach the history of the sender to the message.
-
-        Where a search gives equal messages one number, what is known is what all of them carry.
-        """
-        serial, history = event[3][1], self.histories.get(event[2], 0)
-        other = self.message_histories.get(serial)
-        self.message_histories[serial] = history if other is None else history & other
+        """Attach the history of the sender to the message."""
+        _, _, sender, envelope = event
+        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
+        history = self.histories.get(sender, 0)
+        if serial in self.message_histories:
+            # A search gives equal messages the same number. Whichever of them arrives, the
+            # receiver is sure to learn only what all of them carry.
+            history &= self.message_histories[serial]
+        self.message_histories[serial] = history
 
     def on_duplicate(self, event: AnyEvent) -> None:
         """Attach the history of the message to its duplicate."""
-        copy = event[3]
-        stamp = self.message_histories.get(getattr(copy, "original", copy[1]))
-        if stamp is not None:
-            self.message_histories[copy[1]] = stamp
+        _, _, _, envelope = event
+        _, serial, _, _, _, _, _, _ = envelope
+        original_serial = getattr(envelope, "original", serial)  # A plain tuple has no `original`.
+        history = self.message_histories.get(original_serial)
+        if history is not None:
+            self.message_histories[serial] = history
 
     def on_lose(self, event: AnyEvent) -> None:
         """Forget the history of a lost message."""
-        self.message_histories.pop(event[3][1], None)
+        _, _, _, envelope = event
+        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
+        self.message_histories.pop(serial, None)
 
     def on_receive(self, event: AnyEvent) -> None:
         """Merge the history of the message into that of its receiver."""
-        if stamp := self.message_histories.pop(event[3][1], 0):
-            self.histories[event[2]] = self.histories.get(event[2], 0) | stamp
+        _, _, receiver, envelope = event
+        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
+        history = self.message_histories.pop(serial, 0)
+        if history:
+            self.histories[receiver] = self.histories.get(receiver, 0) | history
 
     def on_ask(self, event: AnyEvent) -> None:
-        """Note what a device knows when it asks for the critical section."""
+        """Add a new request to the device's history, and store that history with the request."""
         super().on_ask(event)
-        device = event[2]
+        _, _, device, _ = event
         self.request_counts[device] = self.request_counts.get(device, 0) + 1
-        history = self.histories.get(device, 0) | 1 << self._bit(device)
-        self.request_histories[device] = self.histories[device] = history
+        history = self.histories.get(device, 0) | self._latest_request_mask(device)
+        self.request_histories[device] = history
+        self.histories[device] = history
 
-    def _bit(self, device: int) -> int:
-        """Return the place of a device's latest request in a history."""
-        return (self.request_counts[device] - 1) * self.number_of_devices + device
+    def _latest_request_mask(self, device: int) -> int:
+        """Return the bit mask that stands for a device's latest request in a history.
+
+        The first requests of all devices take the lowest bits, their second requests the next ones,
+        and so on.
+        """
+        earlier_requests = self.request_counts[device] - 1
+        return 1 << (earlier_requests * self.number_of_devices + device)
 
     def on_enter(self, event: AnyEvent) -> None:
         """Report a violation if a device that asked before this one still waits."""
-        device = event[2]
-        known = self.request_histories.pop(device, 0)
+        _, _, device, _ = event
+        known_requests = self.request_histories.pop(device, 0)
         for other in self.request_histories:
-            if known >> self._bit(other) & 1:
+            if known_requests & self._latest_request_mask(other):
                 self.violated(
                     f"device {device} enters before device {other}, although it knew of that "
                     "request when it made its own",
-                    self._asked[other],
-                    self._asked[device],
+                    self._open_requests[other],
+                    self._open_requests[device],
                     event,
                     notes=["asks first", "asks later", "enters first"],
                     about=[about.event(event), about.device(other)],
@@ -333,10 +399,11 @@ class EntryOrder(WaitingProperty):
         super().on_enter(event)
 
     def on_end(self, event: AnyEvent) -> None:
-        """Forget a device that waits no more, because it has ended or crashed."""
+        """Drop the request of a device that has ended or crashed."""
         super().on_end(event)
-        self.request_histories.pop(event[2], None)
+        _, _, device, _ = event
+        self.request_histories.pop(device, None)
 
     def looked_at(self) -> str:
         """Return how many entries were compared with the open requests."""
-        return _entries(self._granted)
+        return _format_entries(self._granted_count)

@@ -1,7 +1,9 @@
-"""Properties of message order: FIFO, causal and total order of what is delivered.
+"""Properties of message order: FIFO, causal and total order.
 
-A view looks at one event and remembers nothing. It returns "send" or "deliver", the device, and
-what identifies the content; or None, where the event is neither.
+The same order can be required of the messages on the network, or of what a multicast layer hands to
+its applications. So each property takes a *view*, which says what counts as sending and as
+delivering. What is sent and delivered is called a *content*. A view has no state: it looks at one
+event at a time. The properties in `reliable_multicast` use the same views.
 """
 
 from __future__ import annotations
@@ -21,68 +23,77 @@ if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
 
 SendOrDelivery = tuple[str, int, Hashable]
-_STEPS = {"send": "send", "receive": "deliver"}
-VIEW_EVENT_KINDS = frozenset({*_STEPS, CALL})
+"""What a view sees in an event: the action ("send" or "deliver"), the device, and the content."""
+_ACTION_BY_EVENT_KIND = {"send": "send", "receive": "deliver"}
+VIEW_EVENT_KINDS = frozenset({*_ACTION_BY_EVENT_KIND, CALL})
 """All kinds of events that some view looks at."""
 
 
 class DeliveryView(Protocol):
-    """Interface that says which events of a run are sends and deliveries of a content.
-
-    `kinds` are those of the events that it looks at, `calls` the names of the calls. `verb` is the
-    word for a delivery.
-    """
+    """Says which events of a run count as sends and deliveries, and of which content."""
 
     kinds: frozenset[str]
+    """The kinds of events that the view looks at."""
     calls: tuple[str, ...]
+    """The names of the program's methods whose calls the view looks at."""
     verb: str
+    """The word for a delivery in a report, such as "receives"."""
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
-        """Return "send" or "deliver" with the device and the content; None for other events."""
+        """Return "send" or "deliver" with the device and the content, or None for other events."""
 
     def show(self, content: Hashable) -> str:
-        """Return a content in words."""
+        """Describe a content for a report."""
 
 
 class MessageView:
-    """View in which each message is a content of its own, delivered when it is received.
+    """The view in which each message is a separate content, and is delivered when it is received.
 
-    Told apart by their numbers, which no two messages may share.
+    Messages are identified by their serial numbers, so these must be unique.
     """
 
-    kinds = frozenset(_STEPS)
+    kinds = frozenset(_ACTION_BY_EVENT_KIND)
     calls: tuple[str, ...] = ()
     verb = "receives"
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
-        """Identify contents by the number of their message."""
-        kind = _STEPS.get(event[0])
-        return (kind, event[2], event[3][1]) if kind else None
+        """Return a send or a receipt, with the serial number of the message as its content."""
+        kind, _, device, envelope = event
+        action = _ACTION_BY_EVENT_KIND.get(kind)
+        if action is None:
+            return None
+        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
+        return action, device, serial
 
     def show(self, content: Hashable) -> str:
-        """Return ``message 7``."""
+        """Return a phrase such as "message 7"."""
         return f"message {content}"
 
 
 class BroadcastView:
-    """View in which equal messages from one device to several others are one content."""
+    """The view in which equal messages from one device to several others are a single content."""
 
-    kinds = frozenset(_STEPS)
+    kinds = frozenset(_ACTION_BY_EVENT_KIND)
     calls: tuple[str, ...] = ()
     verb = "receives"
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
-        """Identify contents by class, sender and fields of the message, without its destination."""
-        kind = _STEPS.get(event[0])
-        if kind is None:
+        """Return a send or a receipt, with the message's sender, class and fields as its content.
+
+        The destination is left out, so that all messages of one broadcast are equal.
+        """
+        kind, _, device, envelope = event
+        action = _ACTION_BY_EVENT_KIND.get(kind)
+        if action is None:
             return None
-        _, _, sender, _, cls, fields, *_ = event[3]
-        content = {name: value for name, value in fields.items() if name != "_destination"}
-        return kind, event[2], (sender, cls.__name__, frozen(content))
+        _, _, sender, _, message_class, fields, _, _ = envelope  # Hot path: a plain tuple.
+        payload = {name: value for name, value in fields.items() if name != "_destination"}
+        return action, device, (sender, message_class.__name__, frozen(payload))
 
     def show(self, content: Any) -> str:
-        """Return ``the VoteMessage of device 0``."""
-        return f"the {content[1]} of device {content[0]}"
+        """Return a phrase such as "the VoteMessage of device 0"."""
+        sender, class_name, _ = content
+        return f"the {class_name} of device {sender}"
 
 
 class Contents:
@@ -102,24 +113,27 @@ class Contents:
         self.is_exact = is_exact
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
-        """Return the content of a call of `send` or `deliver`; None for other events."""
-        if event[0] != CALL:
+        """Return a call of `send` or `deliver` with its device and content, or else None."""
+        kind, _, device, subject = event
+        if kind != CALL:
             return None
-        name, content = event[3]
-        if name not in self.calls:
+        method_name, content = subject
+        if method_name not in self.calls:
             return None
         if type(content) is not str:
             content = frozen(content)
+            # A program may wrap the content in the tuple (sender, number, content).
             if isinstance(content, tuple) and len(content) == 3 and type(content[0]) is int:
-                content = content[2]
-        return name, event[2], content
+                _, _, content = content
+        return method_name, device, content
 
     def show(self, content: Hashable) -> str:
         """Return the content as text."""
         return repr(content)
 
 
-MESSAGES, BROADCASTS = MessageView(), BroadcastView()
+MESSAGES = MessageView()
+BROADCASTS = BroadcastView()
 CONTENTS = Contents()
 """The default view of the properties of multicast: a `multicast.Contents` that is not exact."""
 
@@ -134,99 +148,133 @@ def seen_among(
     exactly one of them, it counts as that content.
     """
     seen = view.see(event)
-    if seen is None or seen[2] in sent or seen[0] == "send":
+    if seen is None:
+        return None
+    action, device, content = seen
+    if content in sent or action == "send":
         return seen
     if not isinstance(view, Contents) or view.is_exact:
         return seen
-    texts = [f" {part} " for part in parts(seen[2]) if isinstance(part, str)]
-    inside = [one for text in texts for one in sent if isinstance(one, str) and f" {one} " in text]
-    return (seen[0], seen[1], inside[0]) if len(inside) == 1 else seen
+    matches = _find_embedded_contents(content, sent)
+    if len(matches) == 1:
+        return action, device, matches[0]
+    return seen
+
+
+def _find_embedded_contents(delivered: Hashable, sent: Collection[Hashable]) -> list[str]:
+    """Return the sent strings that occur as whole words in any string within a delivered value."""
+    # Padding both sides with spaces keeps "m1" from matching "m10".
+    texts = [f" {part} " for part in parts(delivered) if isinstance(part, str)]
+    return [
+        content
+        for text in texts
+        for content in sent
+        if isinstance(content, str) and f" {content} " in text
+    ]
 
 
 def require_calls(judge: Property) -> None:
-    """Raise `Missing` if the program lacks a method whose calls a property has to see."""
-    for name in judge.absent_calls:
+    """Raise `Missing` if the program lacks a method whose calls the property `judge` must see."""
+    if judge.absent_calls:
+        name = judge.absent_calls[0]
         raise Missing("the program", name, f"method {name}")
 
 
 class OrderProperty(Property):
-    """Base class for properties of the order in which contents are delivered.
+    """The base class of properties about the order in which contents are delivered.
 
-    `sent` and `check_delivery` are called with the event and what identifies the content. `repeated` are
-    contents that applications have sent more than once: nobody knows which of them is delivered.
+    It calls `note_send` when a content is first sent, and `check_delivery` when a device first
+    delivers it. Subclasses override these two methods.
     """
 
     def __init__(self, view: DeliveryView) -> None:
         super().__init__()
         self._view = view
         self.calls = view.calls
-        self.original_serials: dict[int, int] = {}  # number of a second copy -> that of the message
+        self.original_serials: dict[Hashable, int] = {}
+        """The serial number of the original message, by that of its duplicate."""
         self.sent_contents: set[Hashable] = set()
         self.repeated: set[Hashable] = set()
+        """The contents that applications have sent more than once. There is no way to tell which
+        copy is delivered.
+        """
         self.deliveries: set[tuple[int, Hashable]] = set()
-        self._sends: dict[Hashable, RawEvent] = {}
-        self._gets: dict[tuple[int, Hashable], RawEvent] = {}
+        """The (device, content) pairs of all deliveries so far."""
+        self._send_events: dict[Hashable, RawEvent] = {}
+        self._delivery_events: dict[tuple[int, Hashable], RawEvent] = {}
 
     def begin(self, number_of_devices: int) -> None:
-        """Prepare for a run. Raises `Missing`."""
+        """Prepare for a run. Raises `Missing` if the program lacks a method that the view needs."""
         super().begin(number_of_devices)
         require_calls(self)
 
     def not_judged(self) -> str:
-        """Return why there was no order: that takes two deliveries at one device."""
-        if not self._gets:
+        """Return why no device has two deliveries to compare, or an empty string if one has."""
+        if not self._delivery_events:
             return "nothing was delivered"
-        judged = Counter(device for device, _ in self._judged())
-        if not judged:
+        count_by_device = Counter(device for device, _ in self._checked_deliveries())
+        if not count_by_device:
             return "every payload was sent more than once"
-        return "" if max(judged.values()) > 1 else "no device has delivered two messages"
+        if max(count_by_device.values()) == 1:
+            return "no device has delivered two messages"
+        return ""
 
     def looked_at(self) -> str:
         """Return how many deliveries were compared."""
-        return f"{len(self._judged()):,} deliveries"
+        return f"{len(self._checked_deliveries()):,} deliveries"
 
-    def _judged(self) -> list[tuple[int, Hashable]]:
-        return [pair for pair in self._gets if pair[1] not in self.repeated]
+    def _checked_deliveries(self) -> list[tuple[int, Hashable]]:
+        """Return the (device, content) pairs of all deliveries, except of repeated contents."""
+        return [
+            (device, content)
+            for device, content in self._delivery_events
+            if content not in self.repeated
+        ]
 
     def on_send(self, event: AnyEvent) -> None:
         """Note a content that is sent, or check the order of one that is delivered."""
         seen = seen_among(self._view, event, self.sent_contents)
         if seen is None:
             return
-        kind, device, content = seen
+        action, device, content = seen
         if self.original_serials and self._view is MESSAGES:
-            content = self.original_serials.get(event[3][1], content)
-        if kind == "send":
+            # The content is a serial number here, and a duplicate counts as its original.
+            content = self.original_serials.get(content, content)
+        if action == "send":
             if content not in self.sent_contents:
                 self.sent_contents.add(content)
-                self._sends[content] = event
+                self._send_events[content] = event
                 self.note_send(device, content, event)
-            elif self.calls:
+            elif self.calls:  # Without calls, equal sends are just the messages of one broadcast.
                 self.repeated.add(content)
         elif content in self.sent_contents and (device, content) not in self.deliveries:
             self.check_delivery(device, content, event)
             self.deliveries.add((device, content))
-            self._gets[device, content] = event
+            self._delivery_events[device, content] = event
 
     on_receive = on_call = on_send
 
     def on_duplicate(self, event: AnyEvent) -> None:
-        """Note a duplicate: the copy that arrives first counts as the message."""
-        copy = event[3]
-        original = getattr(copy, "original", copy[1])
-        if original != copy[1]:
-            self.original_serials[copy[1]] = self.original_serials.get(original, original)
+        """Link a duplicate to its original, so that whichever arrives first counts."""
+        _, _, _, envelope = event
+        _, serial, _, _, _, _, _, _ = envelope
+        original = getattr(envelope, "original", serial)  # A plain tuple has no `original`.
+        if original != serial:
+            # The original may itself be a duplicate.
+            self.original_serials[serial] = self.original_serials.get(original, original)
 
     def hears(self, kind: str) -> bool:
         """Return whether events of a kind can matter, given what counts as a delivery."""
-        return kind in self._view.kinds or (kind not in VIEW_EVENT_KINDS and super().hears(kind))
+        if kind in self._view.kinds:
+            return True
+        return kind not in VIEW_EVENT_KINDS and super().hears(kind)
 
     def ignores(self, kind: str) -> bool:
-        """Return whether events of a kind are neither sends nor deliveries in this view."""
+        """Return whether only other views look at events of this kind."""
         return kind in VIEW_EVENT_KINDS and kind not in self._view.kinds
 
     def format_content(self, content: Hashable) -> str:
-        """Return a content in words."""
+        """Describe a content for a report."""
         return self._view.show(content)
 
     def note_send(self, device: int, content: Hashable, event: RawEvent) -> None:
@@ -255,10 +303,12 @@ class Fifo(OrderProperty):
     def __init__(self, view: DeliveryView = MESSAGES) -> None:
         super().__init__(view)
         self.numbers: dict[Hashable, tuple[int, int]] = {}
+        """The sender and the sequence number of each content."""
         self.newest: dict[tuple[int, int], tuple[int, Hashable]] = {}
+        """For each (sender, receiver) pair, the highest number delivered, with its content."""
 
     def note_send(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Number the contents of each sender."""
+        """Give the content a sequence number that is higher than all earlier ones."""
         self.numbers[content] = (device, len(self.numbers))
 
     def check_delivery(self, device: int, content: Hashable, event: RawEvent) -> None:
@@ -266,22 +316,24 @@ class Fifo(OrderProperty):
         if content in self.repeated:
             return
         sender, number = self.numbers[content]
-        newest, later = self.newest.get((sender, device), (-1, None))
-        if number > newest:
+        newest_number, newest_content = self.newest.get((sender, device), (-1, None))
+        if number > newest_number:
             self.newest[sender, device] = (number, content)
             return
+        early_delivery = self._delivery_events[device, newest_content]
         self.violated(
             f"device {device} {self._view.verb} {self.format_content(content)} of device {sender} "
-            f"{self.when(event)}, after {self.format_content(later)}, which device {sender} sent later",
-            self._sends[content],
-            self._sends[later],
-            self._gets[device, later],
+            f"{self.when(event)}, after {self.format_content(newest_content)}, "
+            f"which device {sender} sent later",
+            self._send_events[content],
+            self._send_events[newest_content],
+            early_delivery,
             event,
             hint=(
                 "hold back a message that arrives too early, either here or where its position in "
                 "the order is decided"
             ),
-            about=about.event(self._gets[device, later]),
+            about=about.event(early_delivery),
         )
 
 
@@ -304,8 +356,11 @@ class Causal(OrderProperty):
     def __init__(self, view: DeliveryView = MESSAGES) -> None:
         super().__init__(view)
         self.clocks: list[list[int]] = []
+        """The vector clock of each device, which covers what it has sent and delivered."""
         self.delivered_clocks: list[list[int]] = []
+        """For each device, the elementwise maximum of the timestamps that it has delivered."""
         self.stamps: dict[Hashable, tuple[int, tuple[int, ...]]] = {}
+        """The sender and the vector timestamp of each content."""
 
     def begin(self, number_of_devices: int) -> None:
         """Set all vector clocks to zero."""
@@ -320,39 +375,49 @@ class Causal(OrderProperty):
         self.stamps[content] = (device, tuple(clock))
 
     def check_delivery(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Report a content that is delivered after another one which it has caused."""
+        """Report a content that is delivered after one of its effects, and advance the clocks."""
         if content in self.repeated:
             return
         sender, stamp = self.stamps[content]
-        known, clock = self.delivered_clocks[device], self.clocks[device]
-        if known[sender] >= stamp[sender]:
-            self._report(device, content, event)
+        delivered_clock = self.delivered_clocks[device]
+        clock = self.clocks[device]
+        if delivered_clock[sender] >= stamp[sender]:
+            self._report_late_cause(device, content, event)
         for other, count in enumerate(stamp):
-            if count > known[other]:  # which is never ahead of the clock
-                known[other], clock[other] = count, max(count, clock[other])
+            # `delivered_clock` is never ahead of `clock`, so neither changes unless this is true.
+            if count > delivered_clock[other]:
+                delivered_clock[other] = count
+                clock[other] = max(count, clock[other])
 
-    def _report(self, device: int, content: Hashable, event: RawEvent) -> None:
-        sender, stamp = self.stamps[content]
-        effect = next(
-            other
-            for receiver, other in self._gets
-            if receiver == device and self.stamps[other][1][sender] >= stamp[sender]
-        )
+    def _find_delivered_effect(self, device: int, cause: Hashable) -> Hashable:
+        """Return the first content that a device has delivered and that depends on `cause`."""
+        sender, cause_stamp = self.stamps[cause]
+        for receiver, content in self._delivery_events:
+            _, stamp = self.stamps[content]
+            if receiver == device and stamp[sender] >= cause_stamp[sender]:
+                return content
+        raise AssertionError("the device has delivered no effect of this content")
+
+    def _report_late_cause(self, device: int, cause: Hashable, event: RawEvent) -> None:
+        """Report that a device delivers `cause` in `event`, after a content that depends on it."""
+        effect = self._find_delivered_effect(device, cause)
+        cause_sender, _ = self.stamps[cause]
+        effect_sender, _ = self.stamps[effect]
         self.violated(
-            f"device {device} {self._view.verb} {self.format_content(content)} of device {sender} "
-            f"after {self.format_content(effect)} of device {self.stamps[effect][0]}, "
-            "which it could have caused",
-            self._sends[content],
-            self._sends[effect],
-            self._gets[device, effect],
+            f"device {device} {self._view.verb} {self.format_content(cause)} "
+            f"of device {cause_sender} after {self.format_content(effect)} "
+            f"of device {effect_sender}, which it could have caused",
+            self._send_events[cause],
+            self._send_events[effect],
+            self._delivery_events[device, effect],
             event,
             hint="hold back a message that arrives before its cause",
-            about=about.event(self._gets[device, effect]),
+            about=about.event(self._delivery_events[device, effect]),
         )
 
 
 Delivery = tuple[Hashable, int]
-"""A content, and the how many-th time a device delivers it, from 1."""
+"""A content, and which of a device's deliveries of that content this is, counting from 1."""
 
 
 class TotalOrder(OrderProperty):
@@ -367,9 +432,9 @@ class TotalOrder(OrderProperty):
     that have delivered all the copies.
     """
 
-    # Nobody knows which copy of a repeated content is delivered. But a device that has delivered as
-    # many as were sent by then has delivered exactly these, and can be compared with others that
-    # have: the first delivery with the first, the second with the second.
+    # There is no way to tell which copy of a repeated content is delivered. But if a device has
+    # delivered as many copies as were sent so far, it has delivered exactly those. Two such devices
+    # can be compared: the first delivery with the first, the second with the second.
     name = "total_order"
     sentence = "All devices that deliver two messages deliver them in the same order."
     safety = True
@@ -377,102 +442,144 @@ class TotalOrder(OrderProperty):
     def __init__(self, view: DeliveryView = BROADCASTS) -> None:
         super().__init__(view)
         self.send_counts: Counter[Hashable] = Counter()
+        """How often each content was sent."""
         self.delivery_counts: Counter[tuple[int, Hashable]] = Counter()
+        """How often each device has delivered each content."""
         self.positions: dict[int, dict[Delivery, int]] = {}
+        """For each device, the position of each delivery in its order."""
         self.complete: dict[int, set[Delivery]] = {}
+        """For each device, the deliveries by which it caught up with all copies sent so far."""
         self.last_shared_position: dict[tuple[int, int], int] = {}
-        self.common_sequence: (
-            list[Delivery] | None
-        ) = []  # while all deliver the beginning of one sequence
+        """For devices (a, b), the last position in b's order of anything that both delivered."""
+        self.common_sequence: list[Delivery] | None = []
+        """The sequence of which every device has delivered a prefix, or None once there is none."""
 
     def on_send(self, event: AnyEvent) -> None:
         """Note a send, or compare a delivery with the order on other devices."""
         seen = seen_among(self._view, event, self.send_counts)
         if seen is None:
             return
-        kind, device, content = seen
-        if kind == "send":  # of a broadcast each message is sent, and it is one
-            self.send_counts[content] = self.send_counts[content] + 1 if self.calls else 1
+        action, device, content = seen
+        if action == "send":
+            if self.calls:
+                self.send_counts[content] += 1
+            else:  # All the messages of a broadcast count as one send.
+                self.send_counts[content] = 1
             return
+        send_count = self.send_counts[content]
         count = self.delivery_counts.get((device, content), 0) + 1
-        if count > self.send_counts[content]:
-            return  # it is delivered too often, which is no question of order
+        if count > send_count:
+            return  # Delivering a content too often violates integrity, not the order.
         self.delivery_counts[device, content] = count
-        one = (content, count)
-        mine = self.positions.setdefault(device, {})
-        is_common = self._follows_the_others(len(mine), one)
-        mine[one] = len(mine)
-        self._gets[device, one] = event
-        if count == self.send_counts[content]:
-            self.complete.setdefault(device, set()).add(one)
-        if self.send_counts[content] == 1 and not is_common:
-            self._compare(device, one)
+        delivery = (content, count)
+        positions = self.positions.setdefault(device, {})
+        position = len(positions)
+        is_in_common_order = self._follow_common_sequence(position, delivery)
+        positions[delivery] = position
+        self._delivery_events[device, delivery] = event
+        if count == send_count:
+            self.complete.setdefault(device, set()).add(delivery)
+        if send_count == 1 and not is_in_common_order:
+            self._compare_with_other_devices(device, delivery)
 
     on_receive = on_call = on_send
 
-    def _follows_the_others(self, place: int, delivery: Delivery) -> bool:
-        """Return whether all devices still deliver one sequence, and need not be compared."""
-        common = self.common_sequence
-        if common is None:
+    def _follow_common_sequence(self, position: int, delivery: Delivery) -> bool:
+        """Return whether a delivery matches or extends the sequence that all devices follow.
+
+        While all deliveries do, the devices need not be compared in pairs. The first mismatch or
+        repeated content ends this shortcut for good, and sets up the pairwise comparison.
+        """
+        sequence = self.common_sequence
+        if sequence is None:
             return False
-        if place == len(common):
-            common.append(delivery)
-        if common[place] == delivery and self.send_counts[delivery[0]] == 1:
+        if position == len(sequence):
+            sequence.append(delivery)
+        content, _ = delivery
+        if sequence[position] == delivery and self.send_counts[content] == 1:
             return True
         self.common_sequence = None
-        for (device, mine), (other, theirs) in permutations(self.positions.items(), 2):
-            if mine and theirs:
-                self.last_shared_position[device, other] = min(len(mine), len(theirs)) - 1
+        for device, other in permutations(self.positions, 2):
+            shared_length = min(len(self.positions[device]), len(self.positions[other]))
+            if shared_length > 0:
+                self.last_shared_position[device, other] = shared_length - 1
         return False
 
-    def _compare(self, device: int, one: Delivery) -> None:
-        """Report two devices that deliver two contents in different orders.
+    def _compare_with_other_devices(self, device: int, delivery: Delivery) -> None:
+        """Check a device's latest delivery against each other device that has made it too.
 
-        `last_shared_position` of (one, other) is the last place in the order of `other` of anything that both
-        have: what comes to `one` now must not be before it.
+        In the other device's order, it must come after everything that both had delivered before.
         """
-        mine = self.positions[device]
-        for other, theirs in self.positions.items():
-            if other == device or one not in theirs:
+        positions = self.positions[device]
+        for other, other_positions in self.positions.items():
+            if other == device or delivery not in other_positions:
                 continue
-            if theirs[one] < self.last_shared_position.get((device, other), -1):
-                first = next(before for before in mine if theirs.get(before, -1) > theirs[one])
-                self._report(device, other, first, one)
-            self.last_shared_position[device, other] = max(
-                self.last_shared_position.get((device, other), -1), theirs[one]
-            )
-            self.last_shared_position[other, device] = mine[one]
+            other_position = other_positions[delivery]
+            last_shared = self.last_shared_position.get((device, other), -1)
+            if other_position < last_shared:
+                swapped = next(
+                    earlier
+                    for earlier in positions
+                    if other_positions.get(earlier, -1) > other_position
+                )
+                self._report_opposite_orders(device, other, swapped, delivery)
+            self.last_shared_position[device, other] = max(last_shared, other_position)
+            self.last_shared_position[other, device] = positions[delivery]
 
     def not_judged(self) -> str:
-        """Return why no two orders could be compared."""
-        lists = sum(len(places) > 1 for places in self.positions.values())
-        return super().not_judged() or ("" if lists > 1 else "only one device has an order")
+        """Return why there are no two orders to compare, or an empty string if there are."""
+        if reason := super().not_judged():
+            return reason
+        orders = [positions for positions in self.positions.values() if len(positions) > 1]
+        return "" if len(orders) > 1 else "only one device has an order"
 
     def end(self, run: RunView) -> None:
-        """Report two devices whose deliveries are in different orders at the end of the run."""
-        repeated = max(self.send_counts.values(), default=0) > 1
-        for device, other in combinations(self.complete, 2) if repeated else ():
-            known: dict[Hashable, int] = {}
-            for content, count in self.complete[device] & self.complete[other]:
-                known[content] = max(count, known.get(content, 0))
-            order = [one for one in self.positions[device] if one[1] <= known.get(one[0], 0)]
-            for first, second in pairwise(order):
-                if self.positions[other][first] > self.positions[other][second]:
-                    self._report(device, other, first, second)
+        """Compare the devices' orders again if a content was sent more than once.
 
-    def _report(self, device: int, other: int, first: Delivery, second: Delivery) -> None:
-        shown = [
-            self.format_content(content)
-            + (f" (number {count})" if self.send_counts[content] > 1 else "")
-            for content, count in (first, second)
+        The deliveries of such a content are not compared during the run.
+        """
+        if not any(count > 1 for count in self.send_counts.values()):
+            return
+        for device, other in combinations(self.complete, 2):
+            for first, second in pairwise(self._comparable_deliveries(device, other)):
+                if self.positions[other][first] > self.positions[other][second]:
+                    self._report_opposite_orders(device, other, first, second)
+
+    def _comparable_deliveries(self, device: int, other: int) -> list[Delivery]:
+        """Return the deliveries of `device`, in order, that have a sure counterpart at `other`.
+
+        For each content, these go up to the last count at which both devices had delivered all the
+        copies that were sent by then.
+        """
+        shared_counts: dict[Hashable, int] = {}
+        for content, count in self.complete[device] & self.complete[other]:
+            shared_counts[content] = max(count, shared_counts.get(content, 0))
+        return [
+            (content, count)
+            for content, count in self.positions[device]
+            if count <= shared_counts.get(content, 0)
         ]
+
+    def _format_delivery(self, delivery: Delivery) -> str:
+        """Describe a delivered content, with the number of the copy if it was sent repeatedly."""
+        content, count = delivery
+        text = self.format_content(content)
+        if self.send_counts[content] > 1:
+            text += f" (number {count})"
+        return text
+
+    def _report_opposite_orders(
+        self, device: int, other: int, first: Delivery, second: Delivery
+    ) -> None:
+        """Report that `device` delivers `first` before `second`, and `other` does the reverse."""
+        events = self._delivery_events
         self.violated(
-            f"device {device} {self._view.verb} {shown[0]} before {shown[1]}, and device {other} "
-            "in the opposite order",
-            self._gets[other, second],
-            self._gets[other, first],
-            self._gets[device, first],
-            self._gets[device, second],
+            f"device {device} {self._view.verb} {self._format_delivery(first)} before "
+            f"{self._format_delivery(second)}, and device {other} in the opposite order",
+            events[other, second],
+            events[other, first],
+            events[device, first],
+            events[device, second],
             hint="before delivering, both must learn the order from one device or agree on it",
-            about=[about.event(self._gets[early]) for early in ((device, first), (other, second))],
+            about=[about.event(events[device, first]), about.event(events[other, second])],
         )

@@ -33,47 +33,62 @@ class OneChosen(Property):
         super().__init__()
         self._acceptors = acceptors
         self.accepted: dict[tuple[Hashable, Hashable], set[int]] = {}
+        """The devices that have accepted each proposal, which is a pair of number and value."""
         self.chosen: list[tuple[Hashable, Hashable]] = []
-        self._events: dict[tuple[Hashable, Hashable], list[RawEvent]] = {}
+        """The proposals that a majority has accepted, in the order in which that happened."""
+        self._accept_events: dict[tuple[Hashable, Hashable], list[RawEvent]] = {}
 
     def on_send(self, event: AnyEvent) -> None:
-        """Note which acceptor accepts which proposal; a majority chooses the value."""
-        if "AcceptMessage" not in class_names(event[3][4]):
+        """Record that an acceptor accepts a proposal, and check it once it has a majority."""
+        _, _, acceptor, envelope = event
+        _, _, _, _, message_class, _, _, _ = envelope  # Hot path: a plain tuple.
+        if "AcceptMessage" not in class_names(message_class):
             return
-        accept = as_envelope(event[3])
-        number, value = frozen(accept.required("uid")), frozen(accept.required("value"))
-        said = self.accepted.setdefault((number, value), set())
-        if event[2] in said:
+        accept = as_envelope(envelope)
+        number = frozen(accept.required("uid"))
+        value = frozen(accept.required("value"))
+        accepted_by = self.accepted.setdefault((number, value), set())
+        if acceptor in accepted_by:
             return
-        said.add(event[2])
-        self._events.setdefault((number, value), []).append(event)
-        acceptors = self._acceptors or range(self.number_of_devices)
-        if len(said) == len(acceptors) // 2 + 1:
+        accepted_by.add(acceptor)
+        self._accept_events.setdefault((number, value), []).append(event)
+        if len(accepted_by) == self._majority():
             self._choose(number, value)
 
+    def _majority(self) -> int:
+        """Return the smallest number of acceptors that is more than half of them."""
+        acceptor_count = len(self._acceptors) if self._acceptors else self.number_of_devices
+        return acceptor_count // 2 + 1
+
     def looked_at(self) -> str:
-        """Return under how many numbers a value was chosen."""
+        """Return how many of the accepted proposals had a majority."""
         return f"{len(self.chosen)} of {len(self.accepted)} accepted proposals had a majority"
 
     def _choose(self, number: Hashable, value: Hashable) -> None:
-        for before, other in self.chosen:
-            if other != value:
+        """Record that a proposal is chosen, and report it if another value was chosen before."""
+        for old_number, old_value in self.chosen:
+            if old_value != value:
+                accept_events = self._accept_events[number, value]
                 self.violated(
                     f"{value!r} is chosen under number {number} by "
-                    f"{devices(self.accepted[number, value])}, after {other!r} was chosen under "
-                    f"number {before} by {devices(self.accepted[before, other])}",
-                    *self._events[before, other],
-                    *self._events[number, value],
-                    about=about.message(self._events[number, value][-1], "value"),
-                    notes=[*self._notes(before, other), *self._notes(number, value)],
+                    f"{devices(self.accepted[number, value])}, "
+                    f"after {old_value!r} was chosen under number {old_number} by "
+                    f"{devices(self.accepted[old_number, old_value])}",
+                    *self._accept_events[old_number, old_value],
+                    *accept_events,
+                    about=about.message(accept_events[-1], "value"),
+                    notes=self._notes(old_number, old_value) + self._notes(number, value),
                 )
         self.chosen.append((number, value))
 
     def _notes(self, number: Hashable, value: Hashable) -> list[str]:
-        """Return a note for each acceptance of a proposal; only that of a majority has a text."""
-        majority = len(self._acceptors or range(self.number_of_devices)) // 2
-        places = range(len(self._events[number, value]))
-        return [f"{value!r} is chosen" * (place == majority) for place in places]
+        """Return one note for each acceptance of a chosen proposal.
+
+        All are empty, except for the acceptance that completed the majority.
+        """
+        notes = [""] * len(self._accept_events[number, value])
+        notes[self._majority() - 1] = f"{value!r} is chosen"
+        return notes
 
 
 class OwnNumbers(Property):
@@ -90,34 +105,40 @@ class OwnNumbers(Property):
     def __init__(self) -> None:
         super().__init__()
         self.owners: dict[Hashable, int] = {}
-        self._events: dict[Hashable, RawEvent] = {}
+        """The device that first used each proposal number."""
+        self._first_uses: dict[Hashable, RawEvent] = {}
 
     def on_send(self, event: AnyEvent) -> None:
         """Report a violation if two devices use the same proposal number."""
-        if "PrepareMessage" not in class_names(event[3][4]):
+        _, _, device, envelope = event
+        _, _, _, _, message_class, _, _, _ = envelope  # Hot path: a plain tuple.
+        if "PrepareMessage" not in class_names(message_class):
             return
-        number, device = frozen(as_envelope(event[3]).required("uid")), event[2]
+        number = frozen(as_envelope(envelope).required("uid"))
         owner = self.owners.setdefault(number, device)
-        self._events.setdefault(number, event)
+        first_use = self._first_uses.setdefault(number, event)
         if owner != device:
             self.violated(
                 f"device {device} proposes under number {number}, which device {owner} already "
                 "used",
-                self._events[number],
+                first_use,
                 event,
                 notes=[f"uses {number}", f"uses {number}, too"],
                 hint=(
                     "make the number unique to its proposer, as in round * number_of_devices + "
                     "index"
                 ),
-                about=[about.message(one, "uid") for one in (event, self._events[number])],
+                about=[about.message(event, "uid"), about.message(first_use, "uid")],
             )
 
     def not_judged(self) -> str:
-        """Return that there are no two proposers to compare, where that is so."""
-        is_alone = len({*self.owners.values()}) == 1
-        return "only one device has proposed" if is_alone else super().not_judged()
+        """Return why there are no two proposers to compare, or an empty string if there are."""
+        proposers = set(self.owners.values())
+        if len(proposers) == 1:
+            return "only one device has proposed"
+        return super().not_judged()
 
     def looked_at(self) -> str:
-        """Return how many numbers were used."""
-        return f"{len(self.owners)} numbers of {len({*self.owners.values()})} proposers"
+        """Return how many numbers were used, and by how many proposers."""
+        proposers = set(self.owners.values())
+        return f"{len(self.owners)} numbers of {len(proposers)} proposers"

@@ -1,4 +1,4 @@
-"""Property of reception: no device ends while a message to it is unread."""
+"""The property that no device ends while a message to it is still unread."""
 
 from __future__ import annotations
 
@@ -25,52 +25,60 @@ class AllReceived(Property):
 
     def __init__(self, of: str) -> None:
         super().__init__()
-        self._of = of
-        self.unread: dict[tuple[int, int], int] = {}  # destination, sender -> how many
+        self._class_name = of
+        self.unread: dict[tuple[int, int], int] = {}
+        """The number of unread messages on each channel, which is a (destination, sender) pair."""
         self.crashed: set[int] = set()
-        self._latest: dict[tuple[int, int], RawEvent] = {}
-        self._sent = self._received = 0
+        self._latest_sends: dict[tuple[int, int], RawEvent] = {}
+        self._sent_count = 0
+        self._received_count = 0
 
     def on_send(self, event: AnyEvent) -> None:
         """Note a message that its destination has to receive."""
-        if self._of in class_names(event[3][4]):
-            way = (event[3][3], event[3][2])
-            self.unread[way] = self.unread.get(way, 0) + 1
-            self._latest[way] = event
-            self._sent += 1
+        _, _, _, envelope = event
+        _, _, sender, destination, message_class, _, _, _ = envelope  # Hot path: a plain tuple.
+        if self._class_name in class_names(message_class):
+            channel = (destination, sender)
+            self.unread[channel] = self.unread.get(channel, 0) + 1
+            self._latest_sends[channel] = event
+            self._sent_count += 1
 
     def on_receive(self, event: AnyEvent) -> None:
-        """Note that a message is read. A second copy stands for none."""
-        way = (event[3][3], event[3][2])
-        if way in self.unread and self._of in class_names(event[3][4]):
-            self._received += 1
-            self.unread[way] -= 1
-            if not self.unread[way]:
-                del self.unread[way]
+        """Count a message as read. A duplicate is ignored if its channel has nothing unread."""
+        _, _, _, envelope = event
+        _, _, sender, destination, message_class, _, _, _ = envelope  # Hot path: a plain tuple.
+        channel = (destination, sender)
+        if channel in self.unread and self._class_name in class_names(message_class):
+            self._received_count += 1
+            self.unread[channel] -= 1
+            if not self.unread[channel]:
+                del self.unread[channel]
 
     def on_crash(self, event: AnyEvent) -> None:
-        """Leave a crashed device out: it need not receive."""
-        self.crashed.add(event[2])
+        """Exempt a crashed device from having to receive its messages."""
+        _, _, device, _ = event
+        self.crashed.add(device)
 
     def end(self, run: RunView) -> None:
-        """Report a device that has ended too early. One that has not ended may still receive."""
+        """Report a device that has ended with unread messages. A running one may yet read them."""
         for device, sender in sorted(self.unread):
             if device not in self.crashed and device not in run.standing:
+                send_event = self._latest_sends[device, sender]
                 self.violated(
-                    f"device {device} ends without having received a {self._of} "
+                    f"device {device} ends without having received a {self._class_name} "
                     f"that device {sender} sends to it",
-                    self._latest[device, sender],
+                    send_event,
                     hint=f"what tells device {device} that it is done?",
-                    about=[about.device(device), about.ignored(self._latest[device, sender])],
+                    about=[about.device(device), about.ignored(send_event)],
                 )
 
     def not_judged(self) -> str:
-        """Return that no such message was received."""
-        return "" if self._received else f"no {self._of} was received"
+        """Return why there is nothing to check if no message was received, or an empty string."""
+        return "" if self._received_count else f"no {self._class_name} was received"
 
     def looked_at(self) -> str:
         """Return how many of the messages were received."""
-        return f"{self._received:,} of {self._sent:,} messages were received"
+        return f"{self._received_count:,} of {self._sent_count:,} messages were received"
 
     def exempt(self) -> dict[int, str]:
         """Return the crashed devices."""

@@ -1,7 +1,8 @@
-"""Reliable multicast: validity, agreement and integrity ([CDK] 15.4.2), also in groups.
+"""Properties of reliable multicast: validity, agreement and integrity ([CDK] 15.4.2).
 
-What must happen eventually is required only of contents that are old enough, and not of devices
-that are merely slow: a device that sends faster than the network can order is right to queue.
+A run is finite, so "eventually" needs a deadline: a delivery counts as missing only if its content
+is old enough. Nothing is required of devices that are merely slow, because a device that sends
+faster than the network can order its messages is right to queue them.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Hashable
 from typing import TYPE_CHECKING
 
-from emulators.events.envelopes import as_envelope
+from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.events.model import CALL, AnyEvent, Event, RawEvent, as_event
 from emulators.kernel.time_units import ROUND
 from emulators.properties import subjects as about
@@ -35,13 +36,17 @@ ADDRESSED = "addressed"
 is sent.
 """
 DELIVERY_TIMEOUT_ROUNDS = 30
-"""Rounds of 0.1 virtual seconds that a content may be on its way …"""
-_QUICK = 10 * ROUND
-"""… for each so many ticks that the slowest message takes."""
-_KEPT = 1_000
-"""Received messages that are kept for a report."""
+"""The number of rounds of 0.1 virtual seconds that a delivery may take on a fast network."""
+_MAX_FAST_TRANSIT = 10 * ROUND
+"""A message that takes more ticks than this is slow, and stretches the timeout in proportion."""
+_MAX_STORED_RECEIVES = 1_000
+"""The number of `receive` events that are stored for reports."""
 RECENT_ROUNDS = 10
-"""Rounds in which a device that works has received something."""
+"""A device counts as still working if it has received a message within this many rounds."""
+_MAX_BLAMED_RECEIVERS = 3
+"""The number of devices whose receipt of an undelivered content a report points to."""
+_SEND = -1
+"""Takes the place of the delivering device in the key under which a send event is stored."""
 
 
 class Multicast(Property):
@@ -64,50 +69,64 @@ class Multicast(Property):
         super().__init__()
         self._view = view
         self._members = members
-        self._patience = patience
+        self._timeout_rounds = patience
         self.calls = view.calls
         self.senders: dict[Hashable, int] = {}
         """The device that first sent each piece of content."""
         self.times: Counter[Hashable] = Counter()
+        """How often each piece of content was sent."""
         self.given: dict[Hashable, list[int]] = {}
         """The devices that have delivered each piece of content."""
         self.addressed: dict[Hashable, set[int]] = {}
+        """The devices to which each piece of content was sent, if `members` is `ADDRESSED`."""
         self.crashed: set[int] = set()
+        # The first delivery of each content by each device, and under `_SEND` its first send.
         self._events: dict[tuple[Hashable, int], RawEvent] = {}
-        self._heard: dict[int, int] = {}
-        self._received: list[RawEvent] = []
-        self._slowest, self._slow_until = _QUICK, 0
-        self._is_busy = self._is_live = False
+        self._last_receive_times: dict[int, int] = {}
+        self._receive_events: list[RawEvent] = []
+        self._longest_transit = _MAX_FAST_TRANSIT
+        self._last_slow_arrival = 0
+        self._is_busy = False
+        self._is_live = False
 
     def begin(self, number_of_devices: int) -> None:
-        """Prepare for a run. Raises `Missing`."""
+        """Prepare for a run. Raises `Missing` if the program lacks a method that the view needs."""
         super().begin(number_of_devices)
         require_calls(self)
 
     def on_send(self, event: AnyEvent) -> None:
-        """Note that a device sends or delivers a content."""
+        """Record a send, a receipt or a call.
+
+        An event that the view looks at may send or deliver a content. Any other message is only
+        traffic, which tells how slow the network is and where the contents go.
+        """
         kind, time, device, subject = event
         if kind in self._view.kinds:
             if seen := seen_among(self._view, event, self.senders):
                 self._note_content(event, *seen)
-        elif kind != CALL:
-            if subject[0] - subject[7] > _QUICK:  # of one that is held back, only on arrival
-                self._slowest = longest_way((subject,), self._slowest)
-                self._slow_until = max(self._slow_until, subject[0])
-            if kind == "receive":
-                self._heard[device] = time
-                if len(self._received) < _KEPT:
-                    self._received.append(event)
-            elif self._members == ADDRESSED:
-                self._note_addressed(event)
+            return
+        if kind == CALL:
+            return
+        arrives, _, _, _, _, _, _, sent = subject  # Hot path: the envelope is a plain tuple.
+        # The true transit time of a message that is held back shows only when it is received.
+        if arrives - sent > _MAX_FAST_TRANSIT:
+            self._longest_transit = longest_way((subject,), self._longest_transit)
+            self._last_slow_arrival = max(self._last_slow_arrival, arrives)
+        if kind == "receive":
+            self._last_receive_times[device] = time
+            if len(self._receive_events) < _MAX_STORED_RECEIVES:
+                self._receive_events.append(event)
+        elif self._members == ADDRESSED:
+            self._note_addressed(subject)
 
     on_receive = on_call = on_send
 
-    def _note_content(self, event: RawEvent, kind: str, device: int, content: Hashable) -> None:
-        if kind == "send":
+    def _note_content(self, event: RawEvent, action: str, device: int, content: Hashable) -> None:
+        """Record that a device sends or delivers a content, and check it if it is a delivery."""
+        if action == "send":
             self.senders.setdefault(content, device)
             self.times[content] += 1
-            self._events.setdefault((content, -1), event)
+            self._events.setdefault((content, _SEND), event)
         else:
             self.delivered(device, content, event)
             self.given.setdefault(content, []).append(device)
@@ -117,17 +136,23 @@ class Multicast(Property):
         """Return whether events of a kind can matter, given what counts as a delivery."""
         if kind == "send" and self._members == ADDRESSED:
             return True
-        return kind in self._view.kinds or (kind not in VIEW_EVENT_KINDS and super().hears(kind))
+        if kind in self._view.kinds:
+            return True
+        return kind not in VIEW_EVENT_KINDS and super().hears(kind)
 
-    def _note_addressed(self, event: RawEvent) -> None:
-        """Note which devices a content is sent to."""
-        for part in map(frozen, as_envelope(event[3]).carried()):
-            if self.times.get(part) == 1:
-                self.addressed.setdefault(part, set()).add(event[3][3])
+    def _note_addressed(self, raw_envelope: RawEnvelope) -> None:
+        """Add a message's destination to the group of each content that the message carries.
+
+        A content that was multicast more than once is skipped, because its group is ambiguous.
+        """
+        envelope = as_envelope(raw_envelope)
+        for content in map(frozen, envelope.carried()):
+            if self.times.get(content) == 1:
+                self.addressed.setdefault(content, set()).add(envelope.destination)
 
     def sending(self, content: Hashable) -> Event:
         """Return the event in which an application has first sent a content."""
-        return as_event(self._events[content, -1])
+        return as_event(self._events[content, _SEND])
 
     def members(self, run: RunView, content: Hashable) -> Collection[int]:
         """Return the devices that have to deliver a content."""
@@ -138,12 +163,13 @@ class Multicast(Property):
         return run.ids
 
     def on_live(self, event: AnyEvent) -> None:
-        """Note that the run ends as soon as nothing can happen any more."""
+        """Note that the run is live, and so ends as soon as nothing more can happen."""
         self._is_live = True
 
     def on_crash(self, event: AnyEvent) -> None:
-        """Leave a crashed device out: it need not deliver, nor need its contents be delivered."""
-        self.crashed.add(event[2])
+        """Exempt a crashed device: it need not deliver, and its contents need not be delivered."""
+        _, _, device, _ = event
+        self.crashed.add(device)
 
     def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
         """Override this to check a delivery. At that point, `given` contains only the earlier
@@ -158,51 +184,72 @@ class Multicast(Property):
         return sorted(members - set(self.given.get(content, ())) - self.crashed)
 
     def receive_events(self, device: int, content: Hashable) -> list[RawEvent]:
-        """Return the events in which a device has received a content, as far as they are kept."""
-        got = (one for one in self._received if one[2] == device)
-        return [one for one in got if content in map(frozen, as_envelope(one[3]).carried())]
+        """Return the stored events in which a device received a message that carries a content."""
+        events = []
+        for event in self._receive_events:
+            _, _, receiver, envelope = event
+            if receiver == device and content in map(frozen, as_envelope(envelope).carried()):
+                events.append(event)
+        return events
 
     def undelivered(self, device: int, content: Hashable) -> list[about.Subject]:
-        """Return the subjects of a content that a device has not delivered.
+        """Return the subjects of a violation in which a device has not delivered a content.
 
-        If nobody has, it may wait for another device to give it a place.
+        They are the message that brought the content to the device, and the missing delivery.
         """
-        everybody = () if content in self.given else range(self.number_of_devices)
-        holders = [*dict.fromkeys([device, *everybody])][:3]
-        received = [
-            about.ignored(one) for at in holders for one in self.receive_events(at, content)[:1]
-        ]
-        return [*received, about.missing(device, "deliver") if self.calls else about.device(device)]
+        receivers = [device]
+        if content not in self.given:
+            # No device has delivered it, so it may be waiting for another device to order it.
+            receivers += [other for other in range(self.number_of_devices) if other != device]
+        subjects = []
+        for receiver in receivers[:_MAX_BLAMED_RECEIVERS]:
+            events = self.receive_events(receiver, content)
+            if events:
+                subjects.append(about.ignored(events[0]))
+        if self.calls:
+            subjects.append(about.missing(device, "deliver"))
+        else:
+            subjects.append(about.device(device))
+        return subjects
 
     def undelivered_hint(self, device: int, content: Hashable) -> str:
-        """Return a hint: whether a device has received a content, if that is known."""
+        """Say whether an undelivered content reached a device, or return "" if that is unknown."""
         if self.receive_events(device, content):
             return f"device {device} received it: why does it not deliver it?"
-        if type(content) is not str or not 0 < len(self._received) < _KEPT:
+        has_all_receives = 0 < len(self._receive_events) < _MAX_STORED_RECEIVES
+        if type(content) is not str or not has_all_receives:
             return ""
         if device == self.senders.get(content):
             return "a device belongs to its own group: it sends to itself, too"
         return f"device {device} did not receive any message that contains it"
 
     def is_old(self, run: RunView, event: RawEvent) -> bool:
-        """Return whether an event was so long ago that its message should have arrived."""
+        """Return whether the deadline has passed for the deliveries that an event calls for."""
         if self._is_live and not run.stopped_by and not run.in_transit():
-            return True
-        patience = self._patience * ROUND
-        while_slow = event[1] + patience * self._slowest / _QUICK
-        return run.time >= min(while_slow, max(event[1], self._slow_until) + patience)
+            return True  # The run ended because nothing more can happen, so waiting is useless.
+        _, time, _, _ = event
+        timeout = self._timeout_rounds * ROUND
+        # Slow messages stretch the timeout, but only up to one timeout after the last of them.
+        stretched_deadline = time + timeout * self._longest_transit / _MAX_FAST_TRANSIT
+        deadline_after_slow_period = max(time, self._last_slow_arrival) + timeout
+        return run.time >= min(stretched_deadline, deadline_after_slow_period)
 
     def is_busy(self, run: RunView) -> bool:
-        """Return whether a device still handles old messages: then it is slow, not wrong."""
-        lately = run.time - RECENT_ROUNDS * ROUND
+        """Return whether some device is still working through a backlog, and so is merely slow.
+
+        Such a device has an old message in its inbox, but has received another one recently. The
+        answer is also stored for `not_judged`.
+        """
+        cutoff = run.time - RECENT_ROUNDS * ROUND
         self._is_busy = any(
-            envelope.arrives < lately <= self._heard.get(envelope.destination, -1)
+            envelope.arrives < cutoff
+            and self._last_receive_times.get(envelope.destination, -1) >= cutoff
             for envelope in run.in_transit()
         )
         return self._is_busy
 
     def not_judged(self) -> str:
-        """Return that the devices lag behind, or that there was nothing to judge."""
+        """Return why the deliveries could not be checked, or an empty string if they could."""
         return "the devices were still busy" if self._is_busy else super().not_judged()
 
     def exempt(self) -> dict[int, str]:
@@ -210,9 +257,12 @@ class Multicast(Property):
         return dict.fromkeys(self.crashed, "it has crashed")
 
 
-def _so_far(arrived: int, contents: int, whom: str) -> str:
-    rest = ", the others still had time" * (arrived < contents)
-    return f"{arrived:,} of {contents:,} messages reached {whom}{rest}"
+def _describe_progress(arrived: int, total: int, recipients: str) -> str:
+    """Return a phrase such as "3 of 3 messages reached the whole group"."""
+    text = f"{arrived:,} of {total:,} messages reached {recipients}"
+    if arrived < total:
+        text += ", the others still had time"
+    return text
 
 
 class Integrity(Multicast):
@@ -228,17 +278,17 @@ class Integrity(Multicast):
     vacuous = ("given", "nothing was delivered")
 
     def ignores(self, kind: str) -> bool:
-        """Return whether events of a kind are neither sends nor deliveries in this view."""
+        """Return whether only other views look at events of this kind."""
         return kind in VIEW_EVENT_KINDS and kind not in self._view.kinds
 
-    def _delivers(self, device: int, content: Hashable) -> str:
+    def _describe_delivery(self, device: int, content: Hashable) -> str:
         return f"device {device} {self._view.verb} {self._view.show(content)}"
 
     def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Report a content that nobody has sent, or that the device delivers a second time."""
+        """Report a content that was never sent, or is delivered too often or outside its group."""
         if content not in self.senders:
             self.violated(
-                f"{self._delivers(device, content)}, which was never sent",
+                f"{self._describe_delivery(device, content)}, which was never sent",
                 event,
                 hint="deliver the content exactly as the sender's application passed it in",
                 about=about.event(event),
@@ -246,27 +296,28 @@ class Integrity(Multicast):
         elif self.given.get(content, []).count(device) >= self.times[content]:
             again = "a second time" if self.times[content] == 1 else "more often than it was sent"
             self.violated(
-                f"{self._delivers(device, content)} {again}",
-                self._events[content, -1],
+                f"{self._describe_delivery(device, content)} {again}",
+                self._events[content, _SEND],
                 self._events[content, device],
                 event,
                 about=about.event(event),
             )
         elif callable(self._members) and device not in self._members(content):
             self.violated(
-                f"{self._delivers(device, content)}, which was sent to a group that it "
+                f"{self._describe_delivery(device, content)}, which was sent to a group that it "
                 "does not belong to",
-                self._events[content, -1],
+                self._events[content, _SEND],
                 event,
                 about=about.event(event),
             )
 
     def looked_at(self) -> str:
         """Return how many deliveries there were."""
-        return f"{sum(map(len, self.given.values())):,} deliveries"
+        count = sum(len(deliverers) for deliverers in self.given.values())
+        return f"{count:,} deliveries"
 
     def exempt(self) -> dict[int, str]:
-        """Return nobody: what a device delivers before it crashes is judged."""
+        """Exempt no device, because what a device delivers before it crashes counts too."""
         return {}
 
 
@@ -285,30 +336,42 @@ class Validity(Multicast):
 
     def end(self, run: RunView) -> None:
         """Report a content that its own sender has not delivered."""
-        for content, sender in self.senders.items() if not self.is_busy(run) else ():
-            sent = self._events[content, -1]
-            if not self.is_old(run, sent) or sender not in self.missing(run, content):
-                continue
-            if not self.is_queued(run, content, sender):
+        if self.is_busy(run):
+            return
+        for content, sender in self.senders.items():
+            send_event = self._events[content, _SEND]
+            is_overdue = self.is_old(run, send_event) and sender in self.missing(run, content)
+            if is_overdue and not self.is_queued(run, content, sender):
                 self.violated(
                     f"device {sender} has sent {self._view.show(content)} but has not delivered it",
-                    sent,
+                    send_event,
                     hint=self.undelivered_hint(sender, content),
                     about=self.undelivered(sender, content),
                 )
 
     def looked_at(self) -> str:
-        """Return how many contents their senders have delivered."""
-        own = [pair for pair in self.senders.items() if pair[1] not in self.crashed]
-        return _so_far(sum(pair in self._events for pair in own), len(own), "their senders")
+        """Return how many contents were delivered by their own senders."""
+        expected = [
+            (content, sender)
+            for content, sender in self.senders.items()
+            if sender not in self.crashed
+        ]
+        delivered = [delivery for delivery in expected if delivery in self._events]
+        return _describe_progress(len(delivered), len(expected), "their senders")
 
     def is_queued(self, run: RunView, content: Hashable, sender: int) -> bool:
-        """Return whether a sender still delivers earlier contents, before this one."""
-        own = [one for one, device in self.senders.items() if device == sender]
-        last = max((n for n, one in enumerate(own) if (one, sender) in self._events), default=None)
-        if last is None or last > own.index(content):
+        """Return whether a content is just waiting its turn behind the sender's earlier contents.
+
+        That is so if the sender has recently delivered an earlier one, and has not skipped ahead.
+        """
+        contents = [sent for sent, device in self.senders.items() if device == sender]
+        delivered = [sent for sent in contents if (sent, sender) in self._events]
+        if not delivered:
             return False
-        return not self.is_old(run, self._events[own[last], sender])
+        newest = delivered[-1]
+        if contents.index(newest) > contents.index(content):
+            return False
+        return not self.is_old(run, self._events[newest, sender])
 
 
 class Agreement(Multicast):
@@ -329,28 +392,36 @@ class Agreement(Multicast):
         "If one correct device delivers a message, all correct devices in the group deliver it."
     )
     vacuous = ("given", "nothing was delivered")
-    _complete = _begun = 0
+    _delivered_count = 0
+    """The number of contents that at least one correct device has delivered."""
+    _complete_count = 0
+    """How many of those the whole group has delivered."""
 
     def looked_at(self) -> str:
-        """Return how many of the delivered contents the whole group has."""
-        return _so_far(self._complete, self._begun, "the whole group")
+        """Return how many of the delivered contents have reached the whole group."""
+        return _describe_progress(self._complete_count, self._delivered_count, "the whole group")
 
     def end(self, run: RunView) -> None:
         """Report a content that some devices have delivered and others have not."""
-        for content, given in self.given.items() if not self.is_busy(run) else ():
-            correct = [device for device in given if device not in self.crashed]
+        if self.is_busy(run):
+            return
+        for content, deliverers in self.given.items():
+            correct = [device for device in deliverers if device not in self.crashed]
             missing = self.missing(run, content)
-            self._begun += bool(correct)
-            self._complete += bool(correct) and not missing
-            if not correct or not missing:
+            if not correct:
                 continue
-            first = self._events[content, correct[0]]
-            if self.is_old(run, first):
+            self._delivered_count += 1
+            if not missing:
+                self._complete_count += 1
+                continue
+            first_delivery = self._events[content, correct[0]]
+            if self.is_old(run, first_delivery):
+                verb = "has" if len(missing) == 1 else "have"
                 self.violated(
                     f"device {correct[0]} has delivered {self._view.show(content)}, but "
-                    f"{devices(missing)} {'has' if len(missing) == 1 else 'have'} not",
-                    self._events.get((content, -1), first),
-                    first,
+                    f"{devices(missing)} {verb} not",
+                    self._events.get((content, _SEND), first_delivery),
+                    first_delivery,
                     hint=self.undelivered_hint(missing[0], content),
                     about=self.undelivered(missing[0], content),
                 )
@@ -381,9 +452,14 @@ class Grouped(Multicast):
 
     def end(self, run: RunView) -> None:
         """Report a violation if every content was delivered by all devices."""
-        told_apart = [given for content, given in self.given.items() if self.times[content] == 1]
-        if told_apart and all(set(run.ids) <= set(given) for given in told_apart):
+        # A content that was sent more than once may have gone to several groups.
+        groups = [
+            set(deliverers)
+            for content, deliverers in self.given.items()
+            if self.times[content] == 1
+        ]
+        if groups and all(group.issuperset(run.ids) for group in groups):
             self.violated(
                 "every message is delivered by all devices, as if there were one group",
-                about=map(about.message, self._received[:1]),
+                about=map(about.message, self._receive_events[:1]),
             )

@@ -1,4 +1,8 @@
-"""Actions as a person types them, in the terminal, the window and the site: ``cut 0 1 | 2``."""
+"""Parses and describes the actions that the user types, such as ``cut 0 1 | 2``.
+
+The terminal, the window and the website share this syntax. `ACTION_SYNTAX` has an entry for each
+action, with a function that parses the words after its keyword.
+"""
 
 from __future__ import annotations
 
@@ -11,11 +15,13 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.events.text_output import format_groups
 from emulators.scenarios.actions import LINK_BASE, Action
 
-_Parts = dict[str, Any]
-"""The subject and the details of an action."""
+_ActionFields = dict[str, Any]
+"""The subject and the details of an action, as keyword arguments for `Action.create`."""
+_Parser = Callable[[list[str]], _ActionFields]
 _WORD = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|'[^']*'|"[^"]*"|\([^()]*\)|\||[^\s|]+""")
-_ENDS = {"from": "sender", "to": "destination"}
-_PHRASES = {
+"""One word: a quoted string, text in parentheses, a bar, or anything up to a space or a bar."""
+_FIELD_BY_PREPOSITION = {"from": "sender", "to": "destination"}
+_DESCRIPTION_TEMPLATES = {
     "timeout": "time out device {}",
     "move": "move device {} to the side of device {}",
     "live": "automatic clients off",
@@ -24,243 +30,415 @@ _PHRASES = {
 
 
 class ActionSyntax(NamedTuple):
-    """How an action is typed: its `word`, and what it `usage`, in brackets what may be left out.
-
-    `read` gets the further words, and raises `ValueError` if they do not fit.
-    """
+    """How the user types one action, and what the help says about it."""
 
     keyword: str
+    """The first word, such as "crash"."""
     usage: str
+    """The arguments that follow the keyword. Optional ones are in brackets."""
     description: str
     example: str
-    parse: Callable[[list[str]], _Parts]
+    parse: _Parser
+    """Parses the words after the keyword, and raises `ValueError` if they do not fit."""
 
 
-def _number(word: str) -> int:
+def _parse_number(word: str) -> int:
+    """Parse a word that consists only of digits, with no sign. Raises `ValueError` otherwise."""
     if not word.isdecimal():
         raise ValueError(word)
     return int(word)
 
 
-def _subject(words: list[str]) -> _Parts:
+def _parse_numbers(words: list[str]) -> list[int]:
+    return [_parse_number(word) for word in words]
+
+
+def _parse_subject(words: list[str]) -> _ActionFields:
+    """Parse the number of one device or message. Raises `ValueError` for anything else."""
     (word,) = words
-    return {"subject": _number(word)}
+    return {"subject": _parse_number(word)}
 
 
-def _message(words: list[str]) -> _Parts:
-    """Read the number of a message, for an action that would take 0 for all messages."""
-    parts = _subject(words)
-    if not parts["subject"]:
+def _parse_serial(words: list[str]) -> _ActionFields:
+    """Parse the number of a message. Reject 0, which the action would take to mean all messages."""
+    fields = _parse_subject(words)
+    if fields["subject"] == 0:
         raise UsageError("message 0 is not in transit")
-    return parts
+    return fields
 
 
-def _nothing(words: list[str]) -> _Parts:
+def _parse_optional_serial(words: list[str]) -> _ActionFields:
+    """Parse the number of a message, if there is one."""
+    return _parse_serial(words) if words else {}
+
+
+def _parse_no_arguments(words: list[str]) -> _ActionFields:
+    """Raise `ValueError` if any words follow the keyword."""
     if words:
         raise ValueError(words)
     return {}
 
 
-def _messages(words: list[str]) -> _Parts:
-    """Read the number of a message, or a rule: ``all``, or as ``Vote from 0 to 1``."""
+def _parse_serial_or_rule(words: list[str]) -> _ActionFields:
+    """Parse the number of a message, or a rule such as ``all`` or ``Vote from 0 to 1``."""
     if not words or words[0].isdecimal():
-        return _message(words)
-    parts: _Parts = {}
-    if words[0].isidentifier() and words[0] not in _ENDS:
-        name, *words = words
-        parts["message"] = "" if name == "all" else name
-    for end, device in zip(words[::2], words[1::2], strict=True):
-        if end not in _ENDS or _ENDS[end] in parts:
-            raise ValueError(end)
-        parts[_ENDS[end]] = _number(device)
-    return parts
+        return _parse_serial(words)
+    fields: _ActionFields = {}
+    if words[0].isidentifier() and words[0] not in _FIELD_BY_PREPOSITION:
+        class_name, *words = words
+        fields["message"] = "" if class_name == "all" else class_name
+    # The remaining words come in pairs, such as "from 0". `zip` raises `ValueError` if they do not.
+    for preposition, device in zip(words[::2], words[1::2], strict=True):
+        field = _FIELD_BY_PREPOSITION.get(preposition)
+        if field is None or field in fields:
+            raise ValueError(preposition)
+        fields[field] = _parse_number(device)
+    return fields
 
 
-def _groups(words: list[str]) -> _Parts:
-    groups = " ".join(words).split("|")
-    return {"groups": [[*map(_number, group.split())] for group in groups]}
+def _parse_groups(words: list[str]) -> _ActionFields:
+    """Parse groups of devices that are separated by bars, such as ``0 1 | 2``."""
+    group_texts = " ".join(words).split("|")
+    return {"groups": [_parse_numbers(text.split()) for text in group_texts]}
 
 
-def _group(words: list[str]) -> _Parts:
-    return {"groups": [[*map(_number, words)]]}
+def _parse_single_group(words: list[str]) -> _ActionFields:
+    """Parse one group of devices, such as ``0 1``."""
+    return {"groups": [_parse_numbers(words)]}
 
 
-def _lasting(read: Callable[[list[str]], _Parts]) -> Callable[[list[str]], _Parts]:
-    """Return a reader that also takes ``for SECONDS`` at the end."""
+def _with_duration(parse: _Parser) -> _Parser:
+    """Extend a parser so that it also accepts ``for SECONDS`` at the end."""
 
-    def with_duration(words: list[str]) -> _Parts:
-        if words[-2:-1] != ["for"]:
-            return read(words)
-        return read(words[:-2]) | {"seconds": float(words[-1].removesuffix("s"))}
+    def parse_with_duration(words: list[str]) -> _ActionFields:
+        if len(words) < 2 or words[-2] != "for":
+            return parse(words)
+        *arguments, _, duration = words
+        return parse(arguments) | {"seconds": float(duration.removesuffix("s"))}
 
-    return with_duration
+    return parse_with_duration
 
 
-def _cut(words: list[str]) -> _Parts:
-    """Read a link, which the same words mend again, or else groups."""
-    parts = _lasting(_groups)(words)
-    group, *others = parts["groups"]
-    if others or len(group) == 1:
-        return parts
+def _parse_cut(words: list[str]) -> _ActionFields:
+    """Parse the arguments of `cut`: the two ends of a link, or groups as for `partition`.
+
+    A link becomes the subject of the action, and typing the same words again restores it.
+    """
+    fields = _with_duration(_parse_groups)(words)
+    group, *other_groups = fields["groups"]
+    if other_groups or len(group) == 1:
+        return fields
     if len(group) != 2:
         raise UsageError("cut takes the two ends of a link, or groups, as in: cut 0 1 | 2")
-    one, other = group
-    if "seconds" in parts or other >= LINK_BASE:
-        return parts | {"groups": [[one], [other]]}
-    return {"subject": one * LINK_BASE + other}
+    first, second = group
+    # A link is packed into one number. If it has a duration or does not fit, use two groups.
+    if "seconds" in fields or second >= LINK_BASE:
+        return fields | {"groups": [[first], [second]]}
+    return {"subject": first * LINK_BASE + second}
 
 
-def _value(word: str) -> Any:
-    """Read a value of Python; any other word is a text."""
+def _parse_value(word: str) -> Any:
+    """Parse a Python literal. Any other word stands for itself, as a string."""
     return parse_literal(word, word, "the action")
 
 
-def _change(words: list[str]) -> _Parts:
-    number, field, value = words
-    return {"subject": _number(number), "field": field, "value": _value(value)}
+def _parse_change(words: list[str]) -> _ActionFields:
+    """Parse ``N FIELD VALUE``: a message, one of its fields, and the new value."""
+    serial, field, value = words
+    return {"subject": _parse_number(serial), "field": field, "value": _parse_value(value)}
 
 
-def _cue(words: list[str]) -> _Parts:
+def _parse_cue(words: list[str]) -> _ActionFields:
+    """Parse ``D METHOD [VALUES]``: a device, the method to call, and its arguments."""
     device, method, *arguments = words
-    return {"subject": _number(device), "method": method, "arguments": [*map(_value, arguments)]}
+    return {
+        "subject": _parse_number(device),
+        "method": method,
+        "arguments": [_parse_value(word) for word in arguments],
+    }
 
 
-def _request(words: list[str]) -> _Parts:
-    """Read a request. Only quotes are resolved: the lecture says of which type a value is."""
+def _parse_request(words: list[str]) -> _ActionFields:
+    """Parse ``D NAME [VALUES]``: a device, the name of a request, and its arguments.
+
+    The arguments only lose their quotes and stay strings, because the lecture defines their types.
+    """
     device, name, *values = words
-    texts = [str(_value(word)) if word[0] in "'\"" else word for word in values]
-    return {"subject": _number(device), "method": name, "arguments": texts}
+    arguments = [
+        str(_parse_value(word)) if word.startswith(("'", '"')) else word for word in values
+    ]
+    return {"subject": _parse_number(device), "method": name, "arguments": arguments}
 
 
-def _move(words: list[str]) -> _Parts:
-    device, other = (word for word in words if word != "to")
-    return {"subject": _number(device), "destination": _number(other)}
+def _parse_move(words: list[str]) -> _ActionFields:
+    """Parse ``D to E``, where the word "to" may be left out."""
+    device, other = [word for word in words if word != "to"]
+    return {"subject": _parse_number(device), "destination": _parse_number(other)}
 
 
-# fmt: off
-ACTION_SYNTAX = {syntax.keyword: syntax for syntax in (
-    ActionSyntax("pick", "N", "deliver message N next", "pick 5", _subject),
-    ActionSyntax("lose", "N or RULE", (
-        "drop message N, or all future messages that match a rule such as `all`, `Vote to 2` or "
-        "`from 0 to 1`"
+_ALL_SYNTAXES = (
+    ActionSyntax(
+        keyword="pick",
+        usage="N",
+        description="deliver message N next",
+        example="pick 5",
+        parse=_parse_subject,
     ),
-           "lose from 0 to 1", _lasting(_messages)),
-    ActionSyntax("drop", "N", "the same as `lose N`", "drop 5", _subject),
-    ActionSyntax("hold", "N or RULE", (
-        "hold back message N, or all future messages that match a rule; add `for 0.5` to end the "
-        "hold after 0.5 virtual seconds"
+    ActionSyntax(
+        keyword="lose",
+        usage="N or RULE",
+        description=(
+            "drop message N, or all future messages that match a rule such as `all`, `Vote to 2` "
+            "or `from 0 to 1`"
+        ),
+        example="lose from 0 to 1",
+        parse=_with_duration(_parse_serial_or_rule),
     ),
-           "hold all for 0.5", _lasting(_messages)),
-    ActionSyntax("release", "[N]", (
-        "release held message N; without N, release all held messages and cancel all `hold` rules"
-    ), "release 5",
-           lambda words: _message(words) if words else {}),
-    ActionSyntax("delay", "N", (
-        "deliver message N in the next round (sync), or after all other messages in transit "
-        "(async)"
-    ), "delay 5", _subject),
-    ActionSyntax("duplicate", "N", (
-        "deliver message N twice; it must still be in transit"
-    ), "duplicate 5", _subject),
-    ActionSyntax("repeat", "N", (
-        "send a copy of message N, no matter how long ago it was sent"
-    ), "repeat 5", _subject),
-    ActionSyntax("change", "N FIELD VALUE", (
-        "set a field of message N; for a nested value, use a dotted path such as `entries.0.term`"
-    ), "change 5 term 3", _change),
-    ActionSyntax("crash", "D", (
-        "crash device D; messages sent to it are lost. Add `for 0.5` to restart the device after "
-        "0.5 virtual seconds"
+    ActionSyntax(
+        keyword="drop",
+        usage="N",
+        description="the same as `lose N`",
+        example="drop 5",
+        parse=_parse_subject,
     ),
-           "crash 2", _lasting(_subject)),
-    ActionSyntax("restart", "D", (
-        "restart device D; if it is running, it crashes first, but no messages are lost"
-    ), "restart 2", _subject),
-    ActionSyntax("pause", "D", (
-        "pause device D; messages sent to it are not lost"
-    ), "pause 2", _lasting(_subject)),
-    ActionSyntax("resume", "D", "resume device D after a pause", "resume 2", _subject),
-    ActionSyntax("cut", "A B", (
-        "cut the link between devices A and B, or restore it if it is already cut; like "
-        "`partition`, it also accepts groups"
-    ), "cut 0 2", _cut),
-    ActionSyntax("partition", "GROUPS", (
-        "drop all messages between groups of devices, such as `0 1 | 2 3 4`; an unlisted device "
-        "can still reach all the others"
-    ), "partition 0 1 | 2", _lasting(_groups)),
-    ActionSyntax("isolate", "DEVICES", (
-        "cut these devices off from all the others"
-    ), "isolate 2", _lasting(_group)),
-    ActionSyntax("move", "D to E", (
-        "move device D to the same side of the partition as device E"
-    ), "move 3 to 1", _move),
-    ActionSyntax("heal", "", (
-        "heal all partitions, cancel all rules, and release all held messages"
-    ), "heal", _nothing),
-    ActionSyntax("timeout", "D", (
-        "make device D time out: only its clock advances, until the device acts"
-    ), "timeout 2",
-           _subject),
-    ActionSyntax("request", "D NAME [VALUES]", (
-        "send device D one of the requests that its lecture defines"
+    ActionSyntax(
+        keyword="hold",
+        usage="N or RULE",
+        description=(
+            "hold back message N, or all future messages that match a rule; add `for 0.5` to end "
+            "the hold after 0.5 virtual seconds"
+        ),
+        example="hold all for 0.5",
+        parse=_with_duration(_parse_serial_or_rule),
     ),
-           "request 1 submit X", _request),
-    ActionSyntax("live", "", (
-        "turn off the automatic clients, so that the run waits for your requests and does not end"
-    ), "live",
-           _nothing),
-    ActionSyntax("end", "", "let a live run finish", "end", _nothing),
-    ActionSyntax("cue", "D METHOD [VALUES]", (
-        "make device D call one of its public methods, as a separate task"
-    ), "cue 0 submit 'A'",
-           _cue),
-    ActionSyntax("swap", "", "switch from sync to async, or back", "swap", _nothing),
-)}
-# fmt: on
+    ActionSyntax(
+        keyword="release",
+        usage="[N]",
+        description=(
+            "release held message N; without N, release all held messages and cancel all `hold` "
+            "rules"
+        ),
+        example="release 5",
+        parse=_parse_optional_serial,
+    ),
+    ActionSyntax(
+        keyword="delay",
+        usage="N",
+        description=(
+            "deliver message N in the next round (sync), or after all other messages in transit "
+            "(async)"
+        ),
+        example="delay 5",
+        parse=_parse_subject,
+    ),
+    ActionSyntax(
+        keyword="duplicate",
+        usage="N",
+        description="deliver message N twice; it must still be in transit",
+        example="duplicate 5",
+        parse=_parse_subject,
+    ),
+    ActionSyntax(
+        keyword="repeat",
+        usage="N",
+        description="send a copy of message N, no matter how long ago it was sent",
+        example="repeat 5",
+        parse=_parse_subject,
+    ),
+    ActionSyntax(
+        keyword="change",
+        usage="N FIELD VALUE",
+        description=(
+            "set a field of message N; for a nested value, use a dotted path such as "
+            "`entries.0.term`"
+        ),
+        example="change 5 term 3",
+        parse=_parse_change,
+    ),
+    ActionSyntax(
+        keyword="crash",
+        usage="D",
+        description=(
+            "crash device D; messages sent to it are lost. Add `for 0.5` to restart the device "
+            "after 0.5 virtual seconds"
+        ),
+        example="crash 2",
+        parse=_with_duration(_parse_subject),
+    ),
+    ActionSyntax(
+        keyword="restart",
+        usage="D",
+        description=(
+            "restart device D; if it is running, it crashes first, but no messages are lost"
+        ),
+        example="restart 2",
+        parse=_parse_subject,
+    ),
+    ActionSyntax(
+        keyword="pause",
+        usage="D",
+        description="pause device D; messages sent to it are not lost",
+        example="pause 2",
+        parse=_with_duration(_parse_subject),
+    ),
+    ActionSyntax(
+        keyword="resume",
+        usage="D",
+        description="resume device D after a pause",
+        example="resume 2",
+        parse=_parse_subject,
+    ),
+    ActionSyntax(
+        keyword="cut",
+        usage="A B",
+        description=(
+            "cut the link between devices A and B, or restore it if it is already cut; like "
+            "`partition`, it also accepts groups"
+        ),
+        example="cut 0 2",
+        parse=_parse_cut,
+    ),
+    ActionSyntax(
+        keyword="partition",
+        usage="GROUPS",
+        description=(
+            "drop all messages between groups of devices, such as `0 1 | 2 3 4`; an unlisted "
+            "device can still reach all the others"
+        ),
+        example="partition 0 1 | 2",
+        parse=_with_duration(_parse_groups),
+    ),
+    ActionSyntax(
+        keyword="isolate",
+        usage="DEVICES",
+        description="cut these devices off from all the others",
+        example="isolate 2",
+        parse=_with_duration(_parse_single_group),
+    ),
+    ActionSyntax(
+        keyword="move",
+        usage="D to E",
+        description="move device D to the same side of the partition as device E",
+        example="move 3 to 1",
+        parse=_parse_move,
+    ),
+    ActionSyntax(
+        keyword="heal",
+        usage="",
+        description="heal all partitions, cancel all rules, and release all held messages",
+        example="heal",
+        parse=_parse_no_arguments,
+    ),
+    ActionSyntax(
+        keyword="timeout",
+        usage="D",
+        description="make device D time out: only its clock advances, until the device acts",
+        example="timeout 2",
+        parse=_parse_subject,
+    ),
+    ActionSyntax(
+        keyword="request",
+        usage="D NAME [VALUES]",
+        description="send device D one of the requests that its lecture defines",
+        example="request 1 submit X",
+        parse=_parse_request,
+    ),
+    ActionSyntax(
+        keyword="live",
+        usage="",
+        description=(
+            "turn off the automatic clients, so that the run waits for your requests and does not "
+            "end"
+        ),
+        example="live",
+        parse=_parse_no_arguments,
+    ),
+    ActionSyntax(
+        keyword="end",
+        usage="",
+        description="let a live run finish",
+        example="end",
+        parse=_parse_no_arguments,
+    ),
+    ActionSyntax(
+        keyword="cue",
+        usage="D METHOD [VALUES]",
+        description="make device D call one of its public methods, as a separate task",
+        example="cue 0 submit 'A'",
+        parse=_parse_cue,
+    ),
+    ActionSyntax(
+        keyword="swap",
+        usage="",
+        description="switch from sync to async, or back",
+        example="swap",
+        parse=_parse_no_arguments,
+    ),
+)
+ACTION_SYNTAX = {syntax.keyword: syntax for syntax in _ALL_SYNTAXES}
 
 
 def parse_action(line: str, step: int = 0) -> Action:
-    """Return the action that a typed line asks for after some steps. Raises `UsageError`."""
+    """Parse a typed line into an action that takes place after `step` steps.
+
+    Raises `UsageError` if the action is unknown or its arguments do not fit.
+    """
     check_digits(line, "the action")
-    word, *words = _WORD.findall(line) or [""]
-    syntax = ACTION_SYNTAX.get(word.lower())
+    words = _WORD.findall(line)
+    keyword = words[0] if words else ""
+    syntax = ACTION_SYNTAX.get(keyword.lower())
     if syntax is None:
-        hint = closest_match(word, ACTION_SYNTAX)
-        meant = f"did you mean {hint}?" if hint else f"choose from {', '.join(ACTION_SYNTAX)}"
-        raise UsageError(f"there is no action {word!r}; {meant}")
+        match = closest_match(keyword, ACTION_SYNTAX)
+        advice = f"did you mean {match}?" if match else f"choose from {', '.join(ACTION_SYNTAX)}"
+        raise UsageError(f"there is no action {keyword!r}; {advice}")
     try:
-        parts = syntax.parse(words)
+        fields = syntax.parse(words[1:])
     except ValueError:
-        is_number = syntax.usage in ("N", "[N]", "D", "A B")
-        takes = "a number" if is_number else syntax.usage or "no argument"
-        raise UsageError(f"{syntax.keyword} takes {takes}, as in: {syntax.example}") from None
-    return Action.create(step, syntax.keyword, **parts)
+        if syntax.usage in ("N", "[N]", "D", "A B"):
+            expected = "a number"
+        else:
+            expected = syntax.usage or "no argument"
+        raise UsageError(f"{syntax.keyword} takes {expected}, as in: {syntax.example}") from None
+    return Action.create(step, syntax.keyword, **fields)
 
 
 def describe_action(action: Action) -> str:
-    """Return an action in a few words, such as ``crash device 2``."""
-    kind, subject = action.kind, action.subject
-    if kind == "cut":
-        return "link {} – {}".format(*divmod(subject, LINK_BASE))
-    if kind == "request":
-        return " ".join([f"ask device {subject}:", action.method, *map(str, action.arguments)])
-    if kind in _PHRASES:
-        return _PHRASES[kind].format(subject, action.destination)
+    """Describe an action in a few words, such as ``crash device 2``."""
+    if action.kind == "cut":
+        first, second = divmod(action.subject, LINK_BASE)
+        return f"link {first} – {second}"
+    if action.kind == "request":
+        request = " ".join([action.method, *map(str, action.arguments)])
+        return f"ask device {action.subject}: {request}"
+    if action.kind in _DESCRIPTION_TEMPLATES:
+        return _DESCRIPTION_TEMPLATES[action.kind].format(action.subject, action.destination)
+    text = _describe_verb_and_target(action)
+    if action.kind == "cue":
+        arguments = ", ".join(map(repr, action.arguments))
+        text += f": {action.method}({arguments})"
+    elif action.kind == "change":
+        text += f": {action.field} = {action.value!r}"
+    if action.seconds is not None:
+        text += f" for {action.seconds:g} s"
+    return text
+
+
+def _describe_verb_and_target(action: Action) -> str:
+    """Say what an action does to which devices or messages, such as ``lose message 5``."""
+    kind = action.kind
     if kind == "partition":
-        groups = format_groups([[*group] for group in action.groups])
-        words = f"{'partition' if action.groups[1:] else 'isolate'} {groups}"
-    elif kind in ("crash", "restart", "pause", "resume", "cue"):
-        words = f"{kind} device {subject}"
-    elif subject:
-        words = f"{kind} message {subject}"
-    elif kind in ("lose", "hold"):
-        ends = ((word, getattr(action, name)) for word, name in _ENDS.items())
-        where = "".join(f" {word} device {device}" for word, device in ends if device is not None)
-        words = f"{kind} every {action.message or 'message'}{where}"
-    else:
-        words = kind
-    if kind == "cue":
-        words += f": {action.method}({', '.join(map(repr, action.arguments))})"
-    elif kind == "change":
-        words += f": {action.field} = {action.value!r}"
-    return words if action.seconds is None else f"{words} for {action.seconds:g} s"
+        verb = "partition" if len(action.groups) > 1 else "isolate"
+        groups = [list(group) for group in action.groups]
+        return f"{verb} {format_groups(groups)}"
+    if kind in ("crash", "restart", "pause", "resume", "cue"):
+        return f"{kind} device {action.subject}"
+    if action.subject:
+        return f"{kind} message {action.subject}"
+    if kind in ("lose", "hold"):  # Without a subject, these are rules for future messages.
+        text = f"{kind} every {action.message or 'message'}"
+        if action.sender is not None:
+            text += f" from device {action.sender}"
+        if action.destination is not None:
+            text += f" to device {action.destination}"
+        return text
+    return kind

@@ -1,7 +1,8 @@
-"""Bookmarks in a recording: two optional keys of its first line, which a replay ignores.
+"""Stores bookmarks in a recording, under two optional keys of its header that a replay ignores.
 
-``bookmarks`` has each with its step and caption; one on another branch than the recorded one also
-has its seed and actions. ``story`` is what `watch` plays without the program.
+- ``bookmarks`` lists the step and the caption of each bookmark. A bookmark that is not on the
+  recorded branch also has its own seed and actions.
+- ``story`` is what the command `watch` plays without the program.
 """
 
 from __future__ import annotations
@@ -20,24 +21,28 @@ from emulators.events.recording_reader import Recorded, read_header_line
 from emulators.runs.stepping.bookmarks import Bookmark, BranchLike
 from emulators.scenarios.actions import Action
 
-_Count = Annotated[int, msgspec.Meta(ge=0)]
+_NonNegativeInt = Annotated[int, msgspec.Meta(ge=0)]
 
 
-class _Stored(msgspec.Struct, omit_defaults=True):
-    step: _Count
+class _StoredBookmark(msgspec.Struct, omit_defaults=True):
+    """A bookmark as JSON. It has a seed and actions only if it is not on the recorded branch."""
+
+    step: _NonNegativeInt
     text: str = ""
     answer: str = ""
-    seed: _Count | None = None
+    seed: _NonNegativeInt | None = None
     actions: list[Any] = []
 
 
-class _Keys(msgspec.Struct):
-    bookmarks: list[_Stored] = []
+class _BookmarkKeys(msgspec.Struct):
+    """The keys that this module adds to the header."""
+
+    bookmarks: list[_StoredBookmark] = []
     story: bytes = b""
 
 
 class BookmarkedRecording(NamedTuple):
-    """What a recording has for a presentation, with the seed and the actions of its own branch."""
+    """The bookmarks and the story of a recording, with the seed and actions of its own branch."""
 
     seed: int
     actions: tuple[Action, ...]
@@ -46,41 +51,52 @@ class BookmarkedRecording(NamedTuple):
 
 
 def add_bookmarks_to_header(
-    header: bytes, way: BranchLike, bookmarks: Iterable[Bookmark], story: bytes
+    header: bytes, branch: BranchLike, bookmarks: Iterable[Bookmark], story: bytes
 ) -> bytes:
-    """Return the first line of the recording of a branch, with bookmarks and a story added."""
-    keys = _Keys([_stored(bookmark, way) for bookmark in bookmarks], story)
-    return header.rstrip().removesuffix(b"}") + b"," + msgspec.json.encode(keys)[1:] + b"\n"
+    """Return the header line of a recording of `branch`, with bookmarks and a story added."""
+    stored = [_encode_bookmark(bookmark, branch) for bookmark in bookmarks]
+    added_keys = msgspec.json.encode(_BookmarkKeys(stored, story))
+    # Splice the two JSON objects, which leaves the existing keys exactly as they were written.
+    return header.rstrip().removesuffix(b"}") + b"," + added_keys.removeprefix(b"{") + b"\n"
 
 
-def _stored(bookmark: Bookmark, way: BranchLike) -> _Stored:
-    stored = _Stored(bookmark.step, bookmark.text, bookmark.answer)
-    if not bookmark.is_on(way):
-        stored.seed, stored.actions = (
-            bookmark.seed,
-            [action.to_json() for action in bookmark.actions],
-        )
+def _encode_bookmark(bookmark: Bookmark, recorded_branch: BranchLike) -> _StoredBookmark:
+    """Convert a bookmark for storage, with its seed and actions if it is on another branch."""
+    stored = _StoredBookmark(bookmark.step, bookmark.text, bookmark.answer)
+    if not bookmark.is_on(recorded_branch):
+        stored.seed = bookmark.seed
+        stored.actions = [action.to_json() for action in bookmark.actions]
     return stored
 
 
 def read_bookmarks(path: Path) -> BookmarkedRecording:
-    """Return the bookmarks and the story of a recording. Raises `UsageError`."""
+    """Read the bookmarks and the story of a recording. Raises `UsageError` if they are damaged."""
     with contextlib.closing(Recorded(path)) as recorded, path.open("rb") as file:
-        header, line = recorded.header, read_header_line(file).removeprefix(BOM_UTF8)
-    own = BookmarkedRecording(header.seed, tuple(map(Action.parse, header.actions)))
+        header = recorded.header
+        header_line = read_header_line(file).removeprefix(BOM_UTF8)
+    recording = BookmarkedRecording(header.seed, tuple(map(Action.parse, header.actions)))
     try:
-        keys = msgspec.json.decode(line, type=_Keys)
-        bookmarks = tuple(_read(stored, own) for stored in keys.bookmarks)
+        keys = msgspec.json.decode(header_line, type=_BookmarkKeys)
+        bookmarks = tuple(_decode_bookmark(stored, recording) for stored in keys.bookmarks)
     except (msgspec.MsgspecError, UsageError, UnicodeDecodeError) as error:
-        words = " ".join(str(error).replace("`$.", "`").split())
-        raise UsageError(f"{path}, line 1 is damaged: {words[:1].lower()}{words[1:]}") from None
-    if len({bookmark.without_caption for bookmark in bookmarks}) < len(bookmarks):
+        raise UsageError(f"{path}, line 1 is damaged: {_format_as_clause(error)}") from None
+    marked_steps = {bookmark.without_caption for bookmark in bookmarks}
+    if len(marked_steps) < len(bookmarks):
         raise UsageError(f"{path}, line 1: a step has two bookmarks; merge them into one")
-    return own._replace(bookmarks=bookmarks, story=keys.story)
+    return recording._replace(bookmarks=bookmarks, story=keys.story)
 
 
-def _read(stored: _Stored, way: BookmarkedRecording) -> Bookmark:
+def _format_as_clause(error: Exception) -> str:
+    """Return the message of a decoding error on one line, starting with a lowercase letter."""
+    message = str(error).replace("`$.", "`")  # msgspec starts the path of a key with "$.".
+    message = " ".join(message.split())
+    return message[:1].lower() + message[1:]
+
+
+def _decode_bookmark(stored: _StoredBookmark, recorded_branch: BranchLike) -> Bookmark:
+    """Restore a bookmark. It is on the recorded branch unless it has a seed of its own."""
+    branch = recorded_branch
     if stored.seed is not None:
-        msgspec.convert(stored.actions, list[StoredAction])
-        way = BookmarkedRecording(stored.seed, tuple(map(Action.parse, stored.actions)))
-    return Bookmark.at(way, stored.step).with_caption(stored.text, stored.answer)
+        msgspec.convert(stored.actions, list[StoredAction])  # Raises if an action is malformed.
+        branch = BookmarkedRecording(stored.seed, tuple(map(Action.parse, stored.actions)))
+    return Bookmark.at(branch, stored.step).with_caption(stored.text, stored.answer)

@@ -1,7 +1,7 @@
-"""Bookmarks: steps of a run that a person has marked, each with a caption.
+"""Bookmarks: steps of a run that the user has marked, each with a caption.
 
-A bookmark is known by what leads to it: the seed, the actions before its step, and that step. So
-all branches that pass through the step share it, and no fork or undo removes one.
+A bookmark is identified by what leads to it: the seed, the actions before its step, and that step.
+All branches that pass through the step therefore share it, and no fork or undo removes it.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from emulators.scenarios.actions import Action
 
 
 class BranchLike(Protocol):
-    """Interface of what decides a run, such as a branch."""
+    """Anything that determines a run by a seed and actions, such as a branch or a recording."""
 
     @property
     def seed(self) -> int:
@@ -24,12 +24,15 @@ class BranchLike(Protocol):
 
     @property
     def actions(self) -> Sequence[Action]:
-        """What a person does to the run."""
+        """The actions of the user."""
 
 
 @dataclass(frozen=True)
 class Bookmark:
-    """A marked step and its caption, which may be empty. With an `answer` it is a question."""
+    """A marked step, with the seed and the earlier actions that lead to it.
+
+    `text` is its caption, which may be empty. With an `answer`, the caption is a question.
+    """
 
     step: int
     seed: int
@@ -38,21 +41,22 @@ class Bookmark:
     answer: str = ""
 
     @classmethod
-    def at(cls, way: BranchLike, step: int) -> Bookmark:
+    def at(cls, branch: BranchLike, step: int) -> Bookmark:
         """Create a bookmark without a caption at a step of a branch."""
-        return cls(step, way.seed, tuple(action for action in way.actions if action.step < step))
+        earlier_actions = tuple(action for action in branch.actions if action.step < step)
+        return cls(step, branch.seed, earlier_actions)
 
     @property
     def without_caption(self) -> Bookmark:
-        """The bookmark without its caption."""
+        """A copy without the caption, which is equal for all bookmarks at the same location."""
         return replace(self, text="", answer="")
 
-    def is_on(self, way: BranchLike) -> bool:
+    def is_on(self, branch: BranchLike) -> bool:
         """Return whether a branch passes through the bookmark."""
-        return self.without_caption == Bookmark.at(way, self.step)
+        return self.without_caption == Bookmark.at(branch, self.step)
 
     def with_caption(self, text: str, answer: str = "") -> Bookmark:
-        """Return the bookmark with another caption. Raises `UsageError` for a very long one."""
+        """Return a copy with another caption. Raises `UsageError` if the caption is too long."""
         check_limit(max(len(text), len(answer)), MAX_CAPTION_LENGTH, "characters in a caption")
         return replace(self, text=normalize_caption(text), answer=normalize_caption(answer))
 
@@ -61,41 +65,41 @@ class Bookmarks:
     """The bookmarks of all branches of a run, in the order of their steps."""
 
     def __init__(self, saved: Iterable[Bookmark] = ()) -> None:
-        self._by_place = {bookmark.without_caption: bookmark for bookmark in saved}
+        self._by_location = {bookmark.without_caption: bookmark for bookmark in saved}
         self.mark_saved()
 
     def __iter__(self) -> Iterator[Bookmark]:
-        return iter(sorted(self._by_place.values(), key=lambda bookmark: bookmark.step))
+        return iter(sorted(self._by_location.values(), key=lambda bookmark: bookmark.step))
 
     def __len__(self) -> int:
-        return len(self._by_place)
+        return len(self._by_location)
 
-    def on_branch(self, way: BranchLike) -> list[Bookmark]:
+    def on_branch(self, branch: BranchLike) -> list[Bookmark]:
         """Return the bookmarks of a branch."""
-        return [bookmark for bookmark in self if bookmark.is_on(way)]
+        return [bookmark for bookmark in self if bookmark.is_on(branch)]
 
-    def at(self, way: BranchLike, step: int) -> Bookmark | None:
+    def at(self, branch: BranchLike, step: int) -> Bookmark | None:
         """Return the bookmark at a step of a branch, or None."""
-        return self._by_place.get(Bookmark.at(way, step))
+        return self._by_location.get(Bookmark.at(branch, step))
 
     def put(self, bookmark: Bookmark) -> None:
-        """Add a bookmark, in place of the one that its step has."""
-        self._by_place[bookmark.without_caption] = bookmark
+        """Add a bookmark, replacing any that is already at its step."""
+        self._by_location[bookmark.without_caption] = bookmark
 
     def remove(self, bookmark: Bookmark) -> None:
         """Remove the bookmark of a step, if it has one."""
-        self._by_place.pop(bookmark.without_caption, None)
+        self._by_location.pop(bookmark.without_caption, None)
 
     @property
     def are_saved(self) -> bool:
-        """Whether all captions are in a file as they are here."""
-        return self._saved.issuperset(self._by_place.values())
+        """Whether every bookmark has been saved to a file with its current caption."""
+        return self._saved.issuperset(self._by_location.values())
 
     def mark_saved(self) -> None:
         """Take note that all bookmarks were written to a file."""
-        self._saved = frozenset(self._by_place.values())
+        self._saved = frozenset(self._by_location.values())
 
 
 def normalize_caption(text: str) -> str:
-    """Return a caption without line breaks and invisible characters."""
+    """Return a caption on one line, with its unprintable characters replaced."""
     return replace_unprintable(" ".join(text.split()))

@@ -1,10 +1,14 @@
-"""Breakpoints: conditions at which a run in steps stops, such as ``round 5`` or ``device 2``."""
+"""Breakpoints: conditions at which stepping stops, such as ``round 5`` or ``device 2``.
+
+A condition is a restricted Python expression over `CONDITION_NAMES`, or a shorthand for one.
+"""
 
 from __future__ import annotations
 
 import keyword
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Unresponsive, UsageError, describe
@@ -22,22 +26,24 @@ if TYPE_CHECKING:
 
 
 NameResolver = Callable[["SteppingEmulator", "Event | None"], Any]
-"""What a name stands for at an event of a run."""
+"""Returns the value that a name in a condition has at an event of a run."""
 
 
 def violated_property_names(emulator: SteppingEmulator) -> list[str]:
     """Return the names of the properties that the run has violated so far."""
     if emulator.ended:
         emulator.run_final_checks()
-    return [one.name for one in emulator.properties if one.violation is not None]
+    return [checked.name for checked in emulator.properties if checked.violation is not None]
 
 
-def _of_envelope(name: str) -> NameResolver:
-    def read(emulator: SteppingEmulator, event: Event | None) -> Any:
+def _envelope_field_resolver(field: str) -> NameResolver:
+    """Return a resolver for a field of the event's envelope, which is `MISSING` without one."""
+
+    def resolve(emulator: SteppingEmulator, event: Event | None) -> Any:
         envelope = event.envelope if event is not None else None
-        return MISSING if envelope is None else getattr(envelope, name)
+        return MISSING if envelope is None else getattr(envelope, field)
 
-    return read
+    return resolve
 
 
 CONDITION_NAMES: dict[str, NameResolver] = {
@@ -47,20 +53,20 @@ CONDITION_NAMES: dict[str, NameResolver] = {
     "failures": lambda emulator, event: len(emulator.failures),
     "kind": lambda emulator, event: event.kind if event is not None else MISSING,
     "message": lambda emulator, event: event.message if event is not None else MISSING,
-    "receiver": _of_envelope("destination"),
+    "receiver": _envelope_field_resolver("destination"),
     "round": lambda emulator, event: emulator.number_of_rounds,
-    "sender": _of_envelope("sender"),
+    "sender": _envelope_field_resolver("sender"),
     "step": lambda emulator, event: emulator.steps,
     "time": lambda emulator, event: seconds(emulator.scheduler.now),
     "violated": lambda emulator, event: violated_property_names(emulator),
 }
-"""The names of conditions."""
+"""The names that a condition can use."""
 
 EVENT_NAMES = frozenset({"event", "kind", "message", "receiver", "sender"})
-"""Names that speak of the last message, not of a state that lasts."""
+"""The names that refer to the latest event, and not to a lasting state."""
 CONDITION_EXAMPLES = "as in: device[2].leader == 2, round >= 5, message.type == 'Vote'"
 
-_PHRASES = (
+_SHORTHANDS = (
     (re.compile(r"round\s+(\d+)"), "round >= {}"),
     (re.compile(r"time\s+(\d+(?:\.\d+)?)"), "time >= {}"),
     (re.compile(r"step\s+(\d+)"), "step >= {}"),
@@ -69,133 +75,170 @@ _PHRASES = (
     (re.compile(r"violated\s+([a-z_]+)"), "{!r} in violated"),
     (re.compile(r"([A-Z]\w*)"), "message.type == {!r}"),
 )
-"""Short forms: ``round 5``, ``device 2`` (sends or receives), ``Vote`` (a type of message)."""
-_WORDS = re.compile(r"[^\W\d_]+(?:[ _-][^\W\d_]+)*")
+"""The pattern of each shorthand, with a template for the expression that it stands for.
+
+Examples are ``round 5``, ``device 2`` (it sends or receives) and ``Vote`` (a type of message).
+"""
+_BARE_WORDS = re.compile(r"[^\W\d_]+(?:[ _-][^\W\d_]+)*")
+"""Words of letters only, joined by single spaces, underscores or hyphens."""
+_TYPO_SIMILARITY = 0.75
+"""How similar an unknown attribute must be to a known one to count as a typo."""
 
 
 def parse_mark_name(text: str) -> str:
-    """Return the role or mark that a condition of bare words asks for, or an empty text.
+    """Return the role or mark that a condition names, or an empty string if it is not such a name.
 
-    Only the picture knows marks, so `parse_condition` does not take such a condition.
+    A mark is named by bare words that have no other meaning in a condition. Only the visualization
+    knows about marks, so `parse_condition` does not accept them.
     """
     text = " ".join(text.split())
-    first = text.partition(" ")[0]
-    has_meaning = first in CONDITION_NAMES or keyword.iskeyword(first)
-    has_meaning |= any(phrase.fullmatch(text) for phrase, _ in _PHRASES)
-    return text.lower() if _WORDS.fullmatch(text) and not has_meaning else ""
+    first_word, _, _ = text.partition(" ")
+    if first_word in CONDITION_NAMES or keyword.iskeyword(first_word):
+        return ""
+    if any(pattern.fullmatch(text) for pattern, _ in _SHORTHANDS):
+        return ""
+    return text.lower() if _BARE_WORDS.fullmatch(text) else ""
 
 
 class BreakCondition:
-    """Condition that is evaluated after each event; its errors do not stop the run.
+    """A condition that is evaluated after each event.
 
-    `describe_error` says what kept it from being worked out: None < 3, an attribute that nobody has. After
-    trouble that costs too much it is `is_broken` and always holds, so that the run stops.
+    An ordinary error, such as `None < 3` or an unknown attribute, does not stop the run.
+    `describe_error` reports it afterward.
     """
 
     def __init__(self, text: str, expression: ConditionExpression) -> None:
         self.text = text
+        """The condition as the user typed it."""
         self.depends_on_event = bool(expression.names & EVENT_NAMES)
+        """Whether the condition is about the latest event, and not only about a lasting state."""
         self.is_broken = False
+        """Whether an evaluation took too long. The condition then always holds, to stop the run."""
         self._expression = expression
-        self._trouble = ""
-        self._found: set[str] = set()
-        self._unknown: set[str] = set()
+        self._last_error = ""
+        self._found_attributes: set[str] = set()
+        self._unknown_attributes: set[str] = set()
 
     def __call__(self, emulator: SteppingEmulator, event: Event | None) -> bool:
-        """Evaluate the condition; return whether it is true now."""
+        """Return whether the condition holds after an event, and remember any error."""
         if self.is_broken:
             return True
-        moment = Evaluation({name: self._source(name, emulator, event) for name in self._names})
+        resolvers = {
+            name: partial(CONDITION_NAMES[name], emulator, event) for name in self._expression.names
+        }
+        evaluation = Evaluation(resolvers)
         try:
-            value = self._expression.evaluate(moment)
+            value = self._expression.evaluate(evaluation)
             holds = value is not MISSING and bool(value)
         except (Exception, SystemExit, Unresponsive) as error:
-            self.is_broken = isinstance(error, (moment.TooMuch, Unresponsive))
-            moment.error = moment.error or describe(error)
+            self.is_broken = isinstance(error, (Evaluation.TooMuch, Unresponsive))
+            if not evaluation.error:
+                evaluation.error = describe(error)
             holds = self.is_broken
-        self._trouble = moment.error
-        self._found |= moment.found_attributes
-        self._unknown |= moment.unknown_attributes
+        self._last_error = evaluation.error
+        self._found_attributes |= evaluation.found_attributes
+        self._unknown_attributes |= evaluation.unknown_attributes
         return holds
-
-    @property
-    def _names(self) -> set[str]:
-        return self._expression.names
-
-    def _source(self, name: str, emulator: SteppingEmulator, event: Event | None) -> Any:
-        return lambda: CONDITION_NAMES[name](emulator, event)
 
     def validate(self, emulator: SteppingEmulator) -> None:
         """Raise `UsageError` for a device, message type or attribute that the run cannot have."""
-        known = emulator.ids
+        self._validate_device_indices(emulator)
+        message_classes = {cls.__name__: cls for cls in _all_subclasses(MessageStub)}
+        self._validate_message_types(message_classes)
+        self._validate_attributes(emulator, message_classes.values())
+
+    def _validate_device_indices(self, emulator: SteppingEmulator) -> None:
+        """Raise `UsageError` if the condition names a device that the run does not have."""
+        ids = emulator.ids
         for index in self._expression.device_indices:
-            if index not in known:
+            if index not in ids:
                 raise UsageError(
                     f"the condition {self.text}: there is no device {index!r}; the devices are 0 "
-                    f"to {len(known) - 1}"
+                    f"to {len(ids) - 1}"
                 )
-        messages = {one.__name__: one for one in _subclasses(MessageStub)}
-        for name in self._expression.message_types - set(messages):
-            hint = closest_match(name, messages)
-            meant = f"did you mean {hint}?" if hint else f"choose from {', '.join(messages)}"
-            raise UsageError(f"the condition {self.text}: no message is of type {name!r}; {meant}")
-        words = _words_of([*messages.values(), *(type(one) for one in emulator.devices)])
-        words |= {*_attributes(emulator)}
+
+    def _validate_message_types(self, known_types: Collection[str]) -> None:
+        """Raise `UsageError` if the condition compares `message.type` with an unknown name."""
+        for name in self._expression.message_types - set(known_types):
+            match = closest_match(name, known_types)
+            advice = f"did you mean {match}?" if match else f"choose from {', '.join(known_types)}"
+            raise UsageError(f"the condition {self.text}: no message is of type {name!r}; {advice}")
+
+    def _validate_attributes(
+        self, emulator: SteppingEmulator, message_classes: Iterable[type]
+    ) -> None:
+        """Raise `UsageError` if an attribute in the condition looks like a typo of a known one.
+
+        Other unknown attributes are accepted, because they may still appear during the run.
+        """
+        device_classes = [type(device) for device in emulator.devices]
+        known_names = _possible_attribute_names([*message_classes, *device_classes])
+        known_names.update(_device_attribute_names(emulator))
         for name in self._expression.attributes:
-            hint = closest_match(name, words, _TYPO)
-            if hint and not {name, f"_{name}"} & words:
+            if name in known_names or f"_{name}" in known_names:
+                continue
+            if match := closest_match(name, known_names, _TYPO_SIMILARITY):
                 raise UsageError(
                     f"the condition {self.text}: nothing has an attribute {name!r}; "
-                    f"did you mean {hint.lstrip('_')}?"
+                    f"did you mean {match.lstrip('_')}?"
                 )
 
     def describe_error(self, emulator: SteppingEmulator) -> str:
-        """Return an error if the condition could not be evaluated, or an empty text."""
-        for name in sorted(self._unknown - self._found):
-            hint = closest_match(name, _attributes(emulator))
-            return f"nothing ever had an attribute {name!r}" + (
-                f" (did you mean {hint}?)" if hint else ""
-            )
-        return self._trouble
+        """Return why the condition could not be evaluated, or an empty string if it could."""
+        never_found = self._unknown_attributes - self._found_attributes
+        if not never_found:
+            return self._last_error
+        name = min(never_found)
+        text = f"nothing ever had an attribute {name!r}"
+        if match := closest_match(name, _device_attribute_names(emulator)):
+            text += f" (did you mean {match}?)"
+        return text
 
 
-_TYPO = 0.75
-"""How similar two names are of which one is a slip of the other."""
+def _all_subclasses(cls: type) -> Iterator[type]:
+    """Yield the direct and indirect subclasses of a class."""
+    subclass: type
+    for subclass in cls.__subclasses__():
+        yield subclass
+        yield from _all_subclasses(subclass)
 
 
-def _subclasses(kind: type) -> Iterator[type]:
-    below: list[type] = kind.__subclasses__()
-    for one in below:
-        yield one
-        yield from _subclasses(one)
+def _possible_attribute_names(classes: Iterable[type]) -> set[str]:
+    """Return the names that may be attributes of events, or of instances of these classes.
+
+    An instance may get an attribute at any time, so every name that a method mentions counts.
+    """
+    names = {"type", "name", "value", *Event._fields, "message", "envelope", *Envelope._fields}
+    classes_and_bases = {base for cls in classes for base in cls.__mro__}
+    for cls in classes_and_bases:
+        for name, member in vars(cls).items():
+            names.add(name)
+            code = getattr(member, "__code__", None)
+            names.update(getattr(code, "co_names", ()))
+    return names
 
 
-def _words_of(kinds: Iterable[type]) -> set[str]:
-    """Return the attributes of events and classes, and all names in the code of their methods."""
-    words = {"type", "name", "value", *Event._fields, "message", "envelope", *Envelope._fields}
-    for cls in {above for kind in kinds for above in kind.__mro__}:
-        for name, value in vars(cls).items():
-            words |= {name, *getattr(getattr(value, "__code__", None), "co_names", ())}
-    return words
-
-
-def _attributes(emulator: SteppingEmulator) -> list[str]:
-    names: dict[str, None] = {}
-    for device in emulator.devices:
-        names |= dict.fromkeys(variables_of(device))
-    return list(names)
+def _device_attribute_names(emulator: SteppingEmulator) -> list[str]:
+    """Return the names of the attributes that the devices have now, without duplicates."""
+    names = [name for device in emulator.devices for name in variables_of(device)]
+    return list(dict.fromkeys(names))
 
 
 def parse_condition(
     text: str, names: Mapping[str, NameResolver] = CONDITION_NAMES
 ) -> BreakCondition:
-    """Parse a condition that was typed in one line. Raises `UsageError` for a mistake."""
+    """Parse a typed condition that may use `names`. Raises `UsageError` if it is invalid."""
     text = text.strip()
     if not text:
         raise UsageError(f"a condition is missing, {CONDITION_EXAMPLES}")
-    full = text
-    for phrase, meaning in _PHRASES:
-        match = phrase.fullmatch(text)
-        if match is not None and text not in ("True", "False", "None"):
-            full = meaning.format(match[1])
-    return BreakCondition(text, ConditionExpression(full, names))
+    return BreakCondition(text, ConditionExpression(_expand_shorthand(text), names))
+
+
+def _expand_shorthand(text: str) -> str:
+    """Return the expression that a shorthand stands for. Any other text is returned unchanged."""
+    if text in ("True", "False", "None"):  # These would be taken for types of messages.
+        return text
+    for pattern, template in _SHORTHANDS:
+        if match := pattern.fullmatch(text):
+            return template.format(match[1])
+    return text

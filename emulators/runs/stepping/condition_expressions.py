@@ -1,6 +1,9 @@
-"""Conditions over a run, as typed for breakpoints and `explore`: parses and evaluates them safely.
+"""Compiles the conditions that the user types for breakpoints and for `explore`.
 
-What is not there is `MISSING`. Properties of a device see a read-only view without a medium.
+A condition is a Python expression, but it is never passed to `eval`, because it must not change the
+run or hang it. Instead, each node of its syntax tree is compiled into an `Evaluator`, a closure
+that computes the value of that node. Only the syntax in `_COMPILERS` is allowed, and the work for
+one evaluation is limited. A value that is unknown is `MISSING`, and most operations pass it on.
 """
 
 from __future__ import annotations
@@ -23,10 +26,11 @@ from emulators.runs.stepping.condition_values import (
     require_collection,
 )
 
-_MOST_TEXT = 1000
-_MOST_WORK = 100_000
-"""Parts of an expression that may be worked out at one event."""
-_LARGEST = 1e15
+_MAX_TEXT_LENGTH = 1000
+_MAX_EVALUATION_STEPS = 100_000
+"""The number of nodes that may be evaluated for one event, counting each pass of a loop."""
+_MAX_OPERAND = 1e15
+"""Arithmetic is limited to numbers below this, so that a single step cannot take long."""
 
 _FUNCTIONS: dict[str, Callable[..., Any]] = {
     "abs": abs,
@@ -48,10 +52,10 @@ _COMPARISONS: dict[type, Callable[[Any, Any], Any]] = {
     ast.GtE: operator.ge,
     ast.Is: operator.is_,
     ast.IsNot: operator.is_not,
-    ast.In: lambda one, other: one in require_collection(other),
-    ast.NotIn: lambda one, other: one not in require_collection(other),
+    ast.In: lambda item, items: item in require_collection(items),
+    ast.NotIn: lambda item, items: item not in require_collection(items),
 }
-_CALCULATIONS: dict[type, Callable[[Any, Any], Any]] = {
+_ARITHMETIC_OPERATORS: dict[type, Callable[[Any, Any], Any]] = {
     ast.Add: operator.add,
     ast.Sub: operator.sub,
     ast.Mult: operator.mul,
@@ -62,30 +66,39 @@ _CALCULATIONS: dict[type, Callable[[Any, Any], Any]] = {
 
 
 class Evaluation:
-    """Evaluation of a condition at one event: the values of names, and the cost so far."""
+    """The state of one evaluation of a condition.
+
+    `sources` has a function for each name that computes its value. It is called only if the value
+    is needed, and at most once.
+    """
 
     class TooMuch(StudentError):
         """Raised if a condition takes too long to evaluate at one event."""
 
     def __init__(self, sources: Mapping[str, Callable[[], Any]]) -> None:
-        self._sources = sources
+        self._resolvers = sources
         self.values: dict[str, Any] = {}
+        """The values of the loop variables, and of the names that were used so far."""
         self.error = ""
+        """A description of the first exception, or an empty string."""
         self.has_missing_value = False
+        """Whether any part of the expression was `MISSING`."""
         self.found_attributes: set[str] = set()
+        """The names of the attributes that were read successfully."""
         self.unknown_attributes: set[str] = set()
-        self._work = 0
+        """The names of the attributes that some object did not have."""
+        self._step_count = 0
 
     def count_step(self) -> None:
-        """Count one step of the evaluation; raise `TooMuch` above the limit."""
-        self._work += 1
-        if self._work > _MOST_WORK:
+        """Count one step of the evaluation, and raise `TooMuch` above the limit."""
+        self._step_count += 1
+        if self._step_count > _MAX_EVALUATION_STEPS:
             raise self.TooMuch("it takes too long to evaluate")
 
     def value(self, name: str) -> Any:
         """Return the present value of a name in the condition, such as `device`."""
         if name not in self.values:
-            self.values[name] = self._sources[name]()
+            self.values[name] = self._resolvers[name]()
         return self.values[name]
 
 
@@ -93,246 +106,315 @@ Evaluator = Callable[[Evaluation], Any]
 
 
 class ConditionExpression:
-    """Parsed expression of a condition. Raises `UsageError` for code that is not allowed in one.
+    """A compiled condition. Call `evaluate` with an `Evaluation` to get its value.
 
-    `names` are those it uses, `attributes` those it asks of anything, `device_indices` the devices it
-    names by a number, `message_types` the types of messages.
+    Raises `UsageError` if the text is invalid, or uses syntax or names that are not allowed.
+
+    Each `_compile_...` method turns one kind of node into an `Evaluator`. Its `loop_variables` are
+    the names that the enclosing comprehensions define.
     """
 
     def __init__(self, text: str, names: Mapping[str, Any]) -> None:
         self._text = text
-        self._known = names
+        self._allowed_names = names
         self.names: set[str] = set()
+        """The names that the condition uses, such as `round`."""
         self.attributes: set[str] = set()
+        """The attributes that it reads from any object."""
         self.device_indices: set[Any] = set()
+        """The constant indices in its uses of `device[...]`."""
         self.message_types: set[str] = set()
+        """The strings that it compares with `message.type`."""
         try:
-            self.evaluate = self._part(_parsed(text), frozenset())
+            self.evaluate = self._compile(_parse_condition_text(text), frozenset())
         except RecursionError:
             raise UsageError("the condition is nested too deeply") from None
 
-    def _refuse(self, node: ast.AST, problem: str, hint: str = "") -> UsageError:
+    def _error_at(self, node: ast.AST, problem: str, suggestion: str = "") -> UsageError:
+        """Return an error that points to the column of a node, for the caller to raise."""
         column = getattr(node, "col_offset", 0) + 1
-        meant = f" (did you mean {hint}?)" if hint else ""
-        return UsageError(f"the condition {self._text}, column {column}: {problem}{meant}")
+        message = f"the condition {self._text}, column {column}: {problem}"
+        if suggestion:
+            message += f" (did you mean {suggestion}?)"
+        return UsageError(message)
 
-    def _part(self, node: ast.expr, bound: frozenset[str]) -> Evaluator:
-        make = _MAKERS.get(type(node))
-        if make is None:
-            what = _WORDS.get(type(node), f"{type(node).__name__} is")
-            raise self._refuse(node, f"{what} not allowed; {_ALLOWED}")
-        part = make(self, node, bound)
+    def _compile(self, node: ast.expr, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile any node. Its evaluator counts a step, and turns an exception into `MISSING`."""
+        compile_node = _COMPILERS.get(type(node))
+        if compile_node is None:
+            phrase = _FORBIDDEN_SYNTAX_PHRASES.get(type(node), f"{type(node).__name__} is")
+            raise self._error_at(node, f"{phrase} not allowed; {_ALLOWED_SYNTAX_HINT}")
+        evaluate_node = compile_node(self, node, loop_variables)
 
-        def read(moment: Evaluation) -> Any:
-            moment.count_step()
+        def evaluate_safely(evaluation: Evaluation) -> Any:
+            evaluation.count_step()
             try:
-                value = part(moment)
+                value = evaluate_node(evaluation)
             except Evaluation.TooMuch:
                 raise
-            except (Exception, SystemExit) as error:
-                moment.error = moment.error or describe(error)
+            except (Exception, SystemExit) as error:  # A device's property may raise anything.
+                if not evaluation.error:
+                    evaluation.error = describe(error)
                 value = MISSING
-            moment.has_missing_value |= value is MISSING
+            if value is MISSING:
+                evaluation.has_missing_value = True
             return value
 
-        return read
+        return evaluate_safely
 
-    def _constant(self, node: ast.Constant, bound: frozenset[str]) -> Evaluator:
+    def _compile_constant(self, node: ast.Constant, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile a number, a string, `True`, `False` or `None`."""
         value = node.value
         if not isinstance(value, (bool, int, float, str, type(None))):
-            raise self._refuse(node, f"{ast.unparse(node)} is neither a number nor a string")
-        return lambda moment: value
+            raise self._error_at(node, f"{ast.unparse(node)} is neither a number nor a string")
+        return lambda evaluation: value
 
-    def _name(self, node: ast.Name, bound: frozenset[str]) -> Evaluator:
+    def _compile_name(self, node: ast.Name, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile a loop variable or one of the allowed names, and reject any other name."""
         name = node.id
-        if name in bound:
-            return lambda moment: moment.values[name]
+        if name in loop_variables:
+            return lambda evaluation: evaluation.values[name]
         if name in _FUNCTIONS:
-            raise self._refuse(node, f"{name} is a function: write {name}(…)")
-        if name not in self._known:
-            hint = closest_match(name, [*self._known, *bound, *_FUNCTIONS, "True", "False", "None"])
-            known = ", ".join(sorted(self._known))
-            raise self._refuse(node, f"there is no name {name!r}; choose from {known}", hint)
+            raise self._error_at(node, f"{name} is a function: write {name}(…)")
+        if name not in self._allowed_names:
+            candidates = [
+                *self._allowed_names,
+                *loop_variables,
+                *_FUNCTIONS,
+                "True",
+                "False",
+                "None",
+            ]
+            choices = ", ".join(sorted(self._allowed_names))
+            problem = f"there is no name {name!r}; choose from {choices}"
+            raise self._error_at(node, problem, closest_match(name, candidates))
         self.names.add(name)
-        return lambda moment: moment.value(name)
+        return lambda evaluation: evaluation.value(name)
 
-    def _attribute(self, node: ast.Attribute, bound: frozenset[str]) -> Evaluator:
+    def _compile_attribute(self, node: ast.Attribute, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile `owner.name`. The evaluator records whether the attribute was found."""
         name = node.attr
         if name.startswith("__"):
-            raise self._refuse(node, f"the attribute {name!r} is not allowed")
+            raise self._error_at(node, f"the attribute {name!r} is not allowed")
         if name in FORBIDDEN_ATTRIBUTES:
-            raise self._refuse(node, "a condition cannot use the medium")
-        owner = self._part(node.value, bound)
+            raise self._error_at(node, "a condition cannot use the medium")
+        evaluate_owner = self._compile(node.value, loop_variables)
         self.attributes.add(name)
 
-        def read(moment: Evaluation) -> Any:
-            value = owner(moment)
-            if value is MISSING:
+        def evaluate_attribute(evaluation: Evaluation) -> Any:
+            owner = evaluate_owner(evaluation)
+            if owner is MISSING:
                 return MISSING
-            found = read_attribute(value, name)
-            (moment.unknown_attributes if found is MISSING else moment.found_attributes).add(name)
-            return found
+            value = read_attribute(owner, name)
+            if value is MISSING:
+                evaluation.unknown_attributes.add(name)
+            else:
+                evaluation.found_attributes.add(name)
+            return value
 
-        return read
+        return evaluate_attribute
 
-    def _subscript(self, node: ast.Subscript, bound: frozenset[str]) -> Evaluator:
+    def _compile_subscript(self, node: ast.Subscript, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile `owner[key]`."""
         if isinstance(node.slice, ast.Slice):
-            raise self._refuse(node, f"a slice is not allowed; {_ALLOWED}")
-        owner, key = self._part(node.value, bound), self._part(node.slice, bound)
+            raise self._error_at(node, f"a slice is not allowed; {_ALLOWED_SYNTAX_HINT}")
+        evaluate_owner = self._compile(node.value, loop_variables)
+        evaluate_key = self._compile(node.slice, loop_variables)
         if isinstance(node.value, ast.Name) and node.value.id == "device":
-            self._note_index(node.slice)
-        return lambda moment: read_item(owner(moment), key(moment))
+            self._note_device_index(node.slice)
+        return lambda evaluation: read_item(evaluate_owner(evaluation), evaluate_key(evaluation))
 
-    def _note_index(self, node: ast.expr) -> None:
-        if isinstance(node, ast.UnaryOp) and isinstance(node.operand, ast.Constant):
-            self.device_indices.add(f"-{node.operand.value!r}")
+    def _note_device_index(self, node: ast.expr) -> None:
+        """Record the index in `device[...]` if it is a constant, so that it can be validated."""
         if isinstance(node, ast.Constant):
             self.device_indices.add(node.value)
+        elif isinstance(node, ast.UnaryOp) and isinstance(node.operand, ast.Constant):
+            # A negative index is stored as text, which matches no device.
+            self.device_indices.add(f"-{node.operand.value!r}")
 
-    def _compare(self, node: ast.Compare, bound: frozenset[str]) -> Evaluator:
-        terms = [self._part(term, bound) for term in (node.left, *node.comparators)]
-        if ast.unparse(node.left) == "message.type":
-            texts = (one.value for one in node.comparators if isinstance(one, ast.Constant))
-            self.message_types |= {one for one in texts if isinstance(one, str)}
-        signs = [_COMPARISONS[type(sign)] for sign in node.ops]
+    def _compile_comparison(self, node: ast.Compare, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile a comparison, which may be a chain such as `1 < round <= 5`."""
+        evaluate_first = self._compile(node.left, loop_variables)
+        operands = [self._compile(operand, loop_variables) for operand in node.comparators]
+        comparisons = [_COMPARISONS[type(op)] for op in node.ops]
+        self._note_message_types(node)
 
-        def read(moment: Evaluation) -> Any:
-            left = terms[0](moment)
-            for sign, term in zip(signs, terms[1:], strict=True):
-                right = term(moment)
+        def evaluate_comparison(evaluation: Evaluation) -> Any:
+            left = evaluate_first(evaluation)
+            for compare, evaluate_operand in zip(comparisons, operands, strict=True):
+                right = evaluate_operand(evaluation)
                 if left is MISSING or right is MISSING:
                     return MISSING
-                if not sign(*make_comparable(left, right)):
+                if not compare(*make_comparable(left, right)):
                     return False
                 left = right
             return True
 
-        return read
+        return evaluate_comparison
 
-    def _combine(self, node: ast.BoolOp, bound: frozenset[str]) -> Evaluator:
-        terms = [self._part(term, bound) for term in node.values]
-        last = isinstance(node.op, ast.Or)
+    def _note_message_types(self, node: ast.Compare) -> None:
+        """Record the strings that `message.type` is compared with, for later validation."""
+        if ast.unparse(node.left) != "message.type":
+            return
+        for operand in node.comparators:
+            if isinstance(operand, ast.Constant) and isinstance(operand.value, str):
+                self.message_types.add(operand.value)
 
-        def read(moment: Evaluation) -> Any:
+    def _compile_and_or(self, node: ast.BoolOp, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile `and` or `or`. As in Python, the result is the last operand that is evaluated."""
+        operands = [self._compile(operand, loop_variables) for operand in node.values]
+        # `or` stops at the first true operand, and `and` stops at the first false one.
+        stop_at = isinstance(node.op, ast.Or)
+
+        def evaluate_until_decided(evaluation: Evaluation) -> Any:
             value: Any = None
-            for term in terms:
-                value = term(moment)
-                if bool(value) is last:
+            for evaluate_operand in operands:
+                value = evaluate_operand(evaluation)
+                if bool(value) == stop_at:
                     break
             return value
 
-        return read
+        return evaluate_until_decided
 
-    def _unary(self, node: ast.UnaryOp, bound: frozenset[str]) -> Evaluator:
+    def _compile_unary(self, node: ast.UnaryOp, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile `not x` or `-x`."""
         if isinstance(node.op, (ast.Invert, ast.UAdd)):
-            raise self._refuse(node, f"this operator is not allowed; {_ALLOWED}")
-        term = self._part(node.operand, bound)
-        change = operator.not_ if isinstance(node.op, ast.Not) else operator.neg
+            raise self._error_at(node, f"this operator is not allowed; {_ALLOWED_SYNTAX_HINT}")
+        evaluate_operand = self._compile(node.operand, loop_variables)
+        negate = operator.not_ if isinstance(node.op, ast.Not) else operator.neg
 
-        def read(moment: Evaluation) -> Any:
-            value = term(moment)
-            return MISSING if value is MISSING else change(value)
+        def evaluate_negation(evaluation: Evaluation) -> Any:
+            value = evaluate_operand(evaluation)
+            return MISSING if value is MISSING else negate(value)
 
-        return read
+        return evaluate_negation
 
-    def _calculate(self, node: ast.BinOp, bound: frozenset[str]) -> Evaluator:
-        sign = _CALCULATIONS.get(type(node.op))
-        if sign is None:
-            raise self._refuse(node, "only + - * / // % calculate")
-        left, right = self._part(node.left, bound), self._part(node.right, bound)
+    def _compile_arithmetic(self, node: ast.BinOp, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile a binary operator such as `+`, which works only on numbers of limited size."""
+        calculate = _ARITHMETIC_OPERATORS.get(type(node.op))
+        if calculate is None:
+            raise self._error_at(node, "only + - * / // % calculate")
+        evaluate_left = self._compile(node.left, loop_variables)
+        evaluate_right = self._compile(node.right, loop_variables)
 
-        def read(moment: Evaluation) -> Any:
-            values = left(moment), right(moment)
-            if any(one is MISSING for one in values):
+        def evaluate_arithmetic(evaluation: Evaluation) -> Any:
+            left = evaluate_left(evaluation)
+            right = evaluate_right(evaluation)
+            if left is MISSING or right is MISSING:
                 return MISSING
-            if not all(isinstance(one, (int, float)) and abs(one) < _LARGEST for one in values):
+            if not (_is_ordinary_number(left) and _is_ordinary_number(right)):
                 raise StudentError("arithmetic works only on numbers of ordinary size")
-            return sign(*values)
+            return calculate(left, right)
 
-        return read
+        return evaluate_arithmetic
 
-    def _call(self, node: ast.Call, bound: frozenset[str]) -> Evaluator:
+    def _compile_call(self, node: ast.Call, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile a call of one of the allowed functions, with positional arguments only."""
         name = node.func.id if isinstance(node.func, ast.Name) else ""
         if name not in _FUNCTIONS:
-            hint = closest_match(name, _FUNCTIONS) if name else ""
-            known = ", ".join(_FUNCTIONS)
-            raise self._refuse(node, f"only these can be called: {known}", hint)
-        if node.keywords or any(isinstance(one, ast.Starred) for one in node.args) or not node.args:
-            raise self._refuse(node, f"{name} takes arguments, as in {name}(…)")
-        arguments = [self._elements(one, bound) for one in node.args]
+            suggestion = closest_match(name, _FUNCTIONS) if name else ""
+            choices = ", ".join(_FUNCTIONS)
+            raise self._error_at(node, f"only these can be called: {choices}", suggestion)
+        has_starred = any(isinstance(argument, ast.Starred) for argument in node.args)
+        if node.keywords or has_starred or not node.args:
+            raise self._error_at(node, f"{name} takes arguments, as in {name}(…)")
+        arguments = [self._compile_argument(argument, loop_variables) for argument in node.args]
         function = _FUNCTIONS[name]
 
-        def read(moment: Evaluation) -> Any:
-            values = [argument(moment) for argument in arguments]
+        def evaluate_call(evaluation: Evaluation) -> Any:
+            values = [evaluate_argument(evaluation) for evaluate_argument in arguments]
             if any(value is MISSING for value in values):
                 return MISSING
             return function(*values)
 
-        return read
+        return evaluate_call
 
-    def _elements(self, node: ast.expr, bound: frozenset[str]) -> Evaluator:
-        """Compile an argument of a function such as `any`; a generator is evaluated item by
-        item.
+    def _compile_argument(self, node: ast.expr, loop_variables: frozenset[str]) -> Evaluator:
+        """Compile an argument of a function such as `any`.
+
+        It may be a generator expression, a simple value or a collection. An iterator of the program
+        is rejected, because the function would use it up.
         """
         if isinstance(node, ast.GeneratorExp):
-            return self._loop(node, bound)
-        part = self._part(node, bound)
+            return self._compile_comprehension(node, loop_variables)
+        evaluate_node = self._compile(node, loop_variables)
 
-        def read(moment: Evaluation) -> Any:
-            value = part(moment)
-            simple = value is MISSING or isinstance(value, (int, float, str, type(None)))
-            return value if simple else require_collection(value)
+        def evaluate_argument(evaluation: Evaluation) -> Any:
+            value = evaluate_node(evaluation)
+            if value is MISSING or value is None or isinstance(value, (int, float, str)):
+                return value
+            return require_collection(value)
 
-        return read
+        return evaluate_argument
 
-    def _loop(self, node: Any, bound: frozenset[str]) -> Evaluator:
-        (loop, *more) = node.generators
-        if more or not isinstance(loop.target, ast.Name) or loop.is_async:
-            raise self._refuse(node, "only one `for` with one name is allowed")
-        target = loop.target.id
-        if target in self._known or target in _FUNCTIONS:
-            raise self._refuse(loop.target, f"{target!r} is already defined: choose another name")
-        items = self._part(loop.iter, bound)
-        inside = bound | {target}
-        conditions = [self._part(condition, inside) for condition in loop.ifs]
-        element = self._part(node.elt, inside)
+    def _compile_comprehension(
+        self, node: ast.GeneratorExp | ast.ListComp, loop_variables: frozenset[str]
+    ) -> Evaluator:
+        """Compile `element for name in items if ...`. The evaluator yields the elements lazily."""
+        loop, *further_loops = node.generators
+        if further_loops or not isinstance(loop.target, ast.Name) or loop.is_async:
+            raise self._error_at(node, "only one `for` with one name is allowed")
+        name = loop.target.id
+        if name in self._allowed_names or name in _FUNCTIONS:
+            raise self._error_at(loop.target, f"{name!r} is already defined: choose another name")
+        evaluate_items = self._compile(loop.iter, loop_variables)
+        inner_variables = loop_variables | {name}
+        conditions = [self._compile(condition, inner_variables) for condition in loop.ifs]
+        evaluate_element = self._compile(node.elt, inner_variables)
 
-        def read(moment: Evaluation) -> Iterator[Any]:
-            for one in require_collection(items(moment)):
-                before = moment.values.get(target, MISSING)
-                moment.values[target] = one
-                if all(condition(moment) for condition in conditions):
-                    yield element(moment)
-                moment.values[target] = before
+        def generate_elements(evaluation: Evaluation) -> Iterator[Any]:
+            for item in require_collection(evaluate_items(evaluation)):
+                # An enclosing comprehension may use the same name.
+                outer_value = evaluation.values.get(name, MISSING)
+                evaluation.values[name] = item
+                if all(condition(evaluation) for condition in conditions):
+                    yield evaluate_element(evaluation)
+                evaluation.values[name] = outer_value
 
-        return read
+        return generate_elements
 
-    def _list(self, node: ast.ListComp, bound: frozenset[str]) -> Evaluator:
-        loop = self._loop(node, bound)
-        return lambda moment: list(loop(moment))
+    def _compile_list_comprehension(
+        self, node: ast.ListComp, loop_variables: frozenset[str]
+    ) -> Evaluator:
+        """Compile `[element for name in items]`."""
+        generate_elements = self._compile_comprehension(node, loop_variables)
+        return lambda evaluation: list(generate_elements(evaluation))
 
-    def _several(self, node: Any, bound: frozenset[str]) -> Evaluator:
-        terms = [self._part(term, bound) for term in node.elts]
-        kind = {ast.List: list, ast.Tuple: tuple, ast.Set: set}[type(node)]
-        return lambda moment: kind([term(moment) for term in terms])
+    def _compile_collection(
+        self, node: ast.List | ast.Tuple | ast.Set, loop_variables: frozenset[str]
+    ) -> Evaluator:
+        """Compile a literal list, tuple or set."""
+        elements = [self._compile(element, loop_variables) for element in node.elts]
+        collection_class = {ast.List: list, ast.Tuple: tuple, ast.Set: set}[type(node)]
+
+        def evaluate_collection(evaluation: Evaluation) -> Any:
+            values = [evaluate_element(evaluation) for evaluate_element in elements]
+            return collection_class(values)
+
+        return evaluate_collection
 
 
-def _parsed(text: str) -> ast.expr:
-    if len(text) > _MOST_TEXT:
-        raise UsageError(f"the condition is longer than {_MOST_TEXT} characters")
+def _is_ordinary_number(value: object) -> bool:
+    return isinstance(value, (int, float)) and abs(value) < _MAX_OPERAND
+
+
+def _parse_condition_text(text: str) -> ast.expr:
+    """Return the syntax tree of a condition. Raises `UsageError` if it is too long or invalid."""
+    if len(text) > _MAX_TEXT_LENGTH:
+        raise UsageError(f"the condition is longer than {_MAX_TEXT_LENGTH} characters")
     try:
         return parse_expression(text)
     except SyntaxError as error:
         where = f", column {error.offset}" if error.offset else ""
-        hint = " (to compare, write ==, >= or <=)" if _ASSIGNS.search(text) else ""
+        hint = " (to compare, write ==, >= or <=)" if _SINGLE_EQUALS_SIGN.search(text) else ""
         raise UsageError(f"the condition {text}{where}: {error.msg}{hint}") from None
 
 
-_ASSIGNS = re.compile(r"(?<![=!<>])=(?!=)")
-_ALLOWED = (
+_SINGLE_EQUALS_SIGN = re.compile(r"(?<![=!<>])=(?!=)")
+_ALLOWED_SYNTAX_HINT = (
     "a condition may contain names, attributes, comparisons, and, or, not, + - * / // %, any(…)"
 )
-_WORDS: dict[type, str] = {
+_FORBIDDEN_SYNTAX_PHRASES: dict[type, str] = {
     ast.Lambda: "a lambda is",
     ast.IfExp: "if is",
     ast.JoinedStr: "an f-string is",
@@ -346,18 +428,18 @@ _WORDS: dict[type, str] = {
     ast.Yield: "yield is",
     ast.YieldFrom: "yield is",
 }
-_MAKERS: dict[type, Callable[[Any, Any, frozenset[str]], Evaluator]] = {
-    ast.Attribute: ConditionExpression._attribute,
-    ast.BinOp: ConditionExpression._calculate,
-    ast.BoolOp: ConditionExpression._combine,
-    ast.Call: ConditionExpression._call,
-    ast.Compare: ConditionExpression._compare,
-    ast.Constant: ConditionExpression._constant,
-    ast.List: ConditionExpression._several,
-    ast.ListComp: ConditionExpression._list,
-    ast.Name: ConditionExpression._name,
-    ast.Set: ConditionExpression._several,
-    ast.Subscript: ConditionExpression._subscript,
-    ast.Tuple: ConditionExpression._several,
-    ast.UnaryOp: ConditionExpression._unary,
+_COMPILERS: dict[type, Callable[[Any, Any, frozenset[str]], Evaluator]] = {
+    ast.Attribute: ConditionExpression._compile_attribute,
+    ast.BinOp: ConditionExpression._compile_arithmetic,
+    ast.BoolOp: ConditionExpression._compile_and_or,
+    ast.Call: ConditionExpression._compile_call,
+    ast.Compare: ConditionExpression._compile_comparison,
+    ast.Constant: ConditionExpression._compile_constant,
+    ast.List: ConditionExpression._compile_collection,
+    ast.ListComp: ConditionExpression._compile_list_comprehension,
+    ast.Name: ConditionExpression._compile_name,
+    ast.Set: ConditionExpression._compile_collection,
+    ast.Subscript: ConditionExpression._compile_subscript,
+    ast.Tuple: ConditionExpression._compile_collection,
+    ast.UnaryOp: ConditionExpression._compile_unary,
 }

@@ -1,6 +1,7 @@
-"""Conditions over a run, as typed for breakpoints and `explore`: parses and evaluates them safely.
+"""Reads the values that a condition asks for, without changing the run.
 
-What is not there is `MISSING`. Properties of a device see a read-only view without a medium.
+Whatever does not exist, or not yet, is `MISSING` instead of an error. The Python properties of a
+device are called on a read-only view of it that has no medium, so they cannot send or receive.
 """
 
 from __future__ import annotations
@@ -17,6 +18,8 @@ from emulators.MessageStub import MessageStub
 
 
 class _Missing:
+    """The type of `MISSING`, which is false and is shown as "unknown"."""
+
     def __bool__(self) -> bool:
         return False
 
@@ -25,47 +28,68 @@ class _Missing:
 
 
 MISSING: Any = _Missing()
-"""What is not known: an attribute that is not there yet, a comparison that cannot be made."""
+"""An unknown value, such as an attribute that is not set yet, or an impossible comparison."""
 
 FORBIDDEN_ATTRIBUTES = frozenset({"medium", "_medium", "_emulator"})
-_OWN = {"index": "_id", "number_of_devices": "_number_of_devices", "has_work": "_has_work"}
-_FRAMEWORK = (Device, WorkerDevice)
+"""The attributes through which a condition could affect the run."""
+_BACKING_ATTRIBUTES = {
+    "index": "_id",
+    "number_of_devices": "_number_of_devices",
+    "has_work": "_has_work",
+}
+"""Properties of devices that are not called, and the attributes that are read instead."""
+_FRAMEWORK_CLASSES = (Device, WorkerDevice)
 
 
 class _ReadOnlyView:
-    """Read-only view of a device, on which the properties that a condition reads are called."""
+    """A read-only view of a device, which is passed as `self` to the device's properties."""
 
     def __init__(self, device: Device) -> None:
-        object.__setattr__(self, "_viewed_device", device)
+        object.__setattr__(self, "_viewed_device", device)  # Our own `__setattr__` would refuse.
 
     def __getattr__(self, name: str) -> Any:
-        value = MISSING if name in FORBIDDEN_ATTRIBUTES else _of_device(self._viewed_device, name)
-        if value is MISSING:
-            raise AttributeError(f"a condition cannot look at {name!r}")
-        return value
+        if name not in FORBIDDEN_ATTRIBUTES:
+            value = _read_device_attribute(self._viewed_device, name)
+            if value is not MISSING:
+                return value
+        raise AttributeError(f"a condition cannot look at {name!r}")
 
     def __setattr__(self, name: str, value: Any) -> None:
         raise AttributeError("a condition cannot change anything")
 
 
 def read_attribute(owner: Any, name: str) -> Any:
-    """Return an attribute of an object, or `MISSING`; `leader` also finds `_leader`."""
-    read = _of_device if isinstance(owner, Device) else _of_other
+    """Return an attribute of an object, or `MISSING`. The name `leader` also finds `_leader`."""
+    read = _read_device_attribute if isinstance(owner, Device) else _read_object_attribute
     value = read(owner, name)
     return read(owner, f"_{name}") if value is MISSING else value
 
 
-def _of_device(device: Device, name: str) -> Any:
-    static = class_attribute(type(device), name)
-    if isinstance(static, property):
-        if any(vars(cls).get(name) is static for cls in _FRAMEWORK) or name in _OWN:
-            return getattr(device, _OWN.get(name, name), MISSING)
-        return static.fget(_ReadOnlyView(device)) if static.fget is not None else MISSING
-    value = UNKNOWN if name == "medium" else get_static_attribute(device, name)
-    return MISSING if value is UNKNOWN or (callable(static) and callable(value)) else value
+def _read_device_attribute(device: Device, name: str) -> Any:
+    """Return a variable or a property of a device. Methods and the medium count as `MISSING`."""
+    class_member = class_attribute(type(device), name)
+    if isinstance(class_member, property):
+        return _read_device_property(device, name, class_member)
+    if name == "medium":
+        return MISSING
+    value = get_static_attribute(device, name)
+    is_method = callable(class_member) and callable(value)
+    return MISSING if value is UNKNOWN or is_method else value
 
 
-def _of_other(owner: Any, name: str) -> Any:
+def _read_device_property(device: Device, name: str, descriptor: property) -> Any:
+    """Return the value of a device's property. A user-defined getter sees a read-only view."""
+    if name in _BACKING_ATTRIBUTES:
+        return getattr(device, _BACKING_ATTRIBUTES[name], MISSING)
+    if any(vars(cls).get(name) is descriptor for cls in _FRAMEWORK_CLASSES):
+        return getattr(device, name, MISSING)
+    if descriptor.fget is None:
+        return MISSING
+    return descriptor.fget(_ReadOnlyView(device))
+
+
+def _read_object_attribute(owner: Any, name: str) -> Any:
+    """Return an attribute, or `MISSING`. The `type` of a message is the name of its class."""
     if isinstance(owner, MessageStub) and name == "type":
         return type(owner).__name__
     return getattr(owner, name, MISSING)
@@ -75,16 +99,17 @@ def read_item(owner: Any, key: Any) -> Any:
     """Return an item of a dictionary or a sequence, or `MISSING`."""
     if owner is MISSING or key is MISSING:
         return MISSING
-    if isinstance(owner, Mapping):  # a defaultdict would add what it is asked for
-        return owner.get(key, MISSING)
+    if isinstance(owner, Mapping):
+        return owner.get(key, MISSING)  # Indexing would add the key to a `defaultdict`.
     if isinstance(owner, (list, tuple, str, deque, range)):
         return owner[key] if -len(owner) <= key < len(owner) else MISSING
     raise StudentError(f"a {type(owner).__name__} has no items to look at")
 
 
 def require_collection(value: Any) -> Any:
-    """Return a value if it is a collection that can be iterated again; else raise
-    `StudentError`.
+    """Return a value that is safe to iterate over. `MISSING` counts as an empty collection.
+
+    Raises `StudentError` for anything but a collection, because an iterator would be used up.
     """
     if value is MISSING:
         return ()

@@ -1,4 +1,4 @@
-"""A run in steps: its stepper, from a configuration or a recording, and the recording of it."""
+"""Creates a `Stepper` from a configuration or a recording, and records the branch that it is on."""
 
 from __future__ import annotations
 
@@ -25,20 +25,26 @@ from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import capture_output
 
-if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
+if TYPE_CHECKING:  # What an ordinary run does not need is imported where it is used.
     from emulators.events.recording_reader import Recorded
     from emulators.runs.stepping.stepper import Stepper
     from emulators.scenarios.actions import Action
 
 
 class OtherProgram(UsageError):
-    """Raised if a program does not make the run of a recording. `problem` is without advice."""
+    """Raised if a program does not reproduce a recorded run.
+
+    `problem` is the error message without the advice at its end.
+    """
 
     def __init__(self, recording: Path, file: Path, event: int, has_story: bool = False) -> None:
+        """Say that the program in `file` departs from the recording at the event of this number."""
         self.problem = (
-            f"{recording} is not a run of {display_path(str(file))}, which does something else from "
-            f"event {event} on"
-        ) + " (the command watch plays it without its program)" * has_story
+            f"{recording} is not a run of {display_path(str(file))}, "
+            f"which does something else from event {event} on"
+        )
+        if has_story:
+            self.problem += " (the command watch plays it without its program)"
         super().__init__(
             f"{self.problem}: name the recorded program with --exercises DIR or --file FILE"
         )
@@ -73,16 +79,16 @@ def in_steps(
         config = replace(config, operation_steps=False)
     config, seed = ensure_seed(config.for_stepping())
 
-    def make(
+    def build_emulator(
         seed: int, actions: list[Action], observers: list[object], program: ProgramCode
     ) -> SteppingEmulator:
+        """Build the emulator for the branch with this seed and these actions."""
         branch = replace(config, seed=seed, actions=tuple(actions), steps=None)
         try:
-            loaded = LoadedRun(
-                branch, branch.create_scheduler(branch.decision_source(Seeded(seed))), program
-            )
+            scheduler = branch.create_scheduler(branch.decision_source(Seeded(seed)))
+            loaded = LoadedRun(branch, scheduler, program)
         except UsageError:
-            program.clear()  # mended, the file is read again
+            program.clear()  # Drop the cached code, so that a corrected file is read again.
             raise
         console = ConsolePrinter(not quiet, reports=False, operations=branch.counts_operations)
         emulator = loaded.build_emulator(
@@ -94,33 +100,42 @@ def in_steps(
             emulator.detects_deadlock = False
         return emulator
 
-    return config, Stepper(make, seed, list(config.actions))
+    return config, Stepper(build_emulator, seed, list(config.actions))
 
 
 def config_of_branch(
     config: RunConfig, stepper: Stepper, copy: SteppingEmulator | None = None
 ) -> RunConfig:
-    """Return the configuration that repeats the present branch, up to where it or a `copy` is."""
-    branch = stepper.branch
+    """Return a configuration that repeats the stepper's branch up to its current step.
+
+    If `copy` is another emulator of the same branch, the step of that emulator counts instead.
+    """
     emulator = copy or stepper.emulator
-    over = emulator.ended and emulator.stopped_by != "interrupted"
-    steps = None if over else emulator.steps
-    finding = config.finding if over and not emulator.is_altered else None
-    actions = tuple(branch.actions)
-    config = replace(config, seed=branch.seed, actions=actions, steps=steps, finding=finding)
-    is_open = not emulator.has_operations and not _acts_later(config)  # both ways to count agree
-    return replace(config, operation_steps=None) if is_open else config
+    is_complete = emulator.ended and emulator.stopped_by != "interrupted"
+    config = replace(
+        config,
+        seed=stepper.branch.seed,
+        actions=tuple(stepper.branch.actions),
+        steps=None if is_complete else emulator.steps,
+        finding=config.finding if is_complete and not emulator.is_altered else None,
+    )
+    if emulator.has_operations or _has_actions_after_stop(config):
+        return config
+    # Without operations, both ways of counting steps agree, so the choice can be left open.
+    return replace(config, operation_steps=None)
 
 
-def _acts_later(config: RunConfig) -> bool:
+def _has_actions_after_stop(config: RunConfig) -> bool:
     """Return whether a run has actions beyond the step at which it stops."""
-    return config.steps is not None and any(action.step > config.steps for action in config.actions)
+    if config.steps is None:
+        return False
+    return any(action.step > config.steps for action in config.actions)
 
 
 def save_recording(config: RunConfig, stepper: Stepper, path: Path) -> None:
-    """Write the present branch, as far as it was walked, as a recording that `--replay` reads."""
-    saved = config_of_branch(config, stepper)
-    with capture_output(), prepared(saved, quiet=True, record=path) as run:
+    """Record the stepper's branch up to its current step, in a file that `--replay` can read."""
+    branch_config = config_of_branch(config, stepper)
+    with capture_output(), prepared(branch_config, quiet=True, record=path) as run:
         run.run_and_record()
 
 
@@ -133,20 +148,23 @@ def open_recording(
     source_lines: bool = True,
     operations: bool = False,
 ) -> tuple[RunConfig, Stepper]:
-    """Return a stepper for a recorded run, at its end, with its bookmarks; options as `in_steps`.
+    """Replay a recording. Return its configuration, and a stepper at its end with its bookmarks.
 
-    Raises `OtherProgram` if the program does not make that run, and `UsageError`.
+    `exercises` is the folder of the program, and `checks` names the properties to check. The other
+    options are those of `in_steps`. Raises `OtherProgram` if the program does not reproduce the
+    recorded run, and `UsageError` if the recording cannot be used.
     """
     from emulators.runs.stepping.bookmark_file import read_bookmarks
     from emulators.runs.stepping.bookmarks import Bookmarks
 
     with contextlib.closing(read_recording(path, exercises)) as recorded:
-        saved = read_bookmarks(path)
-        plain = config_of(recorded.header, exercises)
-        config = with_recorded_violation(
-            with_recorded_decisions(replace(plain, checks=checks), recorded), recorded.header
-        )
-        if operations and not (recorded.has_operations or _acts_later(config)):
+        bookmarked = read_bookmarks(path)
+        header_config = config_of(recorded.header, exercises)
+        config = replace(header_config, checks=checks)
+        config = with_recorded_decisions(config, recorded)
+        config = with_recorded_violation(config, recorded.header)
+        # Counting operations as steps is safe only if it cannot renumber the recorded steps.
+        if operations and not recorded.has_operations and not _has_actions_after_stop(config):
             config = replace(config, operation_steps=True)
         to_limit = recorded.ended == "limit"
         with capture_output():
@@ -161,15 +179,17 @@ def open_recording(
                 stepper.go_to(config.steps)
             else:
                 stepper.finish()
-        if (event := _first_difference(stepper, recorded)) is not None:
+        event_number = _find_first_difference(stepper, recorded)
+        if event_number is not None:
             stepper.close()
-            raise_if_damaged(plain, recorded)
-            raise OtherProgram(recorded.path, exercise_file(plain), event, bool(saved.story))
-    stepper.bookmarks = Bookmarks(saved.bookmarks)
+            raise_if_damaged(header_config, recorded)
+            file = exercise_file(header_config)
+            raise OtherProgram(recorded.path, file, event_number, has_story=bool(bookmarked.story))
+    stepper.bookmarks = Bookmarks(bookmarked.bookmarks)
     return config, stepper
 
 
-def _first_difference(stepper: Stepper, recorded: Recorded) -> int | None:
+def _find_first_difference(stepper: Stepper, recorded: Recorded) -> int | None:
     """Return the number of the first event in which a run departs from its recording, or None."""
     from emulators.runs.replay import Replay, ReplayDivergence
 
@@ -177,4 +197,5 @@ def _first_difference(stepper: Stepper, recorded: Recorded) -> int | None:
     with contextlib.suppress(ReplayDivergence):
         for event in stepper.trace:
             replay.on_event(event)
-    return replay.matched_events + 1 if replay.finish_comparison() else None
+    divergence = replay.finish_comparison()
+    return replay.matched_events + 1 if divergence else None

@@ -1,8 +1,8 @@
-"""Stepper: moves forwards and backwards through a run, and keeps the tree of all branches.
+"""The stepper, which moves forward and backward through a run and keeps the tree of its branches.
 
-Back is a replay from the beginning up to one step earlier: the seed and the actions decide the
-run, so nothing has to be saved on the way. A branch is the list of actions that leads along it;
-who goes back and acts differently opens a new one, and no branch is lost.
+The seed and the user's actions determine a run, so no snapshots are needed: to go back, the stepper
+replays the run from the start up to the earlier step. A branch is a seed with a list of actions.
+Going back and acting differently opens a new branch, and the old one is kept.
 """
 
 from __future__ import annotations
@@ -26,44 +26,53 @@ from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 
 SteppingEmulatorFactory = Callable[[int, list[Action], list[object], ProgramCode], SteppingEmulator]
-"""Builds the run anew from a seed, the actions to come, the observers to tell and its program."""
+"""Builds a new emulator from a seed, the planned actions, the observers and the program's code."""
 
 
 @dataclass(eq=False)
 class Branch:
-    """One branch of a run: it departs from `parent` after `at` steps."""
+    """One branch in the tree of runs that a stepper has visited."""
 
     number: int
+    """The branches are numbered from 1, in the order of their creation."""
     parent: Branch | None
     fork_step: int
+    """The number of steps that the branch shares with its parent."""
     seed: int
     actions: list[Action] = field(default_factory=list)
+    """All actions from the start of the run, including those shared with the parent."""
     steps: int = 0
+    """The furthest position that has been reached."""
     children: list[Branch] = field(default_factory=list)
     program: ProgramCode = field(default_factory=dict)
+    """The program's code as it was first loaded, so that editing a file does not affect replays."""
 
     @property
     def title(self) -> str:
-        """Text that says how this branch differs from its parent."""
-        if self.parent is None:
+        """A few words that say how this branch differs from its parent."""
+        if self.parent is None or self.seed != self.parent.seed:
             return f"seed {self.seed}"
-        if self.seed != self.parent.seed:
-            return f"seed {self.seed}"
-        own = [action for action in self.actions if action.step >= self.fork_step]
-        missing = next(iter(self.parent.actions[len(self.actions) :]), None)
-        if not own and missing is not None and self.fork_step == missing.step:
-            return f"without: {describe_action(missing)}"
-        if not own:
-            return "continued" if self.fork_step else "restarted"
-        return describe_action(own[0])
+        new_actions = [action for action in self.actions if action.step >= self.fork_step]
+        if new_actions:
+            return describe_action(new_actions[0])
+        omitted_actions = self.parent.actions[len(self.actions) :]
+        if omitted_actions and omitted_actions[0].step == self.fork_step:
+            return f"without: {describe_action(omitted_actions[0])}"
+        return "continued" if self.fork_step > 0 else "restarted"
 
 
-_MOST_FOLLOWED = 10_000
+_MAX_STEPS_TO_EFFECT = 10_000
+"""The number of steps for which `follow` waits for a request or a timeout to take effect."""
 RESTART_NOTE = "The run starts over, without the work that the program generates by itself"
 
 
+def _is_same_run(branch: Branch, seed: int, actions: list[Action], program: ProgramCode) -> bool:
+    """Return whether a branch is the run that this seed, these actions and this program produce."""
+    return branch.seed == seed and branch.actions == actions and branch.program == program
+
+
 def check_message_class(name: str | None, emulator: SteppingEmulator) -> None:
-    """Raise `UsageError` if a class of messages is named that the program does not have."""
+    """Raise `UsageError` if `name` is given, and the program has no message class of that name."""
     if name:
         parse_condition(f"message.type == {name!r}").validate(emulator)
 
@@ -78,39 +87,41 @@ class Stepper:
     def __init__(
         self, make: SteppingEmulatorFactory, seed: int, actions: list[Action] | None = None
     ) -> None:
-        self._make = make
-        self._count = 0
+        self._make_emulator = make
+        self._branch_count = 0
         self.action_note = ""
         """What else the last action made necessary, such as restarting the run, or an empty string.
         """
         self.bookmarks = Bookmarks()
-        self.root = self.branch = self._new_branch(None, 0, seed, list(actions or []))
-        self._build()
+        self.root = self._new_branch(None, 0, seed, list(actions or []))
+        self.branch = self.root
+        self._start_emulator()
 
     def _new_branch(
-        self, parent: Branch | None, at: int, seed: int, actions: list[Action]
+        self, parent: Branch | None, fork_step: int, seed: int, actions: list[Action]
     ) -> Branch:
-        self._count += 1
-        branch = Branch(self._count, parent, at, seed, actions, at)
-        if at and parent is not None:  # a restart reads the files again, a fork does not
-            branch.program = parent.program
+        """Add a branch to the tree that departs from `parent` after `fork_step` steps."""
+        self._branch_count += 1
+        branch = Branch(self._branch_count, parent, fork_step, seed, actions, steps=fork_step)
         if parent is not None:
             parent.children.append(branch)
+            if fork_step > 0:  # A restart reads the files again, but a fork must run the same code.
+                branch.program = parent.program
         return branch
 
-    def _build(self) -> None:
-        """Start the run of the present branch again from its beginning."""
+    def _start_emulator(self) -> None:
+        """Start a new emulator for the current branch, at step 0 and with an empty trace."""
         self.trace = Trace()
-        branch = self.branch
-        self.emulator = self._make(branch.seed, list(branch.actions), [self.trace], branch.program)
-        self.emulator.advance(0, once=True)
+        self.emulator = self.new_emulator(self.trace)
+        self.emulator.advance(0, once=True)  # Carries out the actions that are planned for step 0.
 
     # -- where we are
 
     @property
     def position(self) -> int:
         """The number of steps so far. The end of the run counts as a step."""
-        return self.emulator.steps + self.emulator.ended
+        steps = self.emulator.steps
+        return steps + 1 if self.emulator.ended else steps
 
     @property
     def ended(self) -> bool:
@@ -119,35 +130,36 @@ class Stepper:
 
     @property
     def is_live(self) -> bool:
-        """Whether the run waits for the person when nothing happens, and does not end by itself."""
+        """Whether the run waits for the user when nothing happens, instead of ending."""
         return self.emulator.is_live
 
     @property
     def is_idle(self) -> bool:
-        """Whether a live run has stopped for the person at this step."""
+        """Whether a live run has stopped for the user at this step."""
         return self.emulator.is_idle and not self.ended
 
     @property
     def is_waiting(self) -> bool:
-        """Whether a live run can make no step until the person acts."""
+        """Whether a live run cannot take another step until the user acts."""
         return self.emulator.is_waiting
 
     @property
     def last(self) -> Event | None:
         """The event of the current step, or None before the first one."""
-        for number in range(len(self.trace) - 1, -1, -1):
-            event = self.trace[number]
+        for index in reversed(range(len(self.trace))):
+            event = self.trace[index]
             if is_step_event(event):
                 return event
         return None
 
     def _advance(self, target: float = float("inf")) -> None:
-        """Continue the run up to a number of steps, within the limit of real time."""
-        began, statistics = time.perf_counter(), self.emulator.statistics
+        """Continue the run up to step `target`, and update the times in its statistics."""
+        start_time = time.perf_counter()
+        statistics = self.emulator.statistics
         try:
             self.emulator.advance(target)
         finally:
-            statistics.elapsed += time.perf_counter() - began
+            statistics.elapsed += time.perf_counter() - start_time
             statistics.time = self.emulator.scheduler.now
 
     # -- moving
@@ -159,7 +171,7 @@ class Stepper:
         before = self.position
         if not self.ended:
             self._advance(self.emulator.steps + 1)
-            self._reached()
+            self._record_progress()
         return self.position > before
 
     def back(self) -> bool:
@@ -174,30 +186,33 @@ class Stepper:
         if position < self.position:
             self.close()
             with suppress_output():
-                self._build()
+                self._start_emulator()
                 self._advance(position)
         elif position > self.position:
             self._advance(position)
-        self._reached()
+        self._record_progress()
 
     def finish(self) -> None:
         """Continue to the end of the run, or to its limit."""
         self.end_live_run()
         self._advance()
-        self._reached()
+        self._record_progress()
 
     def end_live_run(self) -> None:
-        """Give a live run an end, after the last action of its branch, if it has none."""
-        turns = [action for action in self.branch.actions if action.kind in ("live", "end")]
-        if turns and turns[-1].kind == "live" and not self.ended:
-            self.go_to(max(self.position, *(action.step for action in self.branch.actions)))
-            if self.is_live and not self.ended:
-                self.act("end")
+        """If the branch would stay live forever, go to its last action and let the run end."""
+        actions = self.branch.actions
+        switches = [action.kind for action in actions if action.kind in ("live", "end")]
+        if self.ended or not switches or switches[-1] != "live":
+            return
+        last_action_step = max(action.step for action in actions)
+        self.go_to(max(self.position, last_action_step))
+        if self.is_live and not self.ended:
+            self.act("end")
 
     def follow(self) -> None:
         """After a request or a timeout, continue to the step that shows its effect."""
         if self.emulator.awaits_effect:
-            self.run_until(lambda event: not self.emulator.awaits_effect, _MOST_FOLLOWED)
+            self.run_until(lambda event: not self.emulator.awaits_effect, _MAX_STEPS_TO_EFFECT)
 
     def run_until(self, condition: Callable[[Event], bool], most: int = 1_000_000) -> bool:
         """Continue until `condition(event)` is true, for at most `most` steps. Return whether it
@@ -206,27 +221,29 @@ class Stepper:
         The condition is tested after every step, and once more at the end of the run. A live run
         stops when it becomes idle.
         """
-        seen = False
+        is_met = False
 
-        def holds() -> bool:
-            nonlocal seen
-            last = self.last
-            seen = last is not None and condition(last)
-            return seen
+        def test_condition() -> bool:
+            """Test the condition on the current step, and remember the result in `is_met`."""
+            nonlocal is_met
+            event = self.last
+            is_met = event is not None and condition(event)
+            return is_met
 
-        self.emulator.stop_condition = holds
+        self.emulator.stop_condition = test_condition
         try:
             self._advance(self.position + most)
         finally:
             self.emulator.stop_condition = None
-        self._reached()
-        return seen or (self.ended and holds())
+        self._record_progress()
+        return is_met or (self.ended and test_condition())
 
     def interrupt(self) -> None:
-        """Stop a movement that goes on in another thread."""
+        """Stop a run that another thread is advancing."""
         self.emulator.scheduler.interrupt()
 
-    def _reached(self) -> None:
+    def _record_progress(self) -> None:
+        """Update the furthest position that the current branch has reached."""
         self.branch.steps = max(self.branch.steps, self.position)
 
     # -- acting
@@ -241,22 +258,32 @@ class Stepper:
         if not self.ended:
             return self.act(action.kind, action.subject, **action.details)
         is_at_limit = self.emulator.stopped_by in ("rounds", "time")
-        with self._all_or_nothing():
+        with self._rollback_on_error():
             self.back()
-            needs_time = is_at_limit and action.kind == "request" and not self._must_begin_again()
-            if (self._has_been_live() or needs_time) and not self.is_live and action.kind != "live":
+            request_needs_time = (
+                is_at_limit and action.kind == "request" and not self._needs_restart_to_go_live()
+            )
+            should_be_live = self._has_been_live() or request_needs_time
+            if should_be_live and not self.is_live and action.kind != "live":
                 self.act("live")
             return self.act(action.kind, action.subject, **action.details)
 
     @contextmanager
-    def _all_or_nothing(self) -> Iterator[None]:
-        """Context manager: if one of some actions is refused, all is as it was before them."""
-        branch, position = self.branch, self.position
-        actions, children = [*branch.actions], [*branch.children]
+    def _rollback_on_error(self) -> Iterator[None]:
+        """Return to the current branch and position if the block raises `UsageError`.
+
+        This makes several actions atomic: if one is refused, the earlier ones are undone too.
+        """
+        branch = self.branch
+        position = self.position
+        actions = list(branch.actions)
+        children = list(branch.children)
         try:
             yield
         except UsageError:
-            branch.actions, branch.children, self.action_note = actions, children, ""
+            branch.actions = actions
+            branch.children = children
+            self.action_note = ""
             self.go_to_branch(branch, position)
             raise
 
@@ -277,71 +304,84 @@ class Stepper:
         if self.ended:
             raise UsageError("the run is over; go back before you act")
         self.action_note = ""
-        if kind == "live" and self._must_begin_again():
-            self.action_note = RESTART_NOTE * bool(self.position)
+        if kind == "live" and self._needs_restart_to_go_live():
+            if self.position > 0:
+                self.action_note = RESTART_NOTE
             self._fork(0, [Action(0, kind)])
             return self.branch.actions[0]
         if kind != "end" and self._is_before_effect():
-            with self._all_or_nothing():
+            # The user went back to before a request or a timeout took effect. Replace that action.
+            with self._rollback_on_error():
                 position = self.position
                 self.undo()
                 with suppress_output():
                     self.go_to(position)
                 return self.act(kind, subject, **details)
         try:
-            return self._act(kind, subject, **details)
+            return self._apply_action(kind, subject, **details)
         except NeedsLiveRun:
-            with self._all_or_nothing():
+            with self._rollback_on_error():
                 self.act("live")
-                self.action_note = self.action_note or "The automatic clients are switched off"
-                return self._act(kind, subject, **details)
+                if not self.action_note:
+                    self.action_note = "The automatic clients are switched off"
+                return self._apply_action(kind, subject, **details)
 
     def _is_before_effect(self) -> bool:
-        """Return whether the run has gone back to before its last request or timeout has shown."""
-        if self.branch.steps <= self.position or not self.emulator.awaits_effect:
+        """Return whether the user went back to between a request or a timeout and its effect."""
+        has_gone_back = self.position < self.branch.steps
+        if not has_gone_back or not self.emulator.awaits_effect:
             return False
         return self._actions_so_far()[-1].kind in ("request", "timeout")
 
-    def _must_begin_again(self) -> bool:
-        """Return whether the run cannot become live where it stands."""
+    def _needs_restart_to_go_live(self) -> bool:
+        """Return whether the run has to start over in order to become live."""
         if self._has_been_live() or self.emulator.timing.is_scheduled:
             return False
         return self.emulator.workload().needs_restart
 
     def _has_been_live(self) -> bool:
+        """Return whether the user has made the run live at or before the current position."""
         return any(action.kind == "live" for action in self._actions_so_far())
 
     def _actions_so_far(self) -> list[Action]:
+        """Return the actions of the current branch, up to and including the current position."""
         return [action for action in self.branch.actions if action.step <= self.position]
 
     def undo(self) -> Action:
         """Undo the last action: go back to the step at which it was taken, in a branch without that
         action.
         """
-        if not (actions := self._actions_so_far()):
+        actions = self._actions_so_far()
+        if not actions:
             raise UsageError("you have not changed this run yet")
-        self._fork(actions[-1].step, actions[:-1])
-        return actions[-1]
+        last_action = actions.pop()
+        self._fork(last_action.step, actions)
+        return last_action
 
     def _fork(self, position: int, actions: list[Action]) -> None:
-        """Move to a position of the branch that has some actions, which may be a new one."""
-        here = self.branch
-        way = here.seed, actions, here.program
-        known = (old for old in self.branches() if (old.seed, old.actions, old.program) == way)
-        branch = next((old for old in known if old.steps >= position), None)
-        if branch is None:
-            branch = self._new_branch(here, position, here.seed, actions)
-            branch.program = here.program
-        self.go_to_branch(branch, position)
+        """Move to a position in a branch like the current one, but with these actions.
 
-    def _act(self, kind: str, subject: int, **details: Any) -> Action:
+        An existing branch is reused if it has reached that position. Otherwise one is opened.
+        """
+        current = self.branch
+        for branch in self.branches():
+            is_same_run = _is_same_run(branch, current.seed, actions, current.program)
+            if is_same_run and branch.steps >= position:
+                self.go_to_branch(branch, position)
+                return
+        new_branch = self._new_branch(current, position, current.seed, actions)
+        new_branch.program = current.program
+        self.go_to_branch(new_branch, position)
+
+    def _apply_action(self, kind: str, subject: int, **details: Any) -> Action:
+        """Carry out an action and add it to the branch, forking if the branch already goes on."""
         check_message_class(details.get("message"), self.emulator)
         action = self.emulator.act(kind, subject, **details)
         position = self.position
         if self.branch.steps > position:
-            kept = self._actions_so_far()
-            self.branch = self._new_branch(self.branch, position, self.branch.seed, kept)
-            self.emulator.forget_plans()
+            shared_actions = self._actions_so_far()
+            self.branch = self._new_branch(self.branch, position, self.branch.seed, shared_actions)
+            self.emulator.forget_plans()  # The later actions belong to the old branch.
         self.branch.actions.append(action)
         return action
 
@@ -351,28 +391,28 @@ class Stepper:
         """
         return self.emulator.waiting()
 
-    # -- other ways
+    # -- branches
 
     def restart(self, seed: int | None = None, live: bool | None = None) -> None:
         """Start over with the same seed, or with another one.
 
         By default, the new run is live if the current run has been live at any point so far.
         """
-        seed = self.branch.seed if seed is None else seed
-        actions = [Action(0, "live")] if (self._has_been_live() if live is None else live) else []
+        if seed is None:
+            seed = self.branch.seed
+        if live is None:
+            live = self._has_been_live()
+        actions = [Action(0, "live")] if live else []
         self.close()
-        known = [self.root, *self.root.children]
-        self.branch = new = self._new_branch(self.root, 0, seed, actions)
-        self._build()
-        for one in known:  # a run that is there already is no new branch
-            if (one.fork_step, one.seed, one.actions, one.program) == (
-                0,
-                seed,
-                actions,
-                new.program,
-            ):
-                self.root.children.remove(new)
-                self.branch = one
+        old_branches = [self.root, *self.root.children]
+        new_branch = self._new_branch(self.root, 0, seed, actions)
+        self.branch = new_branch
+        self._start_emulator()
+        # Reuse an equal branch. We can tell only now, because starting has read the files again.
+        for branch in old_branches:
+            if branch.fork_step == 0 and _is_same_run(branch, seed, actions, new_branch.program):
+                self.root.children.remove(new_branch)
+                self.branch = branch
                 break
 
     def go_to_branch(self, branch: Branch, position: int) -> None:
@@ -380,23 +420,26 @@ class Stepper:
         self.close()
         self.branch = branch
         with suppress_output():
-            self._build()
+            self._start_emulator()
             self._advance(min(position, branch.steps))
-        self._reached()
+        self._record_progress()
 
     def new_emulator(self, *observers: object) -> SteppingEmulator:
-        """Return another emulator of the present branch, at its beginning."""
+        """Return a separate emulator for the current branch, which has not started yet."""
         branch = self.branch
-        return self._make(branch.seed, list(branch.actions), [*observers], branch.program)
+        return self._make_emulator(
+            branch.seed, list(branch.actions), list(observers), branch.program
+        )
 
     def branches(self) -> list[Branch]:
-        """Return all branches, parents before their children."""
-        found, todo = [], [self.root]
-        while todo:
-            branch = todo.pop(0)
-            found.append(branch)
-            todo = branch.children + todo
-        return found
+        """Return all branches in depth-first order, parents before their children."""
+        branches = []
+        stack = [self.root]
+        while stack:
+            branch = stack.pop()
+            branches.append(branch)
+            stack.extend(reversed(branch.children))
+        return branches
 
     def close(self) -> None:
         """End the run and all its threads."""
@@ -412,21 +455,25 @@ class Stepper:
 
     @property
     def furthest_position(self) -> int:
-        """The last position of the present branch that was reached, or has a bookmark."""
-        return max(
-            [self.branch.steps, *(mark.step for mark in self.bookmarks.on_branch(self.branch))]
-        )
+        """The last position of the current branch that has been reached or has a bookmark."""
+        bookmarked_steps = [bookmark.step for bookmark in self.bookmarks.on_branch(self.branch)]
+        return max([self.branch.steps, *bookmarked_steps])
 
     def branch_of(self, bookmark: Bookmark) -> Branch:
-        """Return a branch that reaches a bookmark; open one if there is none."""
-        branch = next(filter(bookmark.is_on, self.branches()), None)
-        if branch is None:
-            differing = {*self.root.actions} ^ {*bookmark.actions}
-            is_related = bookmark.seed == self.root.seed
-            at = min((action.step for action in differing if is_related), default=0)
-            branch = self._new_branch(self.root, at, bookmark.seed, [*bookmark.actions])
-            branch.program = self.root.program
+        """Return a branch that reaches a bookmark. If there is none, open one."""
+        matching = [branch for branch in self.branches() if bookmark.is_on(branch)]
+        branch = matching[0] if matching else self._new_branch_to(bookmark)
         branch.steps = max(branch.steps, bookmark.step)
+        return branch
+
+    def _new_branch_to(self, bookmark: Bookmark) -> Branch:
+        """Open a branch that leads to a bookmark. It leaves the root where the two first differ."""
+        fork_step = 0
+        if bookmark.seed == self.root.seed:
+            differing_actions = set(self.root.actions) ^ set(bookmark.actions)
+            fork_step = min((action.step for action in differing_actions), default=0)
+        branch = self._new_branch(self.root, fork_step, bookmark.seed, list(bookmark.actions))
+        branch.program = self.root.program
         return branch
 
     # -- looking into a device, for scripts
