@@ -1,1 +1,16 @@
-"""Reading students' objects and source, without running their code."""
+"""Reads students' objects and source code without running their code.
+
+A student's property or ``__getattr__`` may fail, loop or change the run, and importing a file
+executes it. So the rest of the framework inspects programs through this package.
+
+- Objects: start with `attributes`. `own_attributes` leaves out what our base classes store, and
+  `safe_evaluation` evaluates expressions in a running program. `tolerant_readers` is the exception
+  to the rule: it does call accessors, on behalf of properties and test cases.
+- Source: start with `source`, which reads and parses files. `syntax_trees` links running code to
+  its syntax tree. `device_classes`, `lineage`, `class_source` and `imported_files` find out what a
+  file defines and imports.
+- Comparing a file with its template: `file_parts` and `fingerprints`.
+- Classes that are defined in a script or notebook: `script_extraction`, `copy_differences` and
+  `referenced_classes`.
+- Other styles of writing a program: `legacy_syntax` and `generated_messages`.
+"""

@@ -1,8 +1,8 @@
-"""Attributes of an object, read and written without running any code of its class.
+"""Reads and writes the attributes of an object without running any code of its class.
 
-An object keeps them in its ``__dict__`` and in the slots of its classes. Properties,
-``__getattr__`` and ``__setattr__`` are never called. A dictionary that is returned may be the
-object's own, and must not be changed.
+An object stores them in its ``__dict__`` and in the slots of its classes. Properties,
+``__getattr__`` and ``__setattr__`` are never called. A returned dictionary may be the object's own
+``__dict__``, and must not be changed.
 """
 
 from __future__ import annotations
@@ -18,13 +18,25 @@ from emulators.base.source_locations import is_engine_file, is_framework_file, i
 
 UNKNOWN = object()
 """Stands for a value that is missing, or that only the program's own code could compute."""
-PROGRAM, LECTURE_AUTHOR, ENGINE_AUTHOR, LIBRARY_AUTHOR = "program", "lecture", "engine", "library"
+
+# The results of `author_of`.
+PROGRAM = "program"
+LECTURE_AUTHOR = "lecture"
+ENGINE_AUTHOR = "engine"
+LIBRARY_AUTHOR = "library"
+
 Slots = Mapping[str, MemberDescriptorType]
 """Descriptors of slots, by the names of their attributes."""
 IMMUTABLE_TYPES: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
 """Types whose values cannot change: they are shared instead of copied."""
-_HEAP_TYPE, _IMMUTABLE_TYPE = 1 << 9, 1 << 8
-_read = object.__getattribute__
+
+# Bits of `type.__flags__`. A `class` statement always creates a mutable heap type.
+_HEAP_TYPE_FLAG = 1 << 9
+_IMMUTABLE_TYPE_FLAG = 1 << 8
+
+_SPECIAL_SLOTS = ("__dict__", "__weakref__")
+"""Entries of ``__slots__`` that do not declare an attribute."""
+_raw_getattr = object.__getattribute__
 
 
 # -- classes
@@ -42,29 +54,35 @@ def author_of(kind: type) -> str:
 
 
 def is_written_in_python(kind: type) -> bool:
-    """Return whether neither a class nor one of its bases is built into Python or a library."""
-    flags = {base.__flags__ & (_IMMUTABLE_TYPE | _HEAP_TYPE) for base in kind.__mro__[:-1]}
-    return flags <= {_HEAP_TYPE}
+    """Return whether a class and all its bases, except `object`, are written in Python, not C."""
+    for base in kind.__mro__[:-1]:
+        flags = base.__flags__
+        if flags & _IMMUTABLE_TYPE_FLAG or not flags & _HEAP_TYPE_FLAG:
+            return False
+    return True
 
 
 def has_hidden_c_state(kind: type) -> bool:
-    """Return whether a class in C may add state to that of its base, which no attribute shows."""
-    if not kind.__flags__ & _HEAP_TYPE:
+    """Return whether a class is written in C and may add state that no attribute shows."""
+    if not kind.__flags__ & _HEAP_TYPE_FLAG:
         return True
     is_larger = kind.__basicsize__ > (kind.__base__ or object).__basicsize__
-    return is_larger and bool(kind.__flags__ & _IMMUTABLE_TYPE)
+    return is_larger and bool(kind.__flags__ & _IMMUTABLE_TYPE_FLAG)
 
 
 def class_attribute(kind: type, name: str) -> Any:
-    """Return what a class or its nearest base defines under a name, unbound; or `UNKNOWN`."""
-    return next((vars(base)[name] for base in kind.__mro__ if name in vars(base)), UNKNOWN)
+    """Return the unbound attribute that a class defines or inherits, or `UNKNOWN`."""
+    for base in kind.__mro__:
+        if name in vars(base):
+            return vars(base)[name]
+    return UNKNOWN
 
 
 def declared_slots(kind: type) -> dict[str, str] | None:
-    """Return the slots that a class itself declares, each with the name of its attribute.
+    """Map each slot that a class itself declares to the name of its attribute.
 
-    Python stores a private name such as ``__value`` as ``_Class__value``. None for a class without
-    ``__slots__``.
+    The two differ for a private name: Python stores ``__value`` as ``_Class__value``. Return None
+    for a class without ``__slots__``.
     """
     declared = vars(kind).get("__slots__")
     if declared is None:
@@ -73,49 +91,51 @@ def declared_slots(kind: type) -> dict[str, str] | None:
     return {
         name: mangle_private_name(name, kind.__name__)
         for name in names
-        if name not in _NO_ATTRIBUTES
+        if name not in _SPECIAL_SLOTS
     }
 
 
-_NO_ATTRIBUTES = ("__dict__", "__weakref__")
-
-
 def mangle_private_name(name: str, class_name: str) -> str:
-    """Return the attribute that a name means in the body of a class."""
-    owner = class_name.lstrip("_")
-    return f"_{owner}{name}" if owner and name[:2] == "__" and name[-2:] != "__" else name
+    """Apply Python's name mangling: within a class, ``__value`` means ``_Class__value``."""
+    prefix = class_name.lstrip("_")
+    is_private = name.startswith("__") and not name.endswith("__")
+    return f"_{prefix}{name}" if prefix and is_private else name
 
 
 @lru_cache(maxsize=256)
 def slots_of(cls: type) -> Slots:
     """Return the slots of a class and its bases, in the order of their declarations."""
-    found: dict[str, MemberDescriptorType] = {}
+    slots: dict[str, MemberDescriptorType] = {}
     for base in cls.__mro__:
         for name in (declared_slots(base) or {}).values():
             slot = vars(base).get(name)
-            is_hidden = not hasattr(type(class_attribute(cls, name)), "__set__")  # by a default
+            # A subclass may hide the slot with a plain class attribute, such as a default value.
+            is_hidden = not hasattr(type(class_attribute(cls, name)), "__set__")
             if isinstance(slot, MemberDescriptorType) and not is_hidden:
-                found.setdefault(name, slot)
-    return found
+                slots.setdefault(name, slot)
+    return slots
 
 
 @lru_cache(maxsize=256)
-def _slots_of_program(kind: type) -> Slots:
-    theirs = (base for base in kind.__mro__ if declared_slots(base))
-    bases = [base for base in theirs if author_of(base) in (PROGRAM, LECTURE_AUTHOR)]
-    every = slots_of(kind).items()
-    return {name: slot for name, slot in every if any(name in vars(base) for base in bases)}
+def _slots_of_program(cls: type) -> Slots:
+    """Return those slots of a class that the program or a lecture has declared."""
+    program_names: set[str] = set()
+    for base in cls.__mro__:
+        if declared_slots(base) and author_of(base) in (PROGRAM, LECTURE_AUTHOR):
+            program_names.update(vars(base))
+    return {name: slot for name, slot in slots_of(cls).items() if name in program_names}
 
 
 def has_slots_or_is_frozen(cls: Any) -> bool:
-    """Return whether some attributes of objects cannot be written into their dictionaries: they
-    are in ``__slots__``, or frozen.
+    """Return whether a class has ``__slots__``, or its own ``__setattr__`` as a frozen class has.
+
+    The attributes of its instances cannot simply be written into their ``__dict__``.
     """
     return hasattr(cls, "__slots__") or cls.__setattr__ is not object.__setattr__
 
 
 def clear_slot_cache() -> None:
-    """Look for the slots of classes anew, because one has been replaced."""
+    """Forget the cached slots of all classes. Call this after changing a class's slots."""
     slots_of.cache_clear()
     _slots_of_program.cache_clear()
 
@@ -125,8 +145,8 @@ def clear_slot_cache() -> None:
 
 def attributes_of(value: Any) -> dict[str, Any]:
     """Return all attributes of an object by name, including all slots. Do not change the result."""
-    kind: Any = type(value)
-    return _attributes(value, slots_of(kind))
+    cls: Any = type(value)  # `Any`, because mypy does not see that it is hashable
+    return _read_attributes(value, slots_of(cls))
 
 
 def variables_of(value: Any) -> dict[str, Any]:
@@ -135,56 +155,62 @@ def variables_of(value: Any) -> dict[str, Any]:
     Slots that the program defines are included. Slots of the framework and of libraries, such as a
     device's medium, are not.
     """
-    kind: Any = type(value)
-    return _attributes(value, _slots_of_program(kind))
+    cls: Any = type(value)  # `Any`, because mypy does not see that it is hashable
+    return _read_attributes(value, _slots_of_program(cls))
 
 
-def _attributes(value: Any, wanted: Slots) -> dict[str, Any]:
+def _read_attributes(value: Any, slots: Slots) -> dict[str, Any]:
+    """Return the values of those `slots` that are set, followed by the object's ``__dict__``."""
     try:
-        own = _read(value, "__dict__") if type(value).__dictoffset__ else {}
-    except AttributeError:  # a class in C that does not show it
-        own = {}
-    if not wanted:
-        return own
-    held: dict[str, Any] = {}
-    for name, slot in wanted.items():
+        instance_dict = _raw_getattr(value, "__dict__") if type(value).__dictoffset__ else {}
+    except AttributeError:  # a class written in C need not expose its dictionary
+        instance_dict = {}
+    if not slots:
+        return instance_dict
+    slot_values: dict[str, Any] = {}
+    for name, slot in slots.items():
         try:
-            held[name] = slot.__get__(value)
+            slot_values[name] = slot.__get__(value)
         except AttributeError:  # it is not set
             continue
-    return held | own
+    return slot_values | instance_dict
 
 
 def set_attributes(value: Any, fields: Mapping[str, Any]) -> None:
-    """Give an object attributes. Raises `AttributeError` for one that it has no place for."""
-    kind: Any = type(value)
-    places = slots_of(kind)
-    if not places and fields:
-        _read(value, "__dict__").update(fields)
+    """Set attributes of an object directly, in its slots or its ``__dict__``.
+
+    Raises `AttributeError` if the object has nowhere to store one of them.
+    """
+    cls: Any = type(value)  # `Any`, because mypy does not see that it is hashable
+    slots = slots_of(cls)
+    if not slots and fields:
+        _raw_getattr(value, "__dict__").update(fields)
         return
-    for name, content in fields.items():
-        if name in places:
-            places[name].__set__(value, content)
+    for name, field_value in fields.items():
+        if name in slots:
+            slots[name].__set__(value, field_value)
         else:
-            _read(value, "__dict__")[name] = content
+            _raw_getattr(value, "__dict__")[name] = field_value
 
 
 # -- one attribute
 
 
 def get_static_attribute(owner: object, name: str) -> object:
-    """Return an attribute of an object; `UNKNOWN` if it is missing or has to be computed.
+    """Return an attribute of an object, or `UNKNOWN` if it is missing or has to be computed.
 
-    That of a class is as the class defines it, such as a property or a function.
+    If `owner` is a class, the attribute is returned as defined: a property object, for example.
     """
     value = UNKNOWN if owner is UNKNOWN else getattr_static(owner, name, UNKNOWN)
-    kind = type(owner)
-    if issubclass(kind, (type, ModuleType)) or value is not class_attribute(kind, name):
+    cls = type(owner)
+    if issubclass(cls, (type, ModuleType)) or value is not class_attribute(cls, name):
         return value
+
+    # The value comes from the class, so it may be a descriptor. Only harmless ones are applied.
     if type(value) is FunctionType:
         return MethodType(value, owner)
-    is_field = issubclass(kind, tuple) and name in getattr(kind, "_fields", ())
-    if isinstance(value, MemberDescriptorType) or is_field:
+    is_tuple_field = issubclass(cls, tuple) and name in getattr(cls, "_fields", ())
+    if isinstance(value, MemberDescriptorType) or is_tuple_field:
         try:
             return value.__get__(owner)
         except AttributeError:

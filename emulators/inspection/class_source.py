@@ -1,4 +1,4 @@
-"""Source of the classes in an exercise file: what each is made of, and which others it uses."""
+"""Analyzes the source of an exercise file's classes: their methods, and the classes they use."""
 
 from __future__ import annotations
 
@@ -19,23 +19,24 @@ FunctionNode = ast.FunctionDef | ast.AsyncFunctionDef
 
 
 def classes_in(file: Path) -> dict[str, ast.ClassDef]:
-    """Return the classes of a file by their names. Raises SyntaxError and OSError."""
+    """Return the top-level classes of a file by name. Raises SyntaxError and OSError."""
     body = cached_syntax_tree(read_source(file)).body
     return {node.name: node for node in body if isinstance(node, ast.ClassDef)}
 
 
 def classes_without_unused_members(source: bytes, known: frozenset[str]) -> dict[str, ast.ClassDef]:
-    """Return the classes of a file without the methods and attributes that nothing reads.
+    """Return the classes of a source, without the methods and attributes that nothing reads.
 
-    The `known` names may be read from outside.
+    The `known` names are kept, because code outside the file may read them.
     """
     return _classes_without(source, _unread_names(source) - known)
 
 
 @lru_cache(maxsize=64)
 def _unread_names(source: bytes) -> frozenset[str]:
-    """Return the names of the functions and attributes that a file has, and never reads."""
-    defined, read = set(), set()
+    """Return the names of the functions and attributes that a source defines but never reads."""
+    defined = set()
+    read = set()
     for node in ast.walk(cached_syntax_tree(source)):
         match node:
             case ast.Name(id=name) | ast.Attribute(attr=name, ctx=ast.Load()):
@@ -49,63 +50,90 @@ def _unread_names(source: bytes) -> frozenset[str]:
 
 @lru_cache(maxsize=64)
 def _classes_without(source: bytes, names: frozenset[str]) -> dict[str, ast.ClassDef]:
-    """Return the classes of a file without some methods, and constants given to some attributes."""
-
-    def is_left_out(statement: ast.stmt) -> bool:
-        match statement:
-            case ast.FunctionDef(name=name):
-                return name in names and not name.startswith("__")
-            case ast.Assign(targets=targets, value=ast.Constant()):
-                return all(isinstance(to, ast.Attribute) and to.attr in names for to in targets)
-        return False
-
+    """Return the classes of a source, without the statements that only define one of `names`."""
+    # The cached tree is shared, so removing statements needs a fresh one.
     tree = parse_source(source) if names else cached_syntax_tree(source)
     classes = {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}
-    for part in [part for made in classes.values() for part in ast.walk(made)] if names else ():
-        if isinstance(part, (ast.ClassDef, ast.FunctionDef, ast.If, ast.For, ast.While)):
-            part.body = [statement for statement in part.body if not is_left_out(statement)]
+    if not names:
+        return classes
+    for definition in classes.values():
+        for node in list(ast.walk(definition)):
+            if isinstance(node, (ast.ClassDef, ast.FunctionDef, ast.If, ast.For, ast.While)):
+                node.body = [child for child in node.body if not _only_defines(child, names)]
     return classes
 
 
+def _only_defines(statement: ast.stmt, names: frozenset[str]) -> bool:
+    """Return whether a statement is a method in `names`, or sets such attributes to a constant."""
+    match statement:
+        case ast.FunctionDef(name=name):
+            return name in names and not name.startswith("__")
+        case ast.Assign(targets=targets, value=ast.Constant()):
+            return all(
+                isinstance(target, ast.Attribute) and target.attr in names for target in targets
+            )
+    return False
+
+
 def methods_by_qualified_name(classes: dict[str, ast.ClassDef]) -> dict[str, FunctionNode]:
-    """Return the methods of some classes, each by ``Class.method``."""
-    return {
-        f"{name}.{part.name}": part for name, made in classes.items() for part in methods_of(made)
-    }
+    """Return the methods of some classes, with keys such as ``Class.method``."""
+    methods = {}
+    for class_name, definition in classes.items():
+        for method in methods_of(definition):
+            methods[f"{class_name}.{method.name}"] = method
+    return methods
 
 
 def methods_of(made: ast.ClassDef) -> list[FunctionNode]:
-    """Return the methods of a class."""
-    return [part for part in made.body if isinstance(part, (ast.FunctionDef, ast.AsyncFunctionDef))]
+    """Return the methods that a class definition contains."""
+    return [node for node in made.body if isinstance(node, FunctionNode)]
 
 
 def reachable_definitions(
     classes: dict[str, ast.ClassDef], algorithm: str
 ) -> Iterator[tuple[str, Any]]:
-    """Return a class, those that it extends or names, and the functions of all of them."""
-    waiting: list[tuple[str, frozenset[str]]] = [(algorithm, frozenset())]
+    """Yield the name and syntax tree of each class and method that the class `algorithm` can reach.
+
+    A class reaches its bases and the classes that its methods name. Methods have names such as
+    ``Class.method``. A method of a base is left out if the subclass overrides it.
+    """
+    # Each entry is the name of a class, and the methods that its subclasses override.
+    stack: list[tuple[str, frozenset[str]]] = [(algorithm, frozenset())]
     seen = set()
-    while waiting:
-        name, replaced = waiting.pop()
-        if name in seen or name not in classes:
+    while stack:
+        class_name, overridden = stack.pop()
+        if class_name in seen or class_name not in classes:
             continue
-        seen.add(name)
-        made = classes[name]
-        yield name, made
-        own = {part.name: part for part in methods_of(made) if part.name not in replaced}
-        yield from ((f"{name}.{part}", function) for part, function in own.items())
-        waiting += [(used, frozenset()) for part in own.values() for used in _names_in(part)]
-        inherited = replaced | own.keys()  # a base class comes first, also if it is named
-        waiting += [(base.id, inherited) for base in made.bases if isinstance(base, ast.Name)]
+        seen.add(class_name)
+        definition = classes[class_name]
+        yield class_name, definition
+
+        methods = {
+            method.name: method
+            for method in methods_of(definition)
+            if method.name not in overridden
+        }
+        for method_name, method in methods.items():
+            yield f"{class_name}.{method_name}", method
+            stack.extend((name, frozenset()) for name in _names_in(method))
+        # Bases are pushed last, so that a base that a method also names is visited as a base.
+        overridden_in_bases = overridden.union(methods)
+        stack.extend((base, overridden_in_bases) for base in _base_names(definition))
+
+
+def _base_names(definition: ast.ClassDef) -> list[str]:
+    """Return the bases of a class that are written as plain names."""
+    return [base.id for base in definition.bases if isinstance(base, ast.Name)]
 
 
 @lru_cache(maxsize=1024)  # a grader asks again and again
 def _names_in(code: ast.AST) -> tuple[str, ...]:
+    """Return the names of all variables that occur in a syntax tree."""
     return tuple(node.id for node in ast.walk(code) if isinstance(node, ast.Name))
 
 
 def defines_class(file: Path, name: str) -> bool:
-    """Return whether a file itself defines this class, and does not import it."""
+    """Return whether a file defines this class itself, rather than importing it."""
     try:
         return name in classes_in(file)
     except (OSError, SyntaxError):
@@ -122,64 +150,84 @@ def used_classes(file: Path, name: str) -> set[str]:
     except (OSError, SyntaxError):
         return set()
     used: set[str] = set()
-    waiting = [name]
-    while waiting:
-        new = {
-            part for part, _ in reachable_definitions(classes, waiting.pop()) if part in classes
-        } - used
-        used |= new
-        lines = (line for part in new for line in classes[part].body)
-        values = (line.value for line in lines if isinstance(line, (ast.Assign, ast.AnnAssign)))
-        waiting += [named for value in values if value for named in _names_in(value)]
+    pending = [name]
+    while pending:
+        for reached, _ in reachable_definitions(classes, pending.pop()):
+            if reached in classes and reached not in used:
+                used.add(reached)
+                pending.extend(_names_in_class_attributes(classes[reached]))
     return used - {name}
 
 
-def is_runnable_class(file: Path, name: str) -> bool:
-    """Return whether a file defines this class, and it has a method `run` or extends one that may.
+def _names_in_class_attributes(definition: ast.ClassDef) -> Iterator[str]:
+    """Yield the names that occur in the values of a class's attributes."""
+    for statement in definition.body:
+        if isinstance(statement, (ast.Assign, ast.AnnAssign)) and statement.value is not None:
+            yield from _names_in(statement.value)
 
-    What only collects methods for others has none.
+
+def is_runnable_class(file: Path, name: str) -> bool:
+    """Return whether a file defines this class, and the class may have a method `run`.
+
+    It may if it reaches such a method in the file, or extends an imported class other than the
+    framework's bare devices. A mixin that only collects methods for other classes does neither.
     """
     try:
         classes = classes_in(file)
-        used = dict(reachable_definitions(classes, name))
+        reachable = dict(reachable_definitions(classes, name))
     except (OSError, SyntaxError):
         return False
-    given = set(name_with_bases(file, name).split()) - {*classes, "Device", "WorkerDevice"}
-    return name in classes and (bool(given) or any(part.endswith(".run") for part in used))
+    lineage = set(name_with_bases(file, name).split())
+    imported_bases = lineage - set(classes) - {"Device", "WorkerDevice"}
+    reaches_run = any(qualified_name.endswith(".run") for qualified_name in reachable)
+    return name in classes and (bool(imported_bases) or reaches_run)
 
 
 def source_with_dependencies(file: Path, name: str, only_bases: bool = False) -> str:
-    """Return the code of a class, without comments, with all that it uses or what it extends."""
+    """Return the code of a class and of the top-level definitions that it uses, without comments.
+
+    With `only_bases`, only its base classes are added. If the file does not parse, return it all.
+    """
     text = decode_source_leniently(file.read_bytes())
-    defined: dict[str, ast.stmt] = {}
     try:
-        for statement in cached_syntax_tree(text).body:
-            if isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
-                defined[statement.name] = statement
-            elif isinstance(statement, ast.Assign):
-                names = (one.id for one in statement.targets if isinstance(one, ast.Name))
-                defined |= dict.fromkeys(names, statement)
+        unvisited = _top_level_definitions(cached_syntax_tree(text))
     except SyntaxError:
         return text
-    waiting, parts = [name], []
-    while waiting:
-        made = defined.pop(waiting.pop(), None)
-        if made is not None:
-            parts.append(ast.unparse(made))
-            bases = made.bases if isinstance(made, ast.ClassDef) else []
-            named = bases if only_bases else ast.walk(made)
-            waiting += [node.id for node in named if isinstance(node, ast.Name)]
-    return "\n".join(parts)
+    pending = [name]
+    sources = []
+    while pending:
+        definition = unvisited.pop(pending.pop(), None)
+        if definition is None:
+            continue
+        sources.append(ast.unparse(definition))
+        if not only_bases:
+            pending.extend(node.id for node in ast.walk(definition) if isinstance(node, ast.Name))
+        elif isinstance(definition, ast.ClassDef):
+            pending.extend(_base_names(definition))
+    return "\n".join(sources)
+
+
+def _top_level_definitions(tree: ast.Module) -> dict[str, ast.stmt]:
+    """Map each top-level class, function and variable to the last statement that defines it."""
+    definitions: dict[str, ast.stmt] = {}
+    for statement in tree.body:
+        if isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
+            definitions[statement.name] = statement
+        elif isinstance(statement, ast.Assign):
+            for target in statement.targets:
+                if isinstance(target, ast.Name):
+                    definitions[target.id] = statement
+    return definitions
 
 
 def name_with_bases(file: Path, name: str) -> str:
-    """Return the name of a class with those that it extends, directly or not: "Mine Given"."""
-    names = [name]
+    """Return the name of a class and those of its direct and indirect bases, joined by spaces."""
     try:
         classes = classes_in(file)
     except (OSError, SyntaxError):
         return name
-    for one in names:
-        bases = classes[one].bases if one in classes else []
-        names += [of.id for of in bases if isinstance(of, ast.Name) and of.id not in names]
+    names = [name]
+    for current in names:  # the list grows while we iterate
+        if current in classes:
+            names += [base for base in _base_names(classes[current]) if base not in names]
     return " ".join(names)

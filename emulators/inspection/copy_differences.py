@@ -1,6 +1,8 @@
-"""Differences between a class of a script and its copy, in all that their code can reach.
+"""Finds the differences between a class of a script and its copy, in all that their code can reach.
 
-The copy was loaded anew: its libraries may be stand-ins, and its code may be compiled otherwise.
+`script_extraction` rebuilds a class from its source, which misses whatever the script has changed
+since. To detect that, we walk both object graphs side by side. Plain equality would not do: the
+copy was loaded afresh, so its libraries may be stand-ins, and its code may be compiled differently.
 """
 
 from __future__ import annotations
@@ -16,145 +18,216 @@ from typing import Any, NamedTuple
 
 from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.inspection.attributes import attributes_of, variables_of
-from emulators.inspection.referenced_classes import closure_variables, is_user_function
+from emulators.inspection.referenced_classes import (
+    IPYTHON_HISTORY,
+    closure_variables,
+    is_user_function,
+)
 
-_PLAIN = (bool, int, float, complex, str, bytes, type(None))
-_WAYS_AROUND = frozenset({"eval", "exec", "globals", "__subclasses__"})
-"""Python's means for code to get at what it does not name."""
+_SCALAR_TYPES = (bool, int, float, complex, str, bytes, type(None))
+_COLLECTION_TYPES = (list, tuple, set, frozenset, dict, deque)
+_WRAPPER_TYPES = (staticmethod, classmethod, property, MethodType)
+_DYNAMIC_LOOKUPS = frozenset({"eval", "exec", "globals", "__subclasses__"})
+"""The ways in which code can reach objects that it does not name, and that we cannot compare."""
+_PYTEST_PREFIX = "@"
+"""The start of the names that pytest adds when it rewrites assertions."""
 
 
 class CopyDifference(NamedTuple):
-    """The `name` of a value that differs. One that `is_imported_data` is a variable of a file."""
+    """A value that differs between a class and its copy."""
 
     name: str
+    """The name by which the code reaches the value, such as ``Server.limit``."""
     is_imported_data: bool
+    """Whether the value is data of another file that the script imports."""
 
 
 class _Pair(NamedTuple):
+    """A value of the script and the corresponding value of the copy, which are to be compared."""
+
     name: str
-    own: Any
+    original: Any
     copy: Any
     is_imported: bool
 
 
 def find_copy_differences(own: type, copy: object, script: str) -> Iterator[CopyDifference]:
-    """Return where a copy differs from a class; `script` is the module that was copied from."""
-    waiting, partners = [_Pair(own.__name__, own, copy, False)], dict[int, tuple[Any, Any]]()
-    for pair in waiting:
-        name, first, second, is_imported = pair
-        if first is second or _is_of_library(first):
+    """Yield the values in which `copy` differs from the class `own`, breadth first.
+
+    `script` is the name of the module from which the class was copied.
+    """
+    pending = deque([_Pair(own.__name__, own, copy, is_imported=False)])
+    compared: dict[int, _Pair] = {}  # by the id of the original, which the pair keeps alive
+    while pending:
+        pair = pending.popleft()
+        name, original, duplicate, is_imported = pair
+        if original is duplicate or _belongs_to_library(original):
             continue
-        if type(first) not in (*_PLAIN, tuple) and id(first) in partners:
-            if partners[id(first)][1] is not second:  # two names have had one object
+        has_identity = type(original) not in _SCALAR_TYPES and type(original) is not tuple
+        if has_identity and id(original) in compared:
+            if compared[id(original)].copy is not duplicate:  # one object has become two
                 yield CopyDifference(name, is_imported)
             continue
-        partners[id(first)] = first, second
-        if isinstance(first, (type, FunctionType, ModuleType)):
-            home = first.__name__ if isinstance(first, ModuleType) else first.__module__
-            is_imported = home != script
-        parts, others = _parts(first), _parts(second)
-        if not _is_alike(first, second, script) or any(key not in others for key in parts):
-            yield CopyDifference(name, is_imported and not isinstance(first, FunctionType))
+        compared[id(original)] = pair
+
+        if isinstance(original, ModuleType):
+            is_imported = original.__name__ != script
+        elif isinstance(original, (type, FunctionType)):
+            is_imported = original.__module__ != script
+        children = _children(original)
+        copied_children = _children(duplicate)
+        is_complete = all(key in copied_children for key in children)
+        if not _is_shallowly_equal(original, duplicate, script) or not is_complete:
+            yield CopyDifference(name, is_imported and not isinstance(original, FunctionType))
             continue
-        for key, part in parts.items():
-            inner = key if isinstance(first, FunctionType) else f"{name}.{key}"
-            waiting.append(
-                _Pair(inner if isinstance(key, str) else name, part, others[key], is_imported)
-            )
+        for key, child in children.items():
+            child_name = _child_name(pair, key)
+            pending.append(_Pair(child_name, child, copied_children[key], is_imported))
 
 
-def _is_of_library(value: object) -> bool:
-    """Return whether a value is of Python or the framework, and holds nothing of the program."""
-    if isinstance(value, (*_PLAIN, list, tuple, set, frozenset, dict, deque, *_WRAPPERS)):
+def _child_name(parent: _Pair, key: str | int) -> str:
+    """Return the name to report for the child that `_children` lists under `key`."""
+    if not isinstance(key, str):  # an item goes by the name of its container
+        return parent.name
+    if isinstance(parent.original, FunctionType):  # a variable that the function reads
+        return key
+    return f"{parent.name}.{key}"
+
+
+def _belongs_to_library(value: object) -> bool:
+    """Return whether a value comes from a library or the framework, and holds no user data."""
+    if isinstance(value, (*_SCALAR_TYPES, *_COLLECTION_TYPES, *_WRAPPER_TYPES)):
         return False
     if isinstance(value, FunctionType):
         is_generated = value.__code__.co_filename == "<string>"  # as by `dataclass`
         return is_generated or not (is_user_function(value) or value.__closure__)
     if isinstance(value, (partial, SimpleNamespace)) or "__wrapped__" in variables_of(value):
         return False
-    kind = value if isinstance(value, (type, ModuleType)) else type(value)
-    module = kind if isinstance(kind, ModuleType) else sys.modules.get(kind.__module__)
-    if module is None or module.__name__ == "__main__" or "_ih" in vars(module):
+    if isinstance(value, ModuleType):
+        return _is_library_module(value)
+    cls = value if isinstance(value, type) else type(value)
+    module = sys.modules.get(cls.__module__)
+    return module is not None and _is_library_module(module)
+
+
+def _is_library_module(module: ModuleType) -> bool:
+    """Return whether a module is built in, or part of a library or the framework."""
+    if module.__name__ == "__main__" or IPYTHON_HISTORY in vars(module):
         return False
-    home = vars(module).get("__file__")
-    return not home or _is_library(home)
+    file = vars(module).get("__file__")
+    return not file or is_library_file(file) or is_framework_file(file)
 
 
-def _is_library(file: str) -> bool:
-    return is_library_file(file) or is_framework_file(file)
+def _is_shallowly_equal(original: Any, copy: Any, script: str) -> bool:
+    """Return whether two values are equal, leaving their `_children` aside.
 
-
-_WRAPPERS = (staticmethod, classmethod, property, MethodType)
-
-
-def _is_alike(own: Any, copy: Any, script: str) -> bool:
-    """Return whether two values are equal but for their parts."""
-    if type(own).__name__ != type(copy).__name__:
+    A function of the module `script` that looks names up dynamically never counts as equal.
+    """
+    if type(original).__name__ != type(copy).__name__:
         return False
-    if type(own) in _PLAIN or isinstance(own, Enum):
-        return repr(own) == repr(copy)
-    if isinstance(own, FunctionType):
-        is_dynamic = own.__module__ == script and _WAYS_AROUND & {*_names(own.__code__)}
-        return not is_dynamic and _is_same_code(
-            own.__code__, copy.__code__, "_ih" in own.__globals__
-        )
-    if isinstance(own, (list, tuple, set, frozenset, dict, deque)):
-        return len(own) == len(copy)
-    return not isinstance(own, type) or own.__name__ == copy.__name__
+    if type(original) in _SCALAR_TYPES or isinstance(original, Enum):
+        return repr(original) == repr(copy)
+    if isinstance(original, FunctionType):
+        code = original.__code__
+        if original.__module__ == script and not _DYNAMIC_LOOKUPS.isdisjoint(_names_in(code)):
+            return False
+        is_from_notebook = IPYTHON_HISTORY in original.__globals__
+        return _is_same_code(code, copy.__code__, is_from_notebook)
+    if isinstance(original, _COLLECTION_TYPES):
+        return len(original) == len(copy)
+    if isinstance(original, type):
+        return bool(original.__name__ == copy.__name__)
+    return True
 
 
-def _is_same_code(own: CodeType, copy: CodeType, is_of_cell: bool) -> bool:
-    """Return whether two functions have one source: by its line, as pytest changes the code."""
-    if not is_of_cell:
-        return (own.co_name, own.co_firstlineno) == (copy.co_name, copy.co_firstlineno)
-    constants = [
-        {repr(part) for part in code.co_consts if type(part) in _PLAIN} for code in (own, copy)
-    ]
-    return (
-        own.co_name == copy.co_name
-        and {*own.co_names} <= {*copy.co_names}
-        and constants[0] == constants[1]
-    )
+def _is_same_code(original: CodeType, copy: CodeType, is_from_notebook: bool) -> bool:
+    """Return whether two code objects were compiled from the same source.
+
+    The bytecode cannot tell, because pytest rewrites it, so we compare the first lines. Each cell
+    of a notebook counts its lines from 1, so there we compare names and constants instead.
+    """
+    if original.co_name != copy.co_name:
+        return False
+    if not is_from_notebook:
+        return original.co_firstlineno == copy.co_firstlineno
+    has_all_names = set(original.co_names) <= set(copy.co_names)
+    return has_all_names and _scalar_constants(original) == _scalar_constants(copy)
 
 
-def _parts(value: Any) -> Mapping[Any, Any]:
-    """Return the values that a value holds or reads, by their names or their places."""
+def _scalar_constants(code: CodeType) -> set[str]:
+    """Return the ``repr`` of each number, string or other scalar constant in a code object."""
+    return {repr(constant) for constant in code.co_consts if type(constant) in _SCALAR_TYPES}
+
+
+def _children(value: Any) -> Mapping[Any, Any]:
+    """Return the values that a value holds or reads, by name or, if they have none, by position."""
     if isinstance(value, FunctionType):
-        code = value.__code__
-        outside = value.__globals__ if is_user_function(value) else {}
-        known = {**outside, **dict(closure_variables(value))}
-        used = (*_names(code, "LOAD_GLOBAL"), *code.co_freevars)
-        read = {name: known[name] for name in used if name in known and name[0] != "@"}
-        return {**read, 0: value.__defaults__, 1: value.__kwdefaults__}
+        return _children_of_function(value)
     if isinstance(value, (type, ModuleType)):
-        bases = dict(enumerate(value.__bases__)) if isinstance(value, type) else {}
-        own = (pair for pair in vars(value).items() if not _is_of_python(*pair))
-        return {**bases, **dict(own)}
-    if isinstance(value, _WRAPPERS):
-        return {0: value.fget if isinstance(value, property) else value.__func__}
+        return _children_of_namespace(value)
+    if isinstance(value, _WRAPPER_TYPES):
+        wrapped = value.fget if isinstance(value, property) else value.__func__
+        return {0: wrapped}
     if isinstance(value, partial):
         return dict(enumerate([value.func, value.args, value.keywords]))
     if isinstance(value, dict):
         return dict(enumerate([*value, *value.values()]))
     if isinstance(value, (set, frozenset)):
-        return dict(enumerate(sorted(map(repr, (part for part in value if type(part) in _PLAIN)))))
+        # A set has no order in which to pair its items, so only scalars can be compared.
+        scalars = sorted(repr(item) for item in value if type(item) in _SCALAR_TYPES)
+        return dict(enumerate(scalars))
     if isinstance(value, (list, tuple, deque)):
         return dict(enumerate(value))
-    return {} if type(value) in _PLAIN or isinstance(value, Enum) else attributes_of(value)
+    if type(value) in _SCALAR_TYPES or isinstance(value, Enum):
+        return {}
+    return attributes_of(value)
 
 
-def _is_of_python(name: str, value: object) -> bool:
-    """Return whether an entry of a class or module is one that Python or pytest keeps there."""
-    is_special = name[0] == "@" or (name[:2] == name[-2:] == "__") or name.startswith("_abc_")
+def _children_of_function(function: FunctionType) -> dict[str | int, Any]:
+    """Return the outer variables that a function reads by name, and its defaults by position."""
+    code = function.__code__
+    visible = dict(function.__globals__) if is_user_function(function) else {}
+    visible.update(closure_variables(function))
+    children: dict[str | int, Any] = {}
+    for name in [*_globals_read_by(code), *code.co_freevars]:
+        if name in visible and not name.startswith(_PYTEST_PREFIX):
+            children[name] = visible[name]
+    children[0] = function.__defaults__
+    children[1] = function.__kwdefaults__
+    return children
+
+
+def _children_of_namespace(namespace: type | ModuleType) -> dict[Any, Any]:
+    """Return the bases of a class by position, and the members of a class or module by name."""
+    bases = namespace.__bases__ if isinstance(namespace, type) else ()
+    members = {
+        name: member
+        for name, member in vars(namespace).items()
+        if not _is_bookkeeping(name, member)
+    }
+    return dict(enumerate(bases)) | members
+
+
+def _is_bookkeeping(name: str, value: object) -> bool:
+    """Return whether an entry of a class or module was put there by Python or pytest."""
+    is_dunder = name.startswith("__") and name.endswith("__")
+    is_special = is_dunder or name.startswith((_PYTEST_PREFIX, "_abc_"))
     return is_special and not isinstance(value, FunctionType)
 
 
-def _names(code: CodeType, operation: str = "") -> Iterator[str]:
-    """Return the names in some code and in the code within it; or those of one `operation`."""
-    steps = dis.get_instructions(code)
-    yield from (
-        (step.argval for step in steps if step.opname == operation) if operation else code.co_names
-    )
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from _names(inner, operation)
+def _names_in(code: CodeType) -> Iterator[str]:
+    """Yield the global and attribute names that a code object and its nested functions use."""
+    yield from code.co_names
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _names_in(constant)
+
+
+def _globals_read_by(code: CodeType) -> Iterator[str]:
+    """Yield the names of the globals that a code object and its nested functions read."""
+    for instruction in dis.get_instructions(code):
+        if instruction.opname == "LOAD_GLOBAL":
+            yield instruction.argval
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _globals_read_by(constant)

@@ -1,7 +1,7 @@
-"""Device classes of an exercise file and their base classes, found without executing the file.
+"""Finds the device classes of an exercise file and their bases, without executing the file.
 
-For a list of classes, only the imports and the headers of classes become a syntax tree; the rest
-is checked for syntax errors, which takes half the time.
+Only the imports and the class headers are parsed into a syntax tree. The rest is checked for syntax
+errors by building a symbol table, which takes half the time.
 """
 
 from __future__ import annotations
@@ -22,77 +22,88 @@ from emulators.inspection.source import parse_source, read_source, symbol_table_
 if TYPE_CHECKING:
     from pathlib import Path
 
-_ROOTS = frozenset({"Device", "WorkerDevice"})
+_DEVICE_BASES = frozenset({"Device", "WorkerDevice"})
 _SYSTEM = "System"
-_OF_THE_FRAMEWORK = {
+_BASES_BY_FRAMEWORK_MODULE = {
     "": (_SYSTEM,),
-    "Device": _ROOTS,
+    "Device": _DEVICE_BASES,
     "System": (_SYSTEM,),
-    "api.students": (*_ROOTS, _SYSTEM),
+    "api.students": (*_DEVICE_BASES, _SYSTEM),
 }
 """The base classes of devices that each module of the framework offers."""
-_LECTURES = "lectures."
-_IMPORT = re.compile(rb"(from|import)\b")
+_LECTURES_PREFIX = "lectures."
+_IMPORT_LINE = re.compile(rb"(from|import)\b")
 _OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
+_MIN_FACTORY_PARAMETERS = 4
+"""The class itself, and a device's index, number of devices and medium."""
 
 
 def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[str]:
-    """Return the names of the device classes in an exercise file, in its order.
+    """Return the names of the device classes that an exercise file defines or imports.
 
     These are the classes whose ``__new__`` makes devices, and all that extend these or Device.
-    `importers` are the files, with their whole paths, that wait for what this one has.
-    What is imported from a lecture's folder is there to be extended, and is not among them.
+    Classes imported from a lecture's folder are only there to be extended, and are left out.
+    `importers` are the absolute paths of the files whose imports have led here, to break cycles.
     Raises SyntaxError and OSError.
     """
-    symbols, tree = _read_file(path)
-    makers = _makers(symbols)
-    files = (*importers, os.path.abspath(path))
-    given = [node for node in tree.body if _imports_from_lecture(node)]
-    imported = [*_imported_devices([n for n in tree.body if n not in given], symbols, files)]
-    devices = {*_ROOTS, *imported, *_imported_devices(given, symbols, files)}
-    found = []
+    symbols, tree = _analyze_file(path)
+    factories = _factory_class_names(symbols)
+    importers = (*importers, os.path.abspath(path))
+    lecture_imports = [node for node in tree.body if _imports_from_lecture(node)]
+    other_statements = [node for node in tree.body if node not in lecture_imports]
+    imported = list(_imported_devices(other_statements, symbols, importers))
+    provided = _imported_devices(lecture_imports, symbols, importers)
+    known_devices = {*_DEVICE_BASES, *imported, *provided}
+
+    defined = []
     for node in tree.body:
         if not isinstance(node, ast.ClassDef):
             continue
-        if node.name in makers or any(_is_device(base, devices) for base in node.bases):
-            devices.add(node.name)
-            found += [node.name] * (node.name not in found)
-    own = {*found, *_ROOTS, _SYSTEM}
-    return found + [name for name in imported if name not in own and "." not in name]
+        if node.name in factories or any(_is_device(base, known_devices) for base in node.bases):
+            known_devices.add(node.name)
+            if node.name not in defined:
+                defined.append(node.name)
+
+    excluded = {*defined, *_DEVICE_BASES, _SYSTEM}
+    return defined + [name for name in imported if name not in excluded and "." not in name]
 
 
-def _read_file(path: Path | str) -> tuple[symtable.SymbolTable, ast.Module]:
-    return _read(read_source(path), str(path))
+def _analyze_file(path: Path | str) -> tuple[symtable.SymbolTable, ast.Module]:
+    """Return the symbol table of a file, and a syntax tree of its imports and class headers."""
+    return _analyze_source(read_source(path), str(path))
 
 
 @lru_cache(maxsize=64)  # a grader asks again and again
-def _read(source: bytes, name: str) -> tuple[symtable.SymbolTable, ast.Module]:
+def _analyze_source(source: bytes, name: str) -> tuple[symtable.SymbolTable, ast.Module]:
+    """Return the symbol table and the outline of a source. `name` is its file name, for errors."""
     symbols = symbol_table_of(source, name)
-    return symbols, _outline(source, name, symbols)
+    return symbols, _parse_outline(source, name, symbols)
 
 
-def _outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> ast.Module:
+def _parse_outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> ast.Module:
     """Parse only the imports and class headers of a file, or all of it if that fails.
 
-    What looks like an import may be a line of a text: if it is none, the outline does not parse.
+    It fails if a line that looks like an import is really prose inside a multi-line string.
     """
     lines = source.splitlines()
-    classes = {made.get_lineno() for made in symbols.get_children() if made.get_type() == "class"}
-    parts = []
+    class_lines = {
+        table.get_lineno() for table in symbols.get_children() if table.get_type() == "class"
+    }
+    outline = []
     for number, line in enumerate(lines, start=1):
-        if number in classes and line.startswith(b"class"):
-            header = _statement(lines, number)
-            parts.append(header + b"\n pass" if _OPENS_BODY.search(header) else header)
-        elif _IMPORT.match(line):
-            parts.append(_statement(lines, number))
+        if number in class_lines and line.startswith(b"class"):
+            header = _statement_at(lines, number)
+            outline.append(header + b"\n pass" if _OPENS_BODY.search(header) else header)
+        elif _IMPORT_LINE.match(line):
+            outline.append(_statement_at(lines, number))
     try:
-        return parse_source(b"\n".join(parts))
+        return parse_source(b"\n".join(outline))
     except SyntaxError:
         return parse_source(source, name)
 
 
-def _statement(lines: list[bytes], number: int) -> bytes:
-    """Return the source of the statement that begins in a line."""
+def _statement_at(lines: list[bytes], number: int) -> bytes:
+    """Return the line with this number, counted from 1, together with its continuation lines."""
     text = lines[number - 1]
     for line in lines[number:]:
         if text.count(b"(") <= text.count(b")") and not text.endswith(b"\\"):
@@ -102,107 +113,129 @@ def _statement(lines: list[bytes], number: int) -> bytes:
 
 
 @lru_cache(maxsize=64)
-def _makers(symbols: symtable.SymbolTable) -> frozenset[str]:
-    return frozenset(made.get_name() for made in symbols.get_children() if _makes_devices(made))
+def _factory_class_names(symbols: symtable.SymbolTable) -> frozenset[str]:
+    """Return the names of a module's classes whose ``__new__`` makes devices."""
+    return frozenset(
+        table.get_name() for table in symbols.get_children() if _is_device_factory(table)
+    )
 
 
-def _makes_devices(made: symtable.SymbolTable) -> bool:
-    """Return whether objects of a class are created as devices are, by its ``__new__``."""
-    return made.get_type() == "class" and any(
-        isinstance(part, symtable.Function)
-        and part.get_name() == "__new__"
-        and len(part.get_parameters()) >= 4
-        for part in made.get_children()
+def _is_device_factory(table: symtable.SymbolTable) -> bool:
+    """Return whether a symbol table is of a class whose ``__new__`` takes a device's arguments."""
+    if table.get_type() != "class":
+        return False
+    return any(
+        isinstance(method, symtable.Function)
+        and method.get_name() == "__new__"
+        and len(method.get_parameters()) >= _MIN_FACTORY_PARAMETERS
+        for method in table.get_children()
     )
 
 
 def _imports_from_lecture(node: ast.stmt) -> bool:
-    return isinstance(node, ast.ImportFrom) and (node.module or "").startswith(_LECTURES)
+    return isinstance(node, ast.ImportFrom) and (node.module or "").startswith(_LECTURES_PREFIX)
 
 
 def _imported_devices(
-    statements: list[ast.stmt], symbols: symtable.SymbolTable, files: tuple[str, ...]
+    statements: list[ast.stmt], symbols: symtable.SymbolTable, importers: tuple[str, ...]
 ) -> Iterator[str]:
-    """Return the names of device classes that a file imports."""
-    bound = {symbol.get_name() for symbol in symbols.get_symbols() if symbol.is_imported()}
+    """Yield the device classes that some imports provide, as the importing file names them.
+
+    `symbols` is the symbol table of that file, and `importers` is as for `find_algorithms`.
+    """
+    imported_names = {symbol.get_name() for symbol in symbols.get_symbols() if symbol.is_imported()}
     for node in statements:
         if isinstance(node, ast.Import):
-            for name in node.names:
-                yield from _of_module(name.asname or name.name, name.name, files)
+            for alias in node.names:
+                yield from _qualified_devices(alias.asname or alias.name, alias.name, importers)
         elif isinstance(node, ast.ImportFrom):
             module = node.module or ""
-            known = _devices_of(module, files)
-            for name in node.names:
-                own = name.asname or name.name
-                if name.name == "*":
-                    yield from known
-                elif name.name in known and own in bound:
-                    yield own
-                else:
-                    yield from _of_module(own, f"{module}.{name.name}", files)
+            devices = _devices_in_module(module, importers)
+            for alias in node.names:
+                local_name = alias.asname or alias.name
+                if alias.name == "*":
+                    yield from devices
+                elif alias.name in devices and local_name in imported_names:
+                    yield local_name
+                else:  # it may be a submodule
+                    yield from _qualified_devices(local_name, f"{module}.{alias.name}", importers)
 
 
-def _of_module(own: str, module: str, files: tuple[str, ...]) -> Iterator[str]:
-    """Return the device classes of a module, as a file that imports it names them."""
-    return (f"{own}.{known}" for known in _devices_of(module, files))
+def _qualified_devices(local_name: str, module: str, importers: tuple[str, ...]) -> list[str]:
+    """Return the device classes of a module that is imported as `local_name`, with that prefix."""
+    return [f"{local_name}.{device}" for device in _devices_in_module(module, importers)]
 
 
-def _devices_of(module: str, files: tuple[str, ...]) -> Iterable[str]:
+def _devices_in_module(module: str, importers: tuple[str, ...]) -> Iterable[str]:
     """Return the names of the device classes in a module that an exercise file imports.
 
-    It is of the framework or a lecture, an exercise, or a file beside; none if it does not parse.
+    The module may belong to the framework or a lecture, or be another exercise file or a file
+    beside it. A module that does not parse, or that is among the `importers` already, has none.
     """
-    package, _, inner = module.partition(".")
-    if package == "emulators" and inner in _OF_THE_FRAMEWORK:
-        return _OF_THE_FRAMEWORK[inner]
-    for path in (*candidate_files_of_module(module, files[0]), *_files_of_lecture(module)):
-        if os.path.abspath(path) not in files:
+    package, _, submodule = module.partition(".")
+    if package == "emulators" and submodule in _BASES_BY_FRAMEWORK_MODULE:
+        return _BASES_BY_FRAMEWORK_MODULE[submodule]
+    paths = [*candidate_files_of_module(module, importers[0]), *_candidate_lecture_files(module)]
+    for path in paths:
+        if os.path.abspath(path) not in importers:
             try:
-                return find_algorithms(path, files)
+                return find_algorithms(path, importers)
             except SyntaxError:
                 return ()
     return ()
 
 
 def candidate_files_of_module(module: str, importer: str) -> Iterator[str]:
-    """Return the exercise files that an import in another one can mean, the first choice first."""
+    """Yield the exercise files that an import in the file `importer` may mean, the best first."""
     package, _, name = module.rpartition(".")
-    if package in ("", "exercises"):
-        others = [os.path.join(home, package) for home in course_roots()] if package else []
-        paths = (
-            os.path.join(folder, f"{name}.py") for folder in (os.path.dirname(importer), *others)
-        )
-        yield from filter(os.path.isfile, paths)
+    if package not in ("", "exercises"):
+        return
+    folders = [os.path.dirname(importer)]
+    if package:
+        folders += [os.path.join(root, package) for root in course_roots()]
+    for folder in folders:
+        path = os.path.join(folder, f"{name}.py")
+        if os.path.isfile(path):
+            yield path
 
 
-def _files_of_lecture(module: str) -> Iterator[str]:
-    """Return the files in the folder of a lecture that an import can mean."""
-    for home in course_roots() if module.startswith(_LECTURES) else ():
-        if os.path.isfile(path := f"{os.path.join(home, *module.split('.'))}.py"):
+def _candidate_lecture_files(module: str) -> Iterator[str]:
+    """Yield the files in the folders of lectures that a module name may refer to."""
+    if not module.startswith(_LECTURES_PREFIX):
+        return
+    for root in course_roots():
+        path = os.path.join(root, *module.split(".")) + ".py"
+        if os.path.isfile(path):
             yield path
 
 
 def _is_device(base: ast.expr, devices: set[str]) -> bool:
     """Return whether a base class is a known device class."""
     if isinstance(base, ast.Attribute):
-        return ast.unparse(base) in devices or base.attr in _ROOTS
+        return ast.unparse(base) in devices or base.attr in _DEVICE_BASES
     return isinstance(base, ast.Name) and base.id in devices
 
 
 def find_bases(path: Path | str) -> dict[str, list[str]]:
     """Return the names of the base classes of each class in an exercise file, in its order."""
-    classes = (node for node in _read_file(path)[1].body if isinstance(node, ast.ClassDef))
+    _, tree = _analyze_file(path)
+    classes = (node for node in tree.body if isinstance(node, ast.ClassDef))
     return {node.name: [ast.unparse(base) for base in node.bases] for node in classes}
 
 
 def docstring_title(path: Path | str) -> str:
-    """Return the first line of a file's docstring as a title, or an empty text."""
+    """Return the first line of a file's docstring, without a prefix such as "Lecture 3:"; or ""."""
     skipped = (tokenize.ENCODING, tokenize.COMMENT, tokenize.NL)
-    try:  # the rest of the file may have a syntax error
+    try:  # tokenize instead of parsing, since the rest of the file may have a syntax error
         tokens = tokenize.tokenize(BytesIO(read_source(path)).readline)
-        first = next(token for token in tokens if token.type not in skipped)
-        text = ast.literal_eval(first.string) if first.type == tokenize.STRING else ""
+        first_token = next(token for token in tokens if token.type not in skipped)
+        docstring = (
+            ast.literal_eval(first_token.string) if first_token.type == tokenize.STRING else ""
+        )
     except (OSError, SyntaxError, ValueError, tokenize.TokenError):
         return ""
-    line = text.strip().partition("\n")[0] if isinstance(text, str) else ""
-    return re.sub(r"(?i)^(lecture|exercise) \d+ ?[:.,-] *", "", line).strip().removesuffix(".")
+    if not isinstance(docstring, str):  # a bytes literal
+        return ""
+    first_line = docstring.strip().partition("\n")[0]
+    title = re.sub(r"(?i)^(lecture|exercise) \d+ ?[:.,-] *", "", first_line)
+    return title.strip().removesuffix(".")

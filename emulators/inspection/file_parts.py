@@ -39,28 +39,29 @@ class Binding(NamedTuple):
         return _fingerprint(self.statement)
 
     def fingerprint_without(self, printers: frozenset[str]) -> str:
-        """Return the `fingerprint` that it would have without its calls to some functions."""
+        """Return the `fingerprint` that it would have without calls to the named functions."""
         return _fingerprint(self.statement, printers)
 
 
 class FileParts:
-    """The parts of a file.
+    """The parts of a file, each with the statements that bind it.
 
     A file may import its template, the module `template_name`, instead of being a copy of it.
-    `classes_extending_template` then has the classes that extend the template's class of the same name.
     """
 
     def __init__(self, tree: ast.Module, template_name: str) -> None:
         self.tree = tree
         self.classes: dict[str, ast.ClassDef] = {}
         self.classes_extending_template: set[str] = set()
+        """The classes that extend the imported template's class of the same name."""
         self.imports_template = False
         self._template_name = template_name
-        self._template_aliases: dict[str, str] = {}  # "" stands for the module itself
+        self._template_aliases: dict[str, str] = {}
+        """Maps names imported from the template to their names there; "" is the module itself."""
         self.bindings: dict[str, list[Binding]] = {}
-        for statement in _executed(tree.body):
+        for statement in _executed_statements(tree.body):
             self._add_top_level(statement)
-        for statement in _executed(tree.body):
+        for statement in _executed_statements(tree.body):
             self._add_patches(statement)
 
     def definitions(self, part: str) -> list[ast.stmt]:
@@ -75,9 +76,12 @@ class FileParts:
     def bases(self, name: str) -> list[str]:
         """Return the names of the classes that a class extends, directly or within this file."""
         names = [name]
-        for current in names:
-            for base in self.classes[current].bases if current in self.classes else ():
-                if (base_name := self._resolve(base)) not in names:
+        for current in names:  # the list grows while we iterate
+            if current not in self.classes:
+                continue
+            for base in self.classes[current].bases:
+                base_name = self._resolve(base)
+                if base_name not in names:
                     names.append(base_name)
         return names[1:]
 
@@ -85,27 +89,33 @@ class FileParts:
     def print_only_functions(self) -> frozenset[str]:
         """The names of the functions and methods that do no more than print or log."""
         functions = [node for node in ast.walk(self.tree) if isinstance(node, FunctionNode)]
-        working = {node.name for node in functions if not all(map(only_prints_or_logs, node.body))}
-        return frozenset(node.name for node in functions) - working
+        # Several functions may share a name, which counts only if none of them does more.
+        with_effects = set()
+        for function in functions:
+            if not all(only_prints_or_logs(statement) for statement in function.body):
+                with_effects.add(function.name)
+        return frozenset(function.name for function in functions) - with_effects
 
     def _bind(self, part: str, binding: Binding) -> None:
         self.bindings.setdefault(part, []).append(binding)
 
     def _add_top_level(self, statement: ast.stmt) -> None:
+        """Record the parts that a top-level statement defines."""
         if isinstance(statement, (ast.Import, ast.ImportFrom)):
             self._add_import(statement)
         elif isinstance(statement, ast.ClassDef):
             self._add_class(statement)
         else:
             for name in _bound_names(statement):
-                if not self._is_copy(statement, name):
+                if not self._only_copies(statement, name):
                     self._bind(name, Binding(statement))
 
     def _add_import(self, statement: ast.Import | ast.ImportFrom) -> None:
-        source = getattr(statement, "module", None) or ""
+        """Record the names that an import binds: as aliases if it imports the template."""
+        module = getattr(statement, "module", None) or ""
         for alias in statement.names:
             name = alias.asname or alias.name
-            if source.rpartition(".")[2] == self._template_name:
+            if module.rpartition(".")[2] == self._template_name:
                 self.imports_template = True
                 self._template_aliases[name] = alias.name
             elif alias.name.rpartition(".")[2] == self._template_name:
@@ -115,6 +125,7 @@ class FileParts:
                 self._bind(name.partition(".")[0], Binding(statement))
 
     def _add_class(self, definition: ast.ClassDef) -> None:
+        """Record a class and its members."""
         name = definition.name
         for member in self.members(name):  # those of an earlier class with this name are gone
             del self.bindings[member]
@@ -124,15 +135,17 @@ class FileParts:
         else:
             self._bind(name, Binding(definition))
         self.classes[name] = definition
-        for statement in _executed(definition.body):
+        for statement in _executed_statements(definition.body):
             for member in _bound_names(statement):
                 self._bind(f"{name}.{member}", Binding(statement))
 
     def _add_patches(self, outer: ast.stmt) -> None:
+        """Record the assignments anywhere within `outer` that change a part from outside."""
         nodes = list(ast.walk(outer))
-        declared_global = {
-            name for node in nodes if isinstance(node, ast.Global) for name in node.names
-        }
+        declared_global: set[str] = set()
+        for node in nodes:
+            if isinstance(node, ast.Global):
+                declared_global.update(node.names)
         for statement in nodes:
             if not isinstance(statement, ast.stmt):
                 continue
@@ -140,18 +153,21 @@ class FileParts:
                 if _is_local(target, declared_global):
                     continue
                 part = self._resolve(target)
-                if not self._is_copy(statement, part):
+                if not self._only_copies(statement, part):
                     self._bind(part, Binding(statement, is_patch=True))
 
-    def _is_copy(self, statement: ast.stmt, part: str) -> bool:
-        """Return whether a statement is like `Client = given.Client` or `given.SIZE = SIZE`."""
+    def _only_copies(self, statement: ast.stmt, part: str) -> bool:
+        """Return whether a statement only copies a part between this file and the template.
+
+        Examples are ``Client = template.Client`` and ``template.SIZE = SIZE``.
+        """
         match statement:
             case ast.Assign(value=ast.Attribute() | ast.Name() as value):
                 return self._resolve(value) == part
         return False
 
     def _resolve(self, expression: ast.expr) -> str:
-        """Return the part that an expression such as `given.Store.roles[0]` refers to."""
+        """Return the part that an expression such as ``template.Store.roles[0]`` means."""
         while isinstance(expression, ast.Subscript):
             expression = expression.value
         path = ast.unparse(expression)
@@ -163,7 +179,7 @@ class FileParts:
 
 @lru_cache(maxsize=16)
 def split_into_parts(source: bytes, template_name: str) -> FileParts:
-    """Return the parts of a source, which nobody may change. Raises SyntaxError."""
+    """Return the parts of a source. The result is shared: do not change it. Raises SyntaxError."""
     return FileParts(cached_syntax_tree(source), template_name)
 
 
@@ -176,6 +192,7 @@ def names_read(statement: ast.stmt) -> set[str]:
 
 
 def _without_members(statement: ast.stmt) -> ast.stmt:
+    """Reduce a class to the expressions in its header; return other statements unchanged."""
     if isinstance(statement, ast.ClassDef):
         header = [*statement.decorator_list, *statement.bases]
         header += [keyword.value for keyword in statement.keywords]
@@ -185,6 +202,7 @@ def _without_members(statement: ast.stmt) -> ast.stmt:
 
 @lru_cache(maxsize=2048)
 def _fingerprint(statement: ast.stmt, printers: frozenset[str] = frozenset()) -> str:
+    """Return the fingerprint of a statement, ignoring output and calls to the `printers`."""
     if isinstance(statement, (ast.Import, ast.ImportFrom)):
         # The framework offers most names in several modules, so all libraries count as one.
         module = getattr(statement, "module", None) or statement.names[0].name
@@ -193,13 +211,13 @@ def _fingerprint(statement: ast.stmt, printers: frozenset[str] = frozenset()) ->
     return exact_fingerprint(_without_members(statement), ignore_output=True, printers=printers)
 
 
-def _executed(block: Iterable[ast.AST]) -> Iterator[ast.stmt]:
-    """Return the statements that an import executes in a block, also inside `if` or `try`."""
+def _executed_statements(block: Iterable[ast.AST]) -> Iterator[ast.stmt]:
+    """Yield the statements of a block that run on import, including those in `if` or `try`."""
     for node in block:
         if isinstance(node, ast.If) and ast.unparse(node.test) == _MAIN_GUARD:
             continue
         if isinstance(node, _BLOCKS):
-            yield from _executed(ast.iter_child_nodes(node))
+            yield from _executed_statements(ast.iter_child_nodes(node))
         elif isinstance(node, ast.stmt):
             yield node
 
@@ -214,6 +232,7 @@ def _is_local(target: ast.expr, declared_global: set[str]) -> bool:
 
 
 def _bound_names(statement: ast.stmt) -> list[str]:
+    """Return the names that a statement defines, assigns or deletes in its own scope."""
     if isinstance(statement, (FunctionNode, ast.ClassDef)):
         return [statement.name]
     return [target.id for target in _targets(statement) if isinstance(target, ast.Name)]
@@ -223,7 +242,7 @@ def _targets(statement: ast.stmt) -> list[ast.expr]:
     """Return what a statement assigns to or deletes."""
     match statement:
         case ast.Assign(targets=targets) | ast.Delete(targets=targets):
-            return [element for target in targets for element in _unpacked(target)]
+            return [element for target in targets for element in _flatten_target(target)]
         case ast.AugAssign(target=target) | ast.AnnAssign(target=target, value=ast.expr()):
             return [target]
         case ast.Expr(
@@ -233,7 +252,8 @@ def _targets(statement: ast.stmt) -> list[ast.expr]:
     return []
 
 
-def _unpacked(target: ast.expr) -> list[ast.expr]:
+def _flatten_target(target: ast.expr) -> list[ast.expr]:
+    """Return the individual targets in an assignment target such as ``a, (b, c)``."""
     if isinstance(target, (ast.Tuple, ast.List)):
-        return [inner for element in target.elts for inner in _unpacked(element)]
+        return [inner for element in target.elts for inner in _flatten_target(element)]
     return [target]

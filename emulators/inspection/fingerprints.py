@@ -1,12 +1,20 @@
-"""Fingerprints of code: equal for classes or functions that differ in nothing that matters."""
+"""Fingerprints of code: short hashes that are equal for code that differs in nothing important.
+
+Grading uses them to recognize code that it knows, such as an unchanged part of a template. Each
+fingerprint flattens a syntax tree into tokens and hashes those. From the strictest to the loosest,
+they are `exact_fingerprint`, `loose_fingerprint` and `structural_fingerprint`.
+
+Fingerprints are stored, for example in a lecture's ``earlier_parts.json``. Any change to the tokens
+makes the stored ones useless.
+"""
 
 from __future__ import annotations
 
 import ast
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import lru_cache, partial
 
-_NO_EFFECT = ("annotation", "returns", "type_comment")
+_TYPE_HINT_FIELDS = ("annotation", "returns", "type_comment")
 _LOG_METHODS = frozenset(
     {"log", "debug", "info", "warning", "error", "exception", "critical", "pprint"}
 )
@@ -21,37 +29,51 @@ def exact_fingerprint(
     `ignore_output`, neither do statements that only print or log, or that call one of the functions
     and methods named in `printers`.
     """
-    is_left_out = (
-        partial(only_prints_or_logs, printers=printers) if ignore_output else _is_docstring
-    )
-    return _digest(_exact_words(code, is_left_out))
+    if ignore_output:
+        tokens = _exact_tokens(code, partial(only_prints_or_logs, printers=printers))
+    else:
+        tokens = _exact_tokens(code, _is_docstring)
+    return _digest(tokens)
 
 
-def _exact_words(node: object, is_left_out: Callable[[ast.AST], bool]) -> list[str]:
+def _exact_tokens(node: object, is_ignored: Callable[[ast.AST], bool]) -> list[str]:
+    """Flatten a node, or the value of one of its fields, into tokens that preserve the nesting.
+
+    Statements for which `is_ignored` is true are left out.
+    """
     if isinstance(node, list):
-        return [word for part in node for word in _exact_words(part, is_left_out)]
+        return [token for item in node for token in _exact_tokens(item, is_ignored)]
     if isinstance(node, ast.Constant):
         return [ascii(node.value)]
     if not isinstance(node, ast.AST):
         return [ascii(node)]
-    if isinstance(node, ast.stmt) and is_left_out(node):
+    if isinstance(node, ast.stmt) and is_ignored(node):
         return []
-    if isinstance(node, ast.AnnAssign) and node.value:
+    if isinstance(node, ast.AnnAssign) and node.value is not None:
         node = ast.Assign([node.target], node.value)
-    words = [type(node).__name__]
-    for name in sorted(node._fields):
-        value = None if name in _NO_EFFECT else getattr(node, name, None)
-        if value and (inner := _exact_words(value, is_left_out)):
-            words += [f"{name}(", *inner, ")"]
-    return words
+
+    tokens = [type(node).__name__]
+    # Empty fields are skipped, so that those which newer Pythons have added make no difference.
+    for field in sorted(node._fields):
+        value = getattr(node, field, None)
+        if field in _TYPE_HINT_FIELDS or not value:
+            continue
+        field_tokens = _exact_tokens(value, is_ignored)
+        if field_tokens:
+            tokens += [f"{field}(", *field_tokens, ")"]
+    return tokens
 
 
 def _is_docstring(statement: ast.AST) -> bool:
+    """Return whether a statement is a bare constant, such as a docstring or ``...``."""
     return isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
 
 
 def only_prints_or_logs(statement: ast.AST, printers: Collection[str] = ()) -> bool:
-    """Return whether a statement does no more than print or log, perhaps in a branch or a loop."""
+    """Return whether a statement does no more than print or log, perhaps in a branch or a loop.
+
+    `printers` names further functions and methods that count as printing.
+    """
     match statement:
         case ast.Pass():
             return True
@@ -68,95 +90,131 @@ def only_prints_or_logs(statement: ast.AST, printers: Collection[str] = ()) -> b
 
 @lru_cache(maxsize=256)  # a grader asks again and again
 def loose_fingerprint(made: ast.AST) -> str:
-    """Return a value that is equal for functions or classes that do the same.
+    """Return a hash that is equal for function or class definitions that do the same.
 
-    Comments, type hints and what is printed make no difference; nor do ``self.index`` and
-    ``self.index()``.
+    Comments, type hints and printing make no difference. Neither does writing ``self.index()`` for
+    ``self.index``.
     """
-    return _digest(_words(made, is_noop_or_print))
+    return _digest(_loose_tokens(made, is_noop_or_print))
 
 
 @lru_cache(maxsize=256)
 def structural_fingerprint(part: ast.AST, made: ast.AST, name: str = "") -> str:
-    """Return a `loose_fingerprint` of a class, or of a part of it, that stays when somebody studies it.
+    """Return a `loose_fingerprint` that also survives the edits of somebody who studies the code.
 
-    Variables and attributes may have other names; it may sleep, and count what is only printed.
-    With a `name`, it is the shape that the part would have under that name.
+    Variables and attributes may be renamed, and the code may sleep, or keep counters that it only
+    prints. `made` is the definition of a class, and `part` is that class or a part of it. With a
+    `name`, return the fingerprint that the part would have under that name.
     """
-    (kind, *words), own = _essential_words(part, made)
+    tokens, variables = _structural_tokens(part, made)
+    if name:  # the tokens of a definition begin with its node type and its name
+        tokens = [tokens[0], repr(name), *tokens[2:]]
+
+    # Variables are numbered in the order of their first use, so that their names do not matter.
     numbers: dict[str, int] = {}
-    return _digest(
-        f"#{numbers.setdefault(word, len(numbers))}" if word in own else word
-        for word in (kind, *([repr(name), *words[1:]] if name else words))
-    )
+    anonymous_tokens = []
+    for token in tokens:
+        if token in variables:
+            number = numbers.setdefault(token, len(numbers))
+            anonymous_tokens.append(f"#{number}")
+        else:
+            anonymous_tokens.append(token)
+    return _digest(anonymous_tokens)
 
 
 @lru_cache(maxsize=256)
-def _essential_words(part: ast.AST, made: ast.AST) -> tuple[list[str], set[str]]:
-    """Return the words that make up a `structural_fingerprint`, and those that are names of the author's choice."""
+def _structural_tokens(part: ast.AST, whole_class: ast.AST) -> tuple[list[str], set[str]]:
+    """Return the tokens of a part of a class, and the tokens of all variables that the class sets.
 
-    def counter(statement: ast.AST) -> str:
-        match statement:
-            case (
-                ast.AugAssign(target=ast.Attribute(attr=name), value=ast.Constant())
-                | ast.Assign(targets=[ast.Attribute(attr=name)], value=ast.Constant(value=0))
-            ):
-                return repr(name)
-        return ""
+    Printing and sleeping are left out, and so are updates of counters that nothing else reads.
+    """
 
-    used = {"", *_words(made, lambda one: _only_shows(one) or bool(counter(one)))}
-    own = {
-        repr(node.id if isinstance(node, ast.Name) else node.attr)
-        for node in ast.walk(made)
-        if isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Store)
-    }
-    return _words(part, lambda one: _only_shows(one) or counter(one) not in used), own
+    def is_output_or_counter(statement: ast.AST) -> bool:
+        return _only_prints_or_sleeps(statement) or _updated_counter(statement) is not None
+
+    used_tokens = set(_loose_tokens(whole_class, is_output_or_counter))
+
+    def is_output_or_unused_counter(statement: ast.AST) -> bool:
+        if _only_prints_or_sleeps(statement):
+            return True
+        counter = _updated_counter(statement)
+        return counter is not None and repr(counter) not in used_tokens
+
+    variables = {repr(name) for name in _assigned_names(whole_class)}
+    return _loose_tokens(part, is_output_or_unused_counter), variables
 
 
-def _only_shows(statement: ast.AST) -> bool:
-    """Whether a statement does no more than print or sleep."""
+def _updated_counter(statement: ast.AST) -> str | None:
+    """Return "n" for a statement like ``self.n += 1`` or ``self.n = 0``, and otherwise None."""
+    match statement:
+        case ast.AugAssign(target=ast.Attribute(attr=name), value=ast.Constant()):
+            return name
+        case ast.Assign(targets=[ast.Attribute(attr=name)], value=ast.Constant(value=0)):
+            return name
+    return None
+
+
+def _assigned_names(tree: ast.AST) -> Iterator[str]:
+    """Yield the names of the variables and attributes that are assigned within a syntax tree."""
+    for node in ast.walk(tree):
+        match node:
+            case ast.Name(id=name, ctx=ast.Store()) | ast.Attribute(attr=name, ctx=ast.Store()):
+                yield name
+
+
+def _only_prints_or_sleeps(statement: ast.AST) -> bool:
+    """Return whether a statement does no more than print or sleep."""
     match statement:
         case ast.Expr(ast.Call(ast.Name("sleep") | ast.Attribute(attr="sleep"))):
             return True
-        case ast.If(_, then, otherwise):
-            return all(map(_only_shows, then + otherwise))
+        case ast.If(body=body, orelse=otherwise):
+            return all(_only_prints_or_sleeps(inner) for inner in body + otherwise)
     return is_noop_or_print(statement)
 
 
-def _digest(words: Iterable[str]) -> str:
+def _digest(tokens: Iterable[str]) -> str:
+    """Return a hash of eight hexadecimal digits for a sequence of tokens."""
     import hashlib
 
-    return hashlib.sha256(" ".join(words).encode()).hexdigest()[:8]
+    return hashlib.sha256(" ".join(tokens).encode()).hexdigest()[:8]
 
 
-def _words(node: ast.AST, is_left_out: Callable[[ast.AST], bool]) -> list[str]:
+def _loose_tokens(node: ast.AST, is_ignored: Callable[[ast.AST], bool]) -> list[str]:
+    """Flatten a syntax tree into its node types, names and constants, without the nesting.
+
+    Type hints are left out, and so are statements for which `is_ignored` is true, except returns.
+    """
+    tokens = []
+    # A call without arguments leaves no token, so that `self.index()` equals `self.index`.
     is_bare_call = isinstance(node, ast.Call) and not node.args and not node.keywords
-    words = [] if is_bare_call else [type(node).__name__]
-    for name in ("id", "attr", "arg", "name", "value"):
-        value = getattr(node, name, None)
+    if not is_bare_call:
+        tokens.append(type(node).__name__)
+    for field in ("id", "attr", "arg", "name", "value"):
+        value = getattr(node, field, None)
         if value is not None and not isinstance(value, ast.AST):
-            words.append(repr(value))
-    hints = (getattr(node, "annotation", None), getattr(node, "returns", None))
-    for part in ast.iter_child_nodes(node):
-        is_statement = isinstance(part, ast.stmt) and not isinstance(part, ast.Return)
-        if part in hints or (is_statement and is_left_out(part)):
+            tokens.append(repr(value))
+
+    type_hints = (getattr(node, "annotation", None), getattr(node, "returns", None))
+    for child in ast.iter_child_nodes(node):
+        if child in type_hints or isinstance(child, ast.expr_context):
             continue
-        if not isinstance(part, ast.expr_context):
-            words += _words(part, is_left_out)
-    return words
+        may_be_ignored = isinstance(child, ast.stmt) and not isinstance(child, ast.Return)
+        if not (may_be_ignored and is_ignored(child)):
+            tokens += _loose_tokens(child, is_ignored)
+    return tokens
 
 
 def is_noop_or_print(statement: ast.AST) -> bool:
-    """Whether a statement is `pass`, a text, or prints something."""
-    called = statement.value if isinstance(statement, ast.Expr) else None
-    prints = isinstance(called, ast.Call) and getattr(called.func, "id", "") == "print"
-    return prints or _says_nothing(statement)
+    """Return whether a statement is a call to `print`, or does nothing at all."""
+    match statement:
+        case ast.Expr(ast.Call(ast.Name("print"))):
+            return True
+    return _is_noop(statement)
 
 
-def _says_nothing(statement: ast.AST) -> bool:
-    """Whether a statement is a docstring, `pass`, `...` or `return None`."""
+def _is_noop(statement: ast.AST) -> bool:
+    """Return whether a statement is a docstring, `pass`, `...` or `return None`."""
     if isinstance(statement, ast.Return):
         value = statement.value
         return value is None or (isinstance(value, ast.Constant) and value.value is None)
-    is_text = isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant)
-    return is_text or isinstance(statement, ast.Pass)
+    return _is_docstring(statement) or isinstance(statement, ast.Pass)

@@ -1,7 +1,8 @@
-"""Messages whose constructors are generated: by ``dataclasses``, attrs or pydantic.
+"""Supports message classes whose constructors ``dataclasses``, attrs or pydantic generate.
 
-A message keeps its addresses as `_source` and `_destination`, which such a constructor knows
-nothing of. Its decorator runs after the class was made, so the class is completed when its first
+A message stores its addresses as `_source` and `_destination`, which a generated constructor knows
+nothing about, so we wrap it. We cannot do that when the class is created, because its decorator has
+not run yet. Instead, the class gets a temporary ``__new__`` that *completes* it when its first
 message is built.
 """
 
@@ -17,143 +18,169 @@ from weakref import WeakSet
 from emulators.inspection.attributes import clear_slot_cache
 
 ADDRESS_FIELDS = ("source", "destination")
-_KEPT_AS = {"sender": "_source", "source": "_source", "destination": "_destination"}
-_TABLES = ("__dataclass_fields__", "__attrs_attrs__")
-_HOOKS = ("__post_init__", "__attrs_post_init__")
+_STORED_AS = {"sender": "_source", "source": "_source", "destination": "_destination"}
+"""Maps each keyword for an address to the attribute that stores it."""
+_FIELD_TABLES = ("__dataclass_fields__", "__attrs_attrs__")
+_POST_INIT_HOOKS = ("__post_init__", "__attrs_post_init__")
 
-_begun: WeakSet[type] = WeakSet()
-"""Classes of which no message was built yet."""
+_incomplete_classes: WeakSet[type] = WeakSet()
+"""The prepared classes of which no message has been built yet."""
 
 
 class AddressProperty(property):
-    """Property for an address, which a dataclass does not take for the default of a field.
+    """A property for an address that a dataclass does not mistake for the default of a field.
 
-    A dataclass makes that exception for slots only, so it says that it is one.
+    A dataclass takes every class attribute but a slot for a default, so this pretends to be a slot.
     """
 
     __class__ = MemberDescriptorType  # type: ignore[assignment]
 
 
 def may_get_generated_init(cls: type) -> bool:
-    """Return whether a new class of messages looks as if a decorator were to write `__init__`."""
-    own = vars(cls)
-    if is_pydantic_model(cls) or any(
-        own.get(table) for table in _TABLES
-    ):  # a second time, with slots
+    """Return whether a new message class looks as if a decorator will generate its `__init__`."""
+    if is_pydantic_model(cls):
         return True
-    return "__init__" not in own and (
-        any(name.startswith("__annotat") for name in own)
-        or any(hasattr(cls, table) for table in _TABLES)
-        or any(type(value).__module__ == "attr._make" for value in own.values())
+    members = vars(cls)
+    if any(members.get(table) for table in _FIELD_TABLES):
+        return True  # a decorator is creating the class a second time, with slots
+    if "__init__" in members:
+        return False
+    # The prefix covers `__annotations__` and the `__annotate…` names of Python 3.14.
+    return (
+        any(name.startswith("__annotat") for name in members)
+        or any(hasattr(cls, table) for table in _FIELD_TABLES)
+        or any(type(member).__module__ == "attr._make" for member in members.values())
     )
 
 
 def prepare_for_generated_init(cls: Any, stub: type) -> None:
-    """Prepare a subclass of `stub` in case its constructor is generated."""
+    """Arrange for a subclass of the message base class `stub` to be completed on first use."""
     if is_pydantic_model(cls):
         _prepare_model(cls, stub)
-    _begun.add(cls)
-    cls.__new__ = _new
+    _incomplete_classes.add(cls)
+    cls.__new__ = _complete_and_create
 
 
-def _new(kind: Any, *values: Any, **named: Any) -> Any:
-    for owner in kind.__mro__:
-        if owner in _begun:
-            _complete(owner)
+def _complete_and_create(kind: Any, *args: Any, **kwargs: Any) -> Any:
+    """The temporary ``__new__`` of a message class: complete it and its bases, then instantiate."""
+    for base in kind.__mro__:
+        if base in _incomplete_classes:
+            _complete(base)
     return object.__new__(kind)
 
 
-def _blank(kind: Any, *values: Any, **named: Any) -> Any:
+def _create_instance(kind: Any, *args: Any, **kwargs: Any) -> Any:
+    """The ``__new__`` of a completed message class, which ignores the arguments."""
     return object.__new__(kind)
 
 
 def complete_message_classes() -> None:
-    """Do for all classes of messages now what the first message of each would do."""
-    for owner in [*_begun]:
-        _complete(owner)
+    """Complete all message classes now, instead of when their first messages are built."""
+    for cls in list(_incomplete_classes):
+        _complete(cls)
 
 
 def _complete(cls: Any) -> None:
-    _begun.discard(cls)
-    cls.__new__ = _blank  # Python does not let a class give up its `__new__`
-    fields = _fields(cls)
-    if fields is None or (is_pydantic_model(cls) and not fields.keys().isdisjoint(ADDRESS_FIELDS)):
+    """Make a message class handle addresses, if its constructor turns out to be generated."""
+    _incomplete_classes.discard(cls)
+    cls.__new__ = _create_instance  # Python does not let a class give up its `__new__`
+    fields = _generated_fields(cls)
+    if fields is None:
         return
-    has_hook = any(hasattr(cls, hook) for hook in _HOOKS)
+    if is_pydantic_model(cls) and any(name in fields for name in ADDRESS_FIELDS):
+        return  # `_prepare_model` has made these fields the addresses
+    has_hook = any(hasattr(cls, hook) for hook in _POST_INIT_HOOKS)
     if "__attrs_attrs__" in vars(cls):
         _complete_attrs(cls, fields)
     elif not (has_hook or is_pydantic_model(cls)):  # a hook may give the message other addresses
-        _join_addresses(cls, fields)
-    if not _is_handwritten(cls):
+        _link_fields_to_addresses(cls, fields)
+    if not _has_handwritten_init(cls):
         cls.__init__ = _with_addresses(cls, fields, has_hook)
 
 
-def _fields(cls: Any) -> dict[str, bool] | None:
-    """Return the fields, each with whether it needs an argument; None if there is no generator."""
+def _generated_fields(cls: Any) -> dict[str, bool] | None:
+    """Map each field of a class to whether it is required; None if no library generates them."""
     if is_pydantic_model(cls):
-        is_generated = hasattr(_unwrapped(cls.__init__), "__pydantic_base_init__")
+        is_generated = hasattr(_unwrap_init(cls.__init__), "__pydantic_base_init__")
         return dict.fromkeys(cls.model_fields, False) if is_generated else None
     if "__attrs_attrs__" in vars(cls):
         from attr import NOTHING
 
-        return {part.name: part.init and part.default is NOTHING for part in cls.__attrs_attrs__}
+        return {
+            field.name: field.init and field.default is NOTHING for field in cls.__attrs_attrs__
+        }
     if "__dataclass_fields__" not in vars(cls):
         return None
     from dataclasses import MISSING
 
     return {
-        name: field.init and field.default is field.default_factory is MISSING
+        name: field.init and field.default is MISSING and field.default_factory is MISSING
         for name, field in cls.__dataclass_fields__.items()
     }
 
 
-def _is_handwritten(cls: Any) -> bool:
-    """Return whether the ``__init__`` of a class stands in its source, and is not generated."""
+def _has_handwritten_init(cls: Any) -> bool:
+    """Return whether a class has an ``__init__`` in its source, rather than a generated one."""
     init = vars(cls).get("__init__")
     if not isinstance(init, FunctionType) or init.__module__ != cls.__module__:
         return False
     return init.__code__.co_filename == init.__globals__.get("__file__")
 
 
-def _unwrapped(init: Any) -> Any:
+def _unwrap_init(init: Any) -> Any:
+    """Return the constructor that `_with_addresses` has wrapped, or else `init` itself."""
     return getattr(init, "generated", init)
 
 
-def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callable[..., None]:
-    """Return an ``__init__`` that also takes sender and destination.
+def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callable[..., None]:  # noqa: C901
+    """Return a wrapper for a class's generated ``__init__`` that also takes the two addresses.
 
-    They are its first arguments, if there are no fields for them.
+    Unless the class has a field for the destination, they may be passed by keyword or as the first
+    two arguments. `fields` maps each field to whether it is required, and `has_hook` says whether
+    the class has a method such as ``__post_init__``.
     """
-    made = _unwrapped(cls.__init__) if is_pydantic_model(cls) else cls.__init__
-    least = len(fields) if has_hook else sum(fields.values())
-    may_lead = "destination" not in fields
-    keywords = frozenset(_KEPT_AS.keys() - fields if may_lead else ())
-    among_fields = [name for name in _KEPT_AS if name in fields]
-    is_plain = "__dataclass_fields__" in vars(cls) and not hasattr(cls, "__pydantic_config__")
+    generated_init = _unwrap_init(cls.__init__) if is_pydantic_model(cls) else cls.__init__
+    min_arguments = len(fields) if has_hook else sum(fields.values())
+    takes_addresses = "destination" not in fields
+    address_keywords = frozenset(_STORED_AS.keys() - fields if takes_addresses else ())
+    address_fields = [name for name in _STORED_AS if name in fields]
+    is_plain_dataclass = "__dataclass_fields__" in vars(cls) and not hasattr(
+        cls, "__pydantic_config__"
+    )
 
-    def init(self: Any, *values: Any, **named: Any) -> None:
-        given = self.__dict__
-        if named and not keywords.isdisjoint(named):
-            given.update({_KEPT_AS[name]: named.pop(name) for name in [*named] if name in keywords})
-            if values and "_source" not in given:
-                given["_source"], values = values[0], values[1:]
-        elif may_lead and len(values) >= 2 and len(values) + len(named) >= 2 + least:
-            given["_source"], given["_destination"], values = values[0], values[1], values[2:]
-        made(self, *values, **named)
-        if not is_plain:  # pydantic replaces the dictionary, and a frozen class writes into it
-            own = self.__dict__
-            own.update(given | own)
-            own.update({f"_{name}": own.pop(name) for name in ADDRESS_FIELDS if name in own})
-        for name in among_fields:
-            if _KEPT_AS[name] not in self.__dict__:
-                self.__dict__[_KEPT_AS[name]] = getattr(self, name)
+    def init(self: Any, *args: Any, **kwargs: Any) -> None:  # noqa: C901
+        """Take the addresses out of the arguments, and pass the rest on."""
+        # This is the hot path of each such message, so it is not split into helpers.
+        stored = self.__dict__
+        if kwargs and not address_keywords.isdisjoint(kwargs):
+            for name in list(kwargs):
+                if name in address_keywords:
+                    stored[_STORED_AS[name]] = kwargs.pop(name)
+            if args and "_source" not in stored:
+                stored["_source"] = args[0]
+                args = args[1:]
+        elif takes_addresses and len(args) >= 2 and len(args) + len(kwargs) >= 2 + min_arguments:
+            stored["_source"] = args[0]
+            stored["_destination"] = args[1]
+            args = args[2:]
+        generated_init(self, *args, **kwargs)
+        if not is_plain_dataclass:
+            # pydantic replaces the dictionary, and a frozen class writes straight into it.
+            current = self.__dict__
+            current.update(stored | current)
+            for name in ADDRESS_FIELDS:
+                if name in current:
+                    current[f"_{name}"] = current.pop(name)
+        for name in address_fields:
+            if _STORED_AS[name] not in self.__dict__:
+                self.__dict__[_STORED_AS[name]] = getattr(self, name)
 
-    init.generated = made  # type: ignore[attr-defined]
+    init.generated = generated_init  # type: ignore[attr-defined]
     return init
 
 
-def _address(*keys: str) -> property:
-    """Return a property that reads an object's dictionary at one key, and writes it at all."""
+def _make_address_property(*keys: str) -> property:
+    """Return a property that reads the first of `keys` in ``__dict__``, and writes all of them."""
 
     def read(self: Any) -> Any:
         try:
@@ -161,39 +188,52 @@ def _address(*keys: str) -> property:
         except KeyError:
             raise AttributeError(keys[0]) from None
 
-    return AddressProperty(
-        read, lambda self, index: self.__dict__.update(dict.fromkeys(keys, index))
-    )
+    def write(self: Any, index: Any) -> None:
+        for key in keys:
+            self.__dict__[key] = index
+
+    return AddressProperty(read, write)
 
 
-def _join_addresses(cls: Any, fields: dict[str, bool]) -> None:
-    """Let a field be the address whose property it hides with its slot or its default."""
+def _link_fields_to_addresses(cls: Any, fields: dict[str, bool]) -> None:
+    """Make the fields named `source` and `destination` store the message's addresses.
+
+    The slot or the default value of such a field hides the inherited property, which we replace.
+    """
     for name in fields.keys() & ADDRESS_FIELDS:
-        hiding = getattr(cls, name)
-        if type(hiding) is MemberDescriptorType:
-            setattr(cls, name, _address(f"_{name}"))
+        class_member = getattr(cls, name)
+        if type(class_member) is MemberDescriptorType:
+            setattr(cls, name, _make_address_property(f"_{name}"))
             clear_slot_cache()
-        elif not isinstance(hiding, property):
-            setattr(cls, name, _address(name, f"_{name}"))
+        elif not isinstance(class_member, property):
+            setattr(cls, name, _make_address_property(name, f"_{name}"))
 
 
 # -- attrs
 
 
 def _complete_attrs(cls: Any, fields: dict[str, bool]) -> None:
-    """Keep the addresses where other messages have them, also in a copy."""
-    _join_addresses(cls, fields)
+    """Make an attrs class store its addresses as other messages do, and keep them in copies."""
+    _link_fields_to_addresses(cls, fields)
     if "__slots__" in vars(cls):
         cls.__slots__ = tuple(name for name in cls.__slots__ if name not in ADDRESS_FIELDS)
         clear_slot_cache()
-    get_slots, set_slots = map(vars(cls).get, ("__getstate__", "__setstate__"))
-    if get_slots and set_slots and get_slots.__module__ == "attr._make":
 
-        def set_state(self: Any, state: dict[str, Any]) -> None:
-            set_slots(self, state)
-            vars(self).update({name: state[name] for name in state if name not in fields})
+    # The state that attrs generates has only the fields, so we add the instance's dictionary.
+    get_fields = vars(cls).get("__getstate__")
+    set_fields = vars(cls).get("__setstate__")
+    if not get_fields or not set_fields or get_fields.__module__ != "attr._make":
+        return
 
-        cls.__getstate__, cls.__setstate__ = lambda self: get_slots(self) | vars(self), set_state
+    def get_state(self: Any) -> Any:
+        return get_fields(self) | vars(self)
+
+    def set_state(self: Any, state: dict[str, Any]) -> None:
+        set_fields(self, state)
+        vars(self).update({name: state[name] for name in state if name not in fields})
+
+    cls.__getstate__ = get_state
+    cls.__setstate__ = set_state
 
 
 # -- models of pydantic
@@ -205,22 +245,26 @@ def is_pydantic_model(cls: type) -> bool:
 
 
 def _prepare_model(cls: Any, stub: type) -> None:
-    """Let the fields `source` and `destination` be ordinary ones, before pydantic collects them."""
+    """Adapt a pydantic model that extends the message base class `stub`, before pydantic reads it.
+
+    Fields named `source` and `destination` become ordinary fields that also serve as the addresses.
+    The model gets pydantic's constructor and the message's ``__str__``, unless it has its own.
+    """
     from pydantic import BaseModel
     from pydantic_core import PydanticUndefined
 
     warnings.filterwarnings("ignore", 'Field name "(source|destination)" in .* shadows')
     for name in ADDRESS_FIELDS:
-        if any(name in _annotated(base) for base in cls.__mro__):
+        if any(name in _annotated_names(base) for base in cls.__mro__):
             setattr(cls, name, vars(cls).get(name, PydanticUndefined))
-            setattr(cls, f"_{name}", _address(name))
+            setattr(cls, f"_{name}", _make_address_property(name))
     if cls.__init__ is vars(stub)["__init__"]:
         cls.__init__ = BaseModel.__init__
     if cls.__str__ is BaseModel.__str__:
         cls.__str__ = stub.__str__
 
 
-def _annotated(cls: type) -> Any:
+def _annotated_names(cls: type) -> Any:
     """Return the names that a class itself annotates."""
     if sys.version_info >= (3, 14):  # an annotation may name a class that comes later in the file
         from annotationlib import Format, get_annotations
@@ -231,27 +275,38 @@ def _annotated(cls: type) -> Any:
 
 
 def pydantic_model_fields(model: Any) -> dict[str, Any]:
-    """Return the attributes of a model as those of any message, without pydantic's own."""
-    fields = {**vars(model), **(model.model_extra or {}), **(model.__pydantic_private__ or {})}
+    """Return a model's fields, extras and private attributes, named as in any other message."""
+    fields = dict(vars(model))
+    fields.update(model.model_extra or {})
+    fields.update(model.__pydantic_private__ or {})
     return {f"_{name}" if name in ADDRESS_FIELDS else name: value for name, value in fields.items()}
 
 
 def restore_pydantic_model(model: Any, fields: dict[str, Any]) -> None:
     """Give a new model the attributes from `pydantic_model_fields`."""
     cls = type(model)
-    own = {
-        name[1:] if name[1:] in ADDRESS_FIELDS and name[1:] in cls.model_fields else name: value
-        for name, value in fields.items()
-    }
-    private = {name: own.pop(name) for name in cls.__private_attributes__ if name in own}
+    attributes = {}
+    for name, value in fields.items():
+        field_name = name[1:]  # `_source` is `source` if the model has such a field
+        is_address_field = field_name in ADDRESS_FIELDS and field_name in cls.model_fields
+        attributes[field_name if is_address_field else name] = value
+
+    # pydantic stores private and extra attributes apart from the fields.
+    private = {}
+    for name in cls.__private_attributes__:
+        if name in attributes:
+            private[name] = attributes.pop(name)
     extra = None
     if cls.model_config.get("extra") == "allow":
-        names = [name for name in own if name not in cls.model_fields and name[0] != "_"]
-        extra = {name: own.pop(name) for name in names}
+        extra = {}
+        for name in list(attributes):
+            if name not in cls.model_fields and not name.startswith("_"):
+                extra[name] = attributes.pop(name)
+
     model.__setstate__(
         {
-            "__dict__": own,
-            "__pydantic_fields_set__": own.keys() & cls.model_fields,
+            "__dict__": attributes,
+            "__pydantic_fields_set__": attributes.keys() & cls.model_fields,
             "__pydantic_extra__": extra,
             "__pydantic_private__": private if cls.__private_attributes__ else None,
         }

@@ -1,4 +1,4 @@
-"""Files that a Python file imports, found without running it."""
+"""Finds the files that a Python file imports, without running it."""
 
 from __future__ import annotations
 
@@ -15,27 +15,32 @@ from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import PACKAGE_DIR
 from emulators.inspection.source import parse_source
 
-_ABOVE_PACKAGE = Path(PACKAGE_DIR).parent
-_GIVEN = ("emulators/", "lectures/")
+_FRAMEWORK_ROOT = Path(PACKAGE_DIR).parent
+_PROVIDED_FOLDERS = ("emulators/", "lectures/")
+
+_ModulePath = tuple[str, ...]
+"""A dotted module name, split at its dots."""
 
 
 class ImportedFile(NamedTuple):
-    """A file that is imported. `name` is its path within a handout, `imported_name` what is taken from it.
-
-    With `is_parent_package` it is the ``__init__.py`` of a package from which only a module is wanted.
-    """
+    """A file that an import statement loads."""
 
     name: str
+    """Its path within a handout, such as ``exercises/demo.py``."""
     file: Path
+    """Its location on disk."""
     imported_name: str
+    """The name that follows ``import`` in the statement."""
     is_parent_package: bool
+    """Whether it is only loaded as the ``__init__.py`` of a package around the wanted module."""
 
 
 def imports_of(
     name: str, source: bytes, file: Path, homes: Sequence[Path]
 ) -> Iterator[ImportedFile]:
-    """Return what a file imports from the folders of a course, or from the framework.
+    """Yield the files that a source imports from the framework, or from the course folders `homes`.
 
+    `name` is the path of the source within a handout, and `file` its location on disk.
     Raises `UsageError` for a syntax error.
     """
     try:
@@ -46,24 +51,29 @@ def imports_of(
         ) from None
     folder = PurePosixPath(name).parent.parts
     for node in statements:
-        for module, wanted in _modules(node, folder, homes):
+        for module, imported_name in _candidate_modules(node, folder, homes):
+            # Importing `a.b.c` also loads `a` and `a.b`.
             for length in range(1, len(module) + 1):
-                if found := _find(module[:length], homes):
-                    yield ImportedFile(*found, wanted, length < len(module))
+                location = _locate_module(module[:length], homes)
+                if location is not None:
+                    handout_path, path = location
+                    is_parent_package = length < len(module)
+                    yield ImportedFile(handout_path, path, imported_name, is_parent_package)
 
 
 def transitive_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Iterator[ImportedFile]:
-    """Return what a file imports from the folders of a course, directly or through other files.
+    """Like `imports_of`, but also yield what the imported files import, directly or not.
 
-    The framework and declarations are not looked into. Raises `UsageError` and `OSError`.
+    Files of the framework and the lectures are not followed. Raises `UsageError` and `OSError`.
     """
-    files = {name: file}
-    for importer in (names := [name]):
-        for imported in imports_of(importer, files[importer].read_bytes(), files[importer], homes):
+    pending = [(name, file)]
+    seen = {name}
+    for importer_name, importer in pending:  # the list grows while we iterate
+        for imported in imports_of(importer_name, importer.read_bytes(), importer, homes):
             yield imported
-            if imported.name not in files and not imported.name.startswith(_GIVEN):
-                files[imported.name] = imported.file
-                names.append(imported.name)
+            if imported.name not in seen and not imported.name.startswith(_PROVIDED_FOLDERS):
+                seen.add(imported.name)
+                pending.append((imported.name, imported.file))
 
 
 @lru_cache(maxsize=512)
@@ -75,38 +85,67 @@ def import_statements(source: bytes) -> list[ast.Import | ast.ImportFrom]:
     return [node for node in nodes if isinstance(node, (ast.Import, ast.ImportFrom))]
 
 
-def _modules(
-    node: ast.Import | ast.ImportFrom, folder: tuple[str, ...], homes: Sequence[Path]
-) -> Iterator[tuple[tuple[str, ...], str]]:
-    """Return the parts of the name of each module that a statement can mean, and what it wants."""
+def _candidate_modules(
+    node: ast.Import | ast.ImportFrom, folder: _ModulePath, course_roots: Sequence[Path]
+) -> Iterator[tuple[_ModulePath, str]]:
+    """Yield each module that an import statement may refer to, with the name that it imports.
+
+    `folder` is the package of the importing file, and `course_roots` are the folders to search.
+    """
     for alias in node.names:
+        member: _ModulePath
         if isinstance(node, ast.Import):
-            base, wanted = tuple(alias.name.split(".")), ()
+            base = tuple(alias.name.split("."))
+            member = ()
         else:
-            above = folder[: len(folder) + 1 - node.level] if node.level else ()
-            base = (*above, *filter(None, (node.module or "").split(".")))
-            wanted = (alias.name,)  # type: ignore[assignment]
-        for start in ((), folder) if base[:1] != ("emulators",) else ((),):  # also a file beside it
-            whole = (*start, *base, *wanted)
-            is_module = _find(whole, homes) or ".".join(whole[1:]) in FORMER
-            for module in _of_today(whole if is_module else (*start, *base)):
-                yield module, alias.name
+            base = _source_module(node, folder)
+            member = (alias.name,)
+        prefixes: list[_ModulePath] = [()]
+        if not _is_in_framework(base):
+            prefixes.append(folder)  # it may also be a file beside the importing one
+        for prefix in prefixes:
+            # In `from a import b`, the name `b` is either a submodule or a member of `a`.
+            module = prefix + base + member
+            if not _locate_module(module, course_roots) and ".".join(module[1:]) not in FORMER:
+                module = prefix + base
+            for current_module in _resolve_former_name(module):
+                yield current_module, alias.name
 
 
-def _of_today(module: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
-    """Return a module, or those that have taken the place of a former one."""
-    successors = FORMER.get(".".join(module[1:]), "") if module[:1] == ("emulators",) else ""
+def _source_module(node: ast.ImportFrom, folder: _ModulePath) -> _ModulePath:
+    """Return the module after ``from``, resolving leading dots against the package `folder`."""
+    module = tuple(node.module.split(".")) if node.module else ()
+    if node.level == 0:
+        return module
+    package = folder[: len(folder) + 1 - node.level]
+    return package + module
+
+
+def _is_in_framework(module: _ModulePath) -> bool:
+    return module[:1] == ("emulators",)
+
+
+def _resolve_former_name(module: _ModulePath) -> Iterator[_ModulePath]:
+    """Yield the module itself or, if the framework has renamed or split it, its successors."""
+    successors = FORMER.get(".".join(module[1:])) if _is_in_framework(module) else None
     if not successors:
         yield module
+        return
     for successor in successors.split():
-        parts = tuple(successor.split("."))
-        yield from _of_today(parts if parts[0] == "lectures" else ("emulators", *parts))
+        path = tuple(successor.split("."))
+        if path[0] != "lectures":  # the table leaves out the name of the framework's package
+            path = ("emulators", *path)
+        yield from _resolve_former_name(path)
 
 
-def _find(module: tuple[str, ...], homes: Sequence[Path]) -> tuple[str, Path] | None:
-    path = "/".join(module)
-    for home in [_ABOVE_PACKAGE] if module[:1] == ("emulators",) else homes:
-        for name in (f"{path}/__init__.py", f"{path}.py"):
-            if module and os.path.isfile(f"{home}/{name}"):
-                return name, home / name
+def _locate_module(module: _ModulePath, course_roots: Sequence[Path]) -> tuple[str, Path] | None:
+    """Return the path of a module's file within a handout and on disk, or None if it has none."""
+    if not module:
+        return None
+    stem = "/".join(module)
+    roots = [_FRAMEWORK_ROOT] if _is_in_framework(module) else course_roots
+    for root in roots:
+        for handout_path in (f"{stem}/__init__.py", f"{stem}.py"):
+            if os.path.isfile(f"{root}/{handout_path}"):
+                return handout_path, root / handout_path
     return None

@@ -1,8 +1,8 @@
-"""Older syntax of student files: ``self.index()`` where newer files write ``self.index``.
+"""Supports the legacy syntax of student files: ``self.index()`` instead of ``self.index``.
 
-The source of a file shows which syntax it uses. Files of the older syntax get numbers that can also
-be called, because they mix both forms. All others get plain numbers, because some compare indices
-with ``is``.
+The source of a file shows which syntax it uses. Files in the legacy syntax get numbers that can
+also be called, because they mix both forms. All others get plain numbers, because some of them
+compare indices with ``is``.
 """
 
 from __future__ import annotations
@@ -18,14 +18,18 @@ from typing import Any
 from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.inspection.source import read_source, syntax_tree_or_empty
 
-_OF_SELF = frozenset({"index", "number_of_devices", "medium", "has_work", "ids"})
-_OF_ANYTHING = frozenset({"number_of_devices", "medium", "ids"})
-_MAY_CALL = re.compile(rf"\b({'|'.join(sorted(_OF_SELF))})[\s\\]*\(([\s\\]|#[^\n]*\n)*\)".encode())
-"""Quick test that saves most files from being parsed, which takes as long as a run."""
+_ACCESSORS = frozenset({"index", "number_of_devices", "medium", "has_work", "ids"})
+"""The attributes that the legacy syntax calls on `self`."""
+_DISTINCTIVE_ACCESSORS = frozenset({"number_of_devices", "medium", "ids"})
+"""The accessors whose call on any other object also shows the legacy syntax."""
+_MAY_CALL = re.compile(
+    rf"\b({'|'.join(sorted(_ACCESSORS))})[\s\\]*\(([\s\\]|#[^\n]*\n)*\)".encode()
+)
+"""A quick test that spares most files the parsing, which takes as long as a run."""
 
 
 class CallableInt(int):
-    """Whole number that can also be called, and then returns itself as an int."""
+    """An int that can also be called, and then returns itself as a plain int."""
 
     def __call__(self) -> int:
         """Return the value as an ordinary int."""
@@ -45,7 +49,7 @@ class CallableInt(int):
 
 
 class CallableFlag(int):
-    """Truth value that can also be called, and then returns itself as a bool."""
+    """A truth value that can also be called. It extends int, because bool cannot be extended."""
 
     def __call__(self) -> bool:
         """Return the value as an ordinary bool."""
@@ -72,114 +76,127 @@ class CallableList(list[int]):
 
 
 BUILTIN_BY_LEGACY_TYPE: dict[type, Any] = {CallableInt: int, CallableFlag: bool, CallableList: list}
-"""The types that these values have in a message."""
+"""The built-in types to which these values are converted in a message."""
 
 
 def is_legacy_callable(value: object) -> bool:
-    """Return whether a value can be called only for the sake of the older syntax."""
+    """Return whether a value can be called only for the sake of the legacy syntax."""
     return type(value) in BUILTIN_BY_LEGACY_TYPE or "_returns_itself" in vars(type(value))
 
 
 def class_uses_calls(cls: type) -> bool:
-    """Return whether a class or one of its bases is written in the older syntax.
+    """Return whether a class or one of its bases is written in the legacy syntax.
 
-    Called while the class is made; base classes that are devices remember the answer.
+    This is called while the class is created. Device classes cache the answer in `_calls`.
     """
-    bases = cls.__mro__
-    modules = dict.fromkeys([base.__module__ for base in bases])
-    return any(vars(base).get("_calls") for base in bases) or any(
-        map(module_uses_legacy_syntax, modules)
-    )
+    if any(vars(base).get("_calls") for base in cls.__mro__):
+        return True
+    modules = dict.fromkeys([base.__module__ for base in cls.__mro__])
+    return any(map(module_uses_legacy_syntax, modules))
 
 
 def factory_uses_legacy_syntax(kind: Any) -> bool:
-    """Return whether a class or function that makes devices is written in the older syntax."""
-    if isinstance(kind, partial):
-        kind = kind.func
-    kind = getattr(kind, "__wrapped__", kind)
-    if not isinstance(kind, type):
-        return _file_uses_calls(getattr(kind, "__globals__", {}).get("__file__"))
-    known = getattr(kind, "_calls", None)
-    if known is not None:
-        return bool(known)
-    parts = [part for base in kind.__mro__ for part in vars(base).values()]
-    makes_such = any(getattr(part, "_calls", False) for part in parts if isinstance(part, type))
-    return makes_such or any(map(_file_uses_calls, _files_of(parts)))
+    """Return whether `kind`, a class or function that makes devices, uses the legacy syntax."""
+    factory = kind.func if isinstance(kind, partial) else kind
+    factory = getattr(factory, "__wrapped__", factory)
+    if not isinstance(factory, type):
+        return _file_uses_legacy_syntax(_file_of_function(factory))
+    cached_answer = getattr(factory, "_calls", None)  # only device classes have it
+    if cached_answer is not None:
+        return bool(cached_answer)
+
+    # For any other class, the device classes among its attributes and its methods decide.
+    members = [member for base in factory.__mro__ for member in vars(base).values()]
+    if any(isinstance(member, type) and getattr(member, "_calls", False) for member in members):
+        return True
+    functions = [getattr(member, "__func__", member) for member in members]
+    files = {_file_of_function(function) for function in functions}
+    return any(_file_uses_legacy_syntax(file) for file in files)
 
 
-def _files_of(parts: list[Any]) -> set[Any]:
-    functions = [getattr(part, "__func__", part) for part in parts]
-    return {getattr(function, "__globals__", {}).get("__file__") for function in functions}
+def _file_of_function(function: object) -> str | None:
+    """Return the file of the module that defines a function, or None if it is not a function."""
+    module_globals: dict[str, Any] = getattr(function, "__globals__", {})
+    return module_globals.get("__file__")
 
 
 def module_uses_legacy_syntax(name: str) -> bool:
-    """Return whether the file of a module is written in the older syntax."""
+    """Return whether the file of a module is written in the legacy syntax."""
     if name.startswith("emulators.") or name == "builtins":
         return False
-    return _file_uses_calls(getattr(sys.modules.get(name), "__file__", None))
+    return _file_uses_legacy_syntax(getattr(sys.modules.get(name), "__file__", None))
 
 
 @cached_while_files_unchanged
-def _file_uses_calls(file: str | None) -> bool:
+def _file_uses_legacy_syntax(file: str | None) -> bool:
+    """Return whether a file uses the legacy syntax; False if there is none or it is unreadable."""
     try:
         status = os.stat(file or "")
-        return _read_uses_calls(file, status.st_mtime_ns, status.st_size)
+        return _check_file_cached(file, status.st_mtime_ns, status.st_size)
     except (OSError, SyntaxError):
         return False
 
 
 @lru_cache(maxsize=64)
-def _read_uses_calls(file: str, changed: int, size: int) -> bool:
+def _check_file_cached(file: str, mtime_ns: int, size: int) -> bool:
+    """Check a file for the legacy syntax. `mtime_ns` and `size` only invalidate the cache."""
     return source_uses_legacy_syntax(read_source(file))
 
 
 @lru_cache(maxsize=64)
 def source_uses_legacy_syntax(source: bytes) -> bool:
-    """Return whether source code uses the older syntax, such as ``self.index()``."""
+    """Return whether source code uses the legacy syntax, such as ``self.index()``."""
     if not _MAY_CALL.search(source):
         return False
     tree = syntax_tree_or_empty(source)
     classes = {node.name: node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)}
-    methods = {name: _methods(node) for name, node in classes.items()}
-    defined = frozenset().union(*methods.values())
-    return any(
-        called.attr in _OF_ANYTHING and called.attr not in defined
-        for called in _calls_without_arguments(tree)
-        if not _is_self(called.value)
-    ) or any(
-        called.attr in _OF_SELF and called.attr not in _inherited(node, classes, methods)
-        for node in classes.values()
-        for called in _calls_without_arguments(node)
-        if _is_self(called.value)
-    )
+    methods = {name: _plain_method_names(node) for name, node in classes.items()}
+
+    # A call is no evidence if the file defines a method of that name itself.
+    all_methods = frozenset().union(*methods.values())
+    for callee in _calls_without_arguments(tree):
+        is_accessor = callee.attr in _DISTINCTIVE_ACCESSORS and not _is_self(callee.value)
+        if is_accessor and callee.attr not in all_methods:
+            return True
+    for definition in classes.values():
+        class_methods = _methods_with_inherited(definition, classes, methods)
+        for callee in _calls_without_arguments(definition):
+            is_accessor = callee.attr in _ACCESSORS and _is_self(callee.value)
+            if is_accessor and callee.attr not in class_methods:
+                return True
+    return False
 
 
 def _calls_without_arguments(tree: ast.AST) -> Iterator[ast.Attribute]:
-    """Return the attributes that are called without arguments, as ``self.index()``."""
+    """Yield the attributes that are called without arguments, as in ``self.index()``."""
     for node in ast.walk(tree):
-        if isinstance(node, ast.Call) and not node.args and not node.keywords:
-            yield from (node.func,) if isinstance(node.func, ast.Attribute) else ()
+        match node:
+            case ast.Call(func=ast.Attribute() as callee, args=[], keywords=[]):
+                yield callee
 
 
 def _is_self(value: ast.expr) -> bool:
     return isinstance(value, ast.Name) and value.id == "self"
 
 
-def _methods(node: ast.ClassDef) -> frozenset[str]:
-    """Return the methods that a class defines, without properties."""
-    functions = (part for part in node.body if isinstance(part, ast.FunctionDef))
-    return frozenset(part.name for part in functions if not part.decorator_list)
+def _plain_method_names(node: ast.ClassDef) -> frozenset[str]:
+    """Return the names of a class's undecorated methods, which excludes its properties."""
+    functions = (member for member in node.body if isinstance(member, ast.FunctionDef))
+    return frozenset(member.name for member in functions if not member.decorator_list)
 
 
-def _inherited(
+def _methods_with_inherited(
     node: ast.ClassDef, classes: dict[str, ast.ClassDef], methods: dict[str, frozenset[str]]
 ) -> frozenset[str]:
-    """Return the methods of a class and of its bases in the same file."""
-    family = [node.name]
-    for name in family:
+    """Return the names of the methods of a class and of its bases in the same file.
+
+    `classes` and `methods` hold the definition and the method names of each class in that file.
+    """
+    lineage = [node.name]
+    for name in lineage:  # the list grows while we iterate
         bases = (base.id for base in classes[name].bases if isinstance(base, ast.Name))
-        family += [base for base in bases if base in classes and base not in family]
-    return frozenset().union(*(methods[name] for name in family))
+        lineage += [base for base in bases if base in classes and base not in lineage]
+    return frozenset().union(*(methods[name] for name in lineage))
 
 
 def index_for(kind: type, index: int) -> int:

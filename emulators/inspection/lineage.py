@@ -1,9 +1,14 @@
-"""Lineage of a class in an exercise file: its name, and those of all classes that it extends."""
+"""Finds the lineage of a class in an exercise file: its name, and those of all its ancestors.
+
+No file is executed. Instead, a name is traced back through the class definitions, assignments and
+imports that bind it, also into other exercise files.
+"""
 
 from __future__ import annotations
 
 import ast
 import os
+from collections.abc import Iterator
 from contextlib import suppress
 from functools import lru_cache
 from typing import TYPE_CHECKING
@@ -14,84 +19,109 @@ from emulators.inspection.source import cached_syntax_tree, read_source
 if TYPE_CHECKING:
     from pathlib import Path
 
-_WITH_DEVICES = tuple(f"emulators.{name}" for name in ("Device", "api.students"))
-_OF_FRAMEWORK = {"WorkerDevice": ["WorkerDevice", "Device"]}
+_MODULES_WITH_DEVICES = ("emulators.Device", "emulators.api.students")
+_FRAMEWORK_LINEAGES = {"WorkerDevice": ["WorkerDevice", "Device"]}
 
 
 def lineage_names(file: Path | str, name: str) -> list[str]:
     """Return the name of a class and those of its bases, nearer ones first. No file is executed."""
     try:
-        return list(dict.fromkeys([name, *_Search().names(os.fspath(file), name)]))
-    except (OSError, SyntaxError, RecursionError):  # said when the file is loaded
+        lineage = _LineageSearch().lineage_of(os.fspath(file), name)
+    except (OSError, SyntaxError, RecursionError):  # reported when the file is loaded
         return [name]
+    return list(dict.fromkeys([name, *lineage]))
 
 
 def classes_in_lineage(file: Path | str, name: str) -> list[ast.ClassDef]:
     """Return the definitions of a class and its bases, except those of the framework."""
-    search = _Search()
-    with suppress(OSError, SyntaxError, RecursionError):  # said when the file is loaded
-        search.names(os.fspath(file), name)
+    search = _LineageSearch()
+    with suppress(OSError, SyntaxError, RecursionError):  # reported when the file is loaded
+        search.lineage_of(os.fspath(file), name)
     return search.classes
 
 
 @lru_cache(maxsize=64)
-def _statements(source: bytes) -> list[ast.stmt]:
-    """Return the statements that a module executes, also those inside `if` and `try`."""
-
-    def inside(node: ast.AST) -> list[ast.stmt]:
-        if isinstance(node, (ast.Module, ast.If, ast.Try, ast.ExceptHandler, ast.With)):
-            return [found for part in ast.iter_child_nodes(node) for found in inside(part)]
-        return [node] if isinstance(node, ast.stmt) else []
-
-    return inside(cached_syntax_tree(source))
+def _top_level_statements(source: bytes) -> list[ast.stmt]:
+    """Return the statements that a module executes, including those in `if`, `try` and `with`."""
+    return list(_flatten_blocks(cached_syntax_tree(source)))
 
 
-class _Search:
-    """Follows a name through classes, assignments and imports."""
+def _flatten_blocks(node: ast.AST) -> Iterator[ast.stmt]:
+    """Yield the statements within a module, `if`, `try` or `with`, or else the statement itself."""
+    if isinstance(node, (ast.Module, ast.If, ast.Try, ast.ExceptHandler, ast.With)):
+        for child in ast.iter_child_nodes(node):
+            yield from _flatten_blocks(child)
+    elif isinstance(node, ast.stmt):
+        yield node
+
+
+class _LineageSearch:
+    """Follows a name through classes, assignments and imports. An unknown name has no lineage."""
 
     def __init__(self) -> None:
-        self._known: dict[tuple[str, str, int | None], list[str]] = {}
+        self._cache: dict[tuple[str, str, int | None], list[str]] = {}
         self.classes: list[ast.ClassDef] = []
+        """The class definitions that the search has passed."""
 
-    def names(self, file: str, name: str, before: int | None = None) -> list[str]:
-        """Return the lineage of what a name means before a statement; nothing if it is unknown."""
+    def lineage_of(self, file: str, name: str, before: int | None = None) -> list[str]:
+        """Return the lineage of the class that a possibly dotted name refers to in a file.
+
+        With `before`, only the top-level statements before that index count.
+        """
         key = (file, name, before)
-        if key not in self._known:
-            self._known[key] = []  # for files that import each other
-            statements = _statements(read_source(file))[:before]
-            found = (
-                self._bound(file, name, statement, place)
-                for place, statement in reversed(list(enumerate(statements)))
-            )
-            self._known[key] = next(filter(None, found), [])
-        return self._known[key]
+        if key in self._cache:
+            return self._cache[key]
+        self._cache[key] = []  # ends the recursion if files import each other
+        statements = _top_level_statements(read_source(file))[:before]
+        for index in reversed(range(len(statements))):  # the last binding wins
+            lineage = self._follow_statement(file, name, statements[index], index)
+            if lineage:
+                self._cache[key] = lineage
+                break
+        return self._cache[key]
 
-    def _bound(self, file: str, name: str, statement: ast.stmt, place: int) -> list[str]:
-        """Return the lineage that one statement gives to a name, which may have dots."""
+    def _follow_statement(self, file: str, name: str, statement: ast.stmt, index: int) -> list[str]:
+        """Return the lineage that the statement at `index` gives to a name, or an empty list."""
         match statement:
             case ast.ClassDef() if statement.name == name:
                 self.classes.append(statement)
-                bases = [self.names(file, ast.unparse(base), place) for base in statement.bases]
-                names = [ancestor for base in bases for ancestor in base]
-                return [name, *reversed(dict.fromkeys(reversed(names)))]  # a shared base is last
+                ancestors = []
+                for base in statement.bases:
+                    ancestors += self.lineage_of(file, ast.unparse(base), index)
+                # Keep the last occurrence of each, so that a shared base follows its subclasses.
+                farthest_first = dict.fromkeys(reversed(ancestors))
+                return [name, *reversed(farthest_first)]
             case ast.Assign(targets=[ast.Name(id=target)]) if target == name:
-                return self.names(file, ast.unparse(statement.value), place)
+                return self.lineage_of(file, ast.unparse(statement.value), index)
             case ast.Import() | ast.ImportFrom():
-                found = (self._of_import(file, name, statement, alias) for alias in statement.names)
-                return next(filter(None, found), [])
+                for alias in statement.names:
+                    lineage = self._follow_import(file, name, statement, alias)
+                    if lineage:
+                        return lineage
         return []
 
-    def _of_import(self, file: str, name: str, statement: ast.stmt, alias: ast.alias) -> list[str]:
-        source = getattr(statement, "module", None) or ""
-        own = alias.asname or alias.name
-        if own == "*":
-            module, inner = source, name
-        elif name == own or name.startswith(f"{own}."):
-            module, _, inner = f"{source}.{alias.name}{name[len(own) :]}".strip(".").rpartition(".")
+    def _follow_import(
+        self, file: str, name: str, statement: ast.stmt, alias: ast.alias
+    ) -> list[str]:
+        """Return the lineage that one alias of an import gives to a name, or an empty list."""
+        from_module = getattr(statement, "module", None) or ""
+        bound_name = alias.asname or alias.name
+        is_star = bound_name == "*"
+        if is_star:
+            module = from_module
+            class_name = name
+        elif name == bound_name or name.startswith(f"{bound_name}."):
+            attribute_path = name.removeprefix(bound_name)
+            full_name = f"{from_module}.{alias.name}{attribute_path}".strip(".")
+            module, _, class_name = full_name.rpartition(".")
         else:
             return []
+
         for path in candidate_files_of_module(module, file):
             if os.path.abspath(path) != os.path.abspath(file):
-                return self.names(path, inner)
-        is_certain = own != "*" or (module in _WITH_DEVICES and inner.endswith("Device"))
-        return _OF_FRAMEWORK.get(inner, [inner]) if is_certain else []
+                return self.lineage_of(path, class_name)
+
+        # We do not read other modules, so a star is only known to provide the framework's devices.
+        if is_star and not (module in _MODULES_WITH_DEVICES and class_name.endswith("Device")):
+            return []
+        return _FRAMEWORK_LINEAGES.get(class_name, [class_name])

@@ -1,4 +1,4 @@
-"""References of a function or an object to classes: those that its code compares values with."""
+"""Finds the classes that a function or an object refers to, such as those it compares with."""
 
 from __future__ import annotations
 
@@ -8,29 +8,37 @@ from collections.abc import Iterator
 from enum import Enum
 from functools import partial
 from types import CodeType, FunctionType, MethodType, ModuleType
+from typing import Any
 
 from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.inspection.attributes import variables_of
 
+IPYTHON_HISTORY = "_ih"
+"""The global in which IPython lists the executed cells. It identifies a notebook's namespace."""
+
 
 def classes_used_by(value: object) -> Iterator[type]:
-    """Return the classes that a function, or the methods of an object, use as values.
+    """Yield the classes that a function, or the methods of an object, use as values.
 
-    It follows the user's own functions and collections. To read a constant of a class is no use.
+    The search follows the user's own functions and collections. Merely reading a constant of a
+    class does not count as using the class, but using a member of an enum does.
     """
-    waiting, seen = [value, *variables_of(value).values(), *_methods(type(value))], set()
-    for found in waiting:
-        if id(found) in seen:
+    candidates = [value, *variables_of(value).values(), *_members_of_class(type(value))]
+    seen = set()
+    for candidate in candidates:  # the list grows while we iterate, and keeps the ids unique
+        if id(candidate) in seen:
             continue
-        seen.add(id(found))
-        if isinstance(found, (type, Enum)):
-            yield found if isinstance(found, type) else type(found)
+        seen.add(id(candidate))
+        if isinstance(candidate, type):
+            yield candidate
+        elif isinstance(candidate, Enum):
+            yield type(candidate)
         else:
-            waiting += _inside(found)
+            candidates.extend(_referents(candidate))
 
 
 def closure_variables(function: FunctionType) -> Iterator[tuple[str, object]]:
-    """Return the variables of the functions around a function that it uses."""
+    """Yield the name and value of each variable in a function's closure."""
     for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
         with contextlib.suppress(ValueError):  # it has no value yet
             yield name, cell.cell_contents
@@ -39,43 +47,54 @@ def closure_variables(function: FunctionType) -> Iterator[tuple[str, object]]:
 def is_user_function(function: FunctionType) -> bool:
     """Return whether a function is written in a user's file, or in a cell of a notebook."""
     file = function.__code__.co_filename
-    is_of_cell = "_ih" in function.__globals__ and file != "<string>"
-    return is_of_cell or not (
-        is_library_file(file) or is_framework_file(file) or file == "<string>"
-    )
+    if file == "<string>":  # generated, as by `dataclass`
+        return False
+    if IPYTHON_HISTORY in function.__globals__:
+        return True
+    return not is_library_file(file) and not is_framework_file(file)
 
 
-def _methods(kind: type) -> list[object]:
-    return [member for base in kind.__mro__[:-1] for member in vars(base).values()]
+def _members_of_class(cls: type) -> list[object]:
+    """Return the methods and class attributes of a class and of all its bases except `object`."""
+    return [member for base in cls.__mro__[:-1] for member in vars(base).values()]
 
 
-def _inside(value: object) -> list[object]:
-    if type(value) in (tuple, list, set, frozenset, dict):
-        return [*value, *(value.values() if isinstance(value, dict) else ())]  # type: ignore[misc]
+def _referents(value: Any) -> list[object]:
+    """Return what a collection contains, a wrapper wraps, or a user's function refers to."""
+    if type(value) is dict:
+        return [*value.keys(), *value.values()]
+    if type(value) in (tuple, list, set, frozenset):
+        return list(value)
     if isinstance(value, (MethodType, staticmethod, classmethod)):
         return [value.__func__]
     if isinstance(value, partial):
         return [value.func, value.args, value.keywords]
-    if not isinstance(value, FunctionType):
-        return []
-    if not is_user_function(value):
-        return []
-    names = {**value.__globals__, **dict(closure_variables(value))}
-    return [value.__defaults__, *_loaded(value.__code__, names)]
+    if isinstance(value, FunctionType) and is_user_function(value):
+        variables = dict(value.__globals__)
+        variables.update(closure_variables(value))
+        return [value.__defaults__, *_loaded_values(value.__code__, variables)]
+    return []
 
 
-def _loaded(code: CodeType, names: dict[str, object]) -> Iterator[object]:
-    """Return the values that some code takes from outside, also as attributes of modules."""
-    value: object = None
+def _loaded_values(code: CodeType, variables: dict[str, object]) -> Iterator[object]:
+    """Yield the values that code loads from the outer `variables`, or from modules among them.
+
+    A value is yielded only at the next instruction, which shows how it is used: a class is skipped
+    if the code merely reads an attribute of it. None is yielded where nothing was loaded.
+    """
+    loaded: object = None
     for instruction in dis.get_instructions(code):
-        is_attribute = instruction.opname in ("LOAD_ATTR", "LOAD_METHOD")
-        if is_attribute and isinstance(value, ModuleType):
-            value = vars(value).get(instruction.argval)
+        reads_attribute = instruction.opname in ("LOAD_ATTR", "LOAD_METHOD")
+        if reads_attribute and isinstance(loaded, ModuleType):
+            loaded = vars(loaded).get(instruction.argval)
             continue
-        if not is_attribute or not isinstance(value, type) or issubclass(value, Enum):
-            yield value
-        is_name = instruction.opname in ("LOAD_GLOBAL", "LOAD_DEREF")
-        value = names.get(instruction.argval) if is_name else None
-    for inner in code.co_consts:
-        if isinstance(inner, CodeType):
-            yield from _loaded(inner, names)
+        reads_class_constant = (
+            reads_attribute and isinstance(loaded, type) and not issubclass(loaded, Enum)
+        )
+        if not reads_class_constant:
+            yield loaded
+        reads_variable = instruction.opname in ("LOAD_GLOBAL", "LOAD_DEREF")
+        loaded = variables.get(instruction.argval) if reads_variable else None
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            yield from _loaded_values(constant, variables)

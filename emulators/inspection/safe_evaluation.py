@@ -1,7 +1,8 @@
-"""Values of expressions in a running program, found without running any of its code.
+"""Evaluates expressions in a running program without running any of the program's code.
 
-A function, property or operator of the program that only returns an expression is not called
-either: that expression is evaluated in the same way.
+Python's `eval` could change the run that we want to describe. So this is a small interpreter for
+expressions without side effects, which gives up on everything else. If a function, property or
+operator of the program only returns an expression, that expression is interpreted in the same way.
 """
 
 from __future__ import annotations
@@ -28,10 +29,10 @@ from emulators.inspection.legacy_syntax import is_legacy_callable
 from emulators.inspection.syntax_trees import definition_of_code, parse_file
 
 Variables = Mapping[str, Any]
-_MOST_CALLS = 4
-"""Of functions that call each other."""
-_MOST_PARTS = 10_000
-"""Of the operands of one operator."""
+_MAX_CALL_DEPTH = 4
+"""How deeply we follow functions that call each other."""
+_MAX_OPERAND_SIZE = 10_000
+"""How many values the operands of one operator may contain."""
 _OPERATORS: dict[type, str] = {
     ast.Add: "add", ast.Sub: "sub", ast.Mult: "mul", ast.Div: "truediv", ast.FloorDiv: "floordiv",
     ast.Mod: "mod", ast.BitAnd: "and", ast.BitOr: "or", ast.USub: "neg", ast.Lt: "lt",
@@ -48,11 +49,11 @@ _SEQUENCES = (list, tuple, deque, range, str, bytes)
 
 
 class UnknownValue(Exception):
-    """Raised for what cannot be found out without running the program."""
+    """Raised for a value that cannot be determined without running the program."""
 
 
 class EvaluationScope(NamedTuple):
-    """The variables that an expression can use, and the code in which it stands."""
+    """The variables that an expression can use, and the code that contains it."""
 
     variables: Variables
     code: CodeType
@@ -65,185 +66,245 @@ class EvaluationScope(NamedTuple):
         cls, frame: FrameType, *around: FrameType, is_after: bool = False
     ) -> EvaluationScope:
         """Return the scope of a frame; that of a comprehension also needs the frames around it."""
-        inner = [dict(one.f_locals) for one in (frame, *around)]
-        return cls(ChainMap(*inner, frame.f_globals, frame.f_builtins), frame.f_code, is_after)
+        local_scopes = [dict(current.f_locals) for current in (frame, *around)]
+        variables = ChainMap(*local_scopes, frame.f_globals, frame.f_builtins)
+        return cls(variables, frame.f_code, is_after)
 
     def evaluate(self, node: ast.AST) -> Any:
         """Return the value that an expression has now, or `UNKNOWN`."""
         try:
-            return _value(node, self)
-        except Exception:  # also what the expression itself would raise
+            return _evaluate(node, self)
+        except Exception:  # including any that the expression itself would raise
             return UNKNOWN
 
 
 def evaluate_in_frame(node: ast.expr, frame: FrameType) -> Any:
     """Return the value of an expression in a frame. Raises `UnknownValue`."""
-    return _known(EvaluationScope.from_frame(frame).evaluate(node))
+    return _require_known(EvaluationScope.from_frame(frame).evaluate(node))
 
 
 def is_true_in_frame(test: ast.expr, frame: FrameType) -> bool:
     """Return whether a condition is true in a frame. Raises `UnknownValue`."""
-    return not evaluate_in_frame(ast.UnaryOp(ast.Not(), test), frame)
+    # Evaluating `not test` avoids `bool(value)`, which could call the program's `__bool__`.
+    negation = ast.UnaryOp(ast.Not(), test)
+    return not evaluate_in_frame(negation, frame)
 
 
-def _known(value: Any) -> Any:
+def _require_known(value: Any) -> Any:
     if value is UNKNOWN:
         raise UnknownValue
     return value
 
 
-def _value(node: ast.AST, scope: EvaluationScope) -> Any:  # noqa: C901  (a case for each kind)
-    def of(part: ast.expr) -> Any:
-        return _value(part, scope)
-
+def _evaluate(node: ast.AST, scope: EvaluationScope) -> Any:  # noqa: C901
+    """Return the value of an expression. Raises `UnknownValue`, or the expression's own error."""
     match node:
         case ast.Constant(value):
             return value
         case ast.Name(name):
             return scope.variables[name]
         case ast.NamedExpr(target) if scope.is_after:
-            return of(target)
+            return _evaluate(target, scope)
         case ast.Attribute(owner, name):
             if name.startswith("__"):
-                name = mangle_private_name(
-                    name, parse_file(scope.code.co_filename).class_name_at(node.lineno)
-                )
-            return _attribute(of(owner), name, scope)
-        case ast.Subscript(whole, key):
-            return _item(of(whole), of(key), scope)
-        case ast.Tuple(parts) | ast.List(parts):
-            return (tuple if isinstance(node, ast.Tuple) else list)(map(of, parts))
+                class_name = parse_file(scope.code.co_filename).class_name_at(node.lineno)
+                name = mangle_private_name(name, class_name)
+            return _get_attribute(_evaluate(owner, scope), name, scope)
+        case ast.Subscript(container, key):
+            return _get_item(_evaluate(container, scope), _evaluate(key, scope), scope)
+        case ast.Tuple(items):
+            return tuple(_evaluate_all(items, scope))
+        case ast.List(items):
+            return _evaluate_all(items, scope)
         case ast.UnaryOp(ast.Not(), operand):
-            return not _truth(of(operand), scope)
-        case ast.UnaryOp(sign, operand):
-            return _operate(sign, [of(operand)], scope)
-        case ast.BinOp(left, sign, right) | ast.Compare(left, [sign], [right]):
-            return _operate(sign, [of(left), of(right)], scope)
-        case ast.BoolOp(conjunction, [*first, last]):
-            for value in map(of, first):
-                if _truth(value, scope) == isinstance(conjunction, ast.Or):
-                    return value
-            return of(last)
-        case ast.Call(function, arguments, []):
-            return _result(of(function), [*map(of, arguments)], scope)
+            return not _is_true(_evaluate(operand, scope), scope)
+        case ast.UnaryOp(op, operand):
+            return _apply_operator(op, [_evaluate(operand, scope)], scope)
+        case ast.BinOp(left, op, right) | ast.Compare(left, [op], [right]):
+            return _apply_operator(op, _evaluate_all([left, right], scope), scope)
+        case ast.BoolOp():
+            return _evaluate_and_or(node, scope)
+        case ast.Call(function, arguments, keywords=[]):
+            return _call(_evaluate(function, scope), _evaluate_all(arguments, scope), scope)
     raise UnknownValue
 
 
-def _attribute(owner: Any, name: str, scope: EvaluationScope) -> Any:
-    if issubclass(type(owner), type) and issubclass(owner, Enum) and name in owner.__members__:
+def _evaluate_all(nodes: list[ast.expr], scope: EvaluationScope) -> list[Any]:
+    return [_evaluate(node, scope) for node in nodes]
+
+
+def _evaluate_and_or(node: ast.BoolOp, scope: EvaluationScope) -> Any:
+    """Return the value of an ``and`` or ``or`` expression, short-circuiting as Python does."""
+    deciding_truth = isinstance(node.op, ast.Or)  # `or` stops at a true value, `and` at a false one
+    for operand in node.values[:-1]:
+        value = _evaluate(operand, scope)
+        if _is_true(value, scope) == deciding_truth:
+            return value
+    return _evaluate(node.values[-1], scope)
+
+
+def _get_attribute(owner: Any, name: str, scope: EvaluationScope) -> Any:
+    """Return ``owner.name``, interpreting the getter if it is a property. Raises `UnknownValue`."""
+    # Unlike `isinstance`, this never reads a `__class__` that the program may have defined.
+    is_enum_class = issubclass(type(owner), type) and issubclass(owner, Enum)
+    if is_enum_class and name in owner.__members__:
         return owner.__members__[name]
-    found, defined = get_static_attribute(owner, name), class_attribute(type(owner), name)
-    if found is UNKNOWN and isinstance(defined, property):
-        return _result(defined.fget, [owner], scope)
-    return _known(found)
+    value = get_static_attribute(owner, name)
+    descriptor = class_attribute(type(owner), name)
+    if value is UNKNOWN and isinstance(descriptor, property):
+        return _call(descriptor.fget, [owner], scope)
+    return _require_known(value)
 
 
-def _item(whole: Any, key: Any, scope: EvaluationScope) -> Any:
-    method = class_attribute(type(whole), "__getitem__")
+def _get_item(container: Any, key: Any, scope: EvaluationScope) -> Any:
+    """Return ``container[key]`` without changing the container. Raises `UnknownValue`."""
+    method = class_attribute(type(container), "__getitem__")
     if isinstance(method, FunctionType):
-        return _result(method, [whole, key], scope)
+        return _call(method, [container, key], scope)
     _check_operands(key)
-    if isinstance(whole, dict):
-        return _known(dict.get(whole, key, UNKNOWN))  # a defaultdict would add the key
-    return _known(whole[key] if isinstance(whole, _SEQUENCES) else UNKNOWN)
+    if isinstance(container, dict):
+        return _require_known(dict.get(container, key, UNKNOWN))  # a defaultdict would add the key
+    if isinstance(container, _SEQUENCES):
+        return _require_known(container[key])
+    raise UnknownValue
 
 
 # -- operators
 
 
-def _truth(value: Any, scope: EvaluationScope) -> bool:
+def _is_true(value: Any, scope: EvaluationScope) -> bool:
+    """Return ``bool(value)``, interpreting any special method of the program that decides it."""
     for name in ("__bool__", "__len__"):
         if class_attribute(type(value), name) is not UNKNOWN:
-            return bool(_special(name, value, scope))
+            return bool(_call_special_method(name, value, scope))
     return True
 
 
-def _special(name: str, value: Any, scope: EvaluationScope) -> Any:
+def _call_special_method(name: str, value: Any, scope: EvaluationScope) -> Any:
     """Return the result of a special method without arguments, such as ``__len__``."""
     method = class_attribute(type(value), name)
-    return _result(method, [value], scope) if _is_of_program(method) else method(value)
+    if _is_program_function(method):
+        return _call(method, [value], scope)
+    return method(value)
 
 
-def _operate(sign: ast.AST, operands: list[Any], scope: EvaluationScope) -> Any:
-    left, right = operands[0], operands[-1]
-    if isinstance(sign, (ast.Is, ast.IsNot)):
-        return (left is right) == isinstance(sign, ast.Is)
-    if isinstance(sign, (ast.In, ast.NotIn)):
-        _check_operands(left, _collection(right).keys() if type(right) is dict else right)
-        return (left in _collection(right)) == isinstance(sign, ast.In)
-    name = f"__{_OPERATORS[type(sign)]}__"
-    method = class_attribute(type(left), name)
-    if _is_of_program(method) and type(left) is type(right):
-        result = _result(method, operands, scope)
-        return _known(UNKNOWN if result is NotImplemented else result)
-    if isinstance(sign, (ast.Mult, ast.Mod)) and any(isinstance(v, _SEQUENCES) for v in operands):
+def _apply_operator(op: ast.AST, operands: list[Any], scope: EvaluationScope) -> Any:
+    """Return the result of a unary, binary or comparison operator. Raises `UnknownValue`."""
+    left = operands[0]
+    right = operands[-1]
+    if isinstance(op, ast.Is):
+        return left is right
+    if isinstance(op, ast.IsNot):
+        return left is not right
+    if isinstance(op, ast.In):
+        return _contains(right, left)
+    if isinstance(op, ast.NotIn):
+        return not _contains(right, left)
+
+    method_name = f"__{_OPERATORS[type(op)]}__"
+    method = class_attribute(type(left), method_name)
+    if _is_program_function(method) and type(left) is type(right):
+        result = _call(method, operands, scope)
+        if result is NotImplemented:
+            raise UnknownValue
+        return _require_known(result)
+    may_repeat_or_format = isinstance(op, (ast.Mult, ast.Mod))
+    if may_repeat_or_format and any(isinstance(operand, _SEQUENCES) for operand in operands):
         raise UnknownValue  # the result may be of any size
     _check_operands(*operands)
-    return getattr(operator, name)(*operands)
+    return getattr(operator, method_name)(*operands)
 
 
-def _collection(value: Any) -> Any:
-    """Return a value that is not used up by going through it."""
-    return _known(value if issubclass(type(value), Collection) else UNKNOWN)
+def _contains(container: Any, item: Any) -> bool:
+    """Return ``item in container``. Raises `UnknownValue` if that might have side effects."""
+    searched = container.keys() if type(container) is dict else container
+    _check_operands(item, searched)
+    return item in _require_collection(container)
+
+
+def _require_collection(value: Any) -> Any:
+    """Return the value if it is a collection. Raise `UnknownValue` if iterating may use it up."""
+    if not issubclass(type(value), Collection):
+        raise UnknownValue
+    return value
 
 
 def _check_operands(*operands: Any) -> None:
     """Raise `UnknownValue` if an operator on these might call the program, or take long."""
-    waiting, seen = [*operands], set()
-    for value in waiting:
-        kind: Any = type(value)
-        if kind in _SCALARS or id(value) in seen:
+    values = list(operands)
+    seen = set()
+    for value in values:  # the list grows by what each value contains
+        cls: Any = type(value)
+        if cls in _SCALARS or id(value) in seen:
             continue
         seen.add(id(value))
-        if _has_operators(kind):
+        if _overloads_operators(cls):
             raise UnknownValue
-        if issubclass(kind, Collection):
-            if len(waiting) + len(value) > _MOST_PARTS:
+        if issubclass(cls, Collection):
+            if len(values) + len(value) > _MAX_OPERAND_SIZE:
                 raise UnknownValue
-            waiting += [*value, *value.values()] if issubclass(kind, Mapping) else value
-        elif kind.__eq__ is not object.__eq__:  # as a dataclass, it compares what it holds
-            waiting += variables_of(value).values()
+            values.extend(value)
+            if issubclass(cls, Mapping):
+                values.extend(value.values())
+        elif cls.__eq__ is not object.__eq__:  # like a dataclass, it may compare its attributes
+            values.extend(variables_of(value).values())
 
 
 @lru_cache(maxsize=256)
-def _has_operators(kind: type) -> bool:
-    return any(_is_of_program(class_attribute(kind, name)) for name in _OPERATOR_METHODS)
+def _overloads_operators(cls: type) -> bool:
+    """Return whether the program defines a special method of a class that an operator may call."""
+    return any(_is_program_function(class_attribute(cls, name)) for name in _OPERATOR_METHODS)
 
 
-def _is_of_program(method: object) -> bool:
+def _is_program_function(method: object) -> bool:
     return isinstance(method, FunctionType) and is_program_file(method.__code__.co_filename)
 
 
 # -- calls
 
 
-def _result(function: Any, arguments: list[Any], scope: EvaluationScope) -> Any:
-    """Return what a function would: a harmless built-in one, or one that only returns a value."""
+def _call(function: Any, arguments: list[Any], scope: EvaluationScope) -> Any:
+    """Return the result of a call to a harmless built-in, or to a function that only returns.
+
+    Raises `UnknownValue` for any other function.
+    """
     if function is len:
         [value] = arguments
-        return _special("__len__", value, scope)
+        return _call_special_method("__len__", value, scope)
     if function is isinstance:
         return issubclass(type(arguments[0]), *arguments[1:])
     if function is min or function is max or function is sum:
-        _check_operands(_collection(arguments[0]) if function is sum else None, *arguments)
-        return function(*arguments if arguments[1:] else map(_collection, arguments))
+        return _aggregate(function, arguments)
     if is_legacy_callable(function):
         return function(*arguments)
     if type(function) is MethodType:
-        function, arguments = function.__func__, [function.__self__, *arguments]
-    if type(function) is not FunctionType or scope.call_depth == _MOST_CALLS:
+        arguments = [function.__self__, *arguments]
+        function = function.__func__
+    if type(function) is not FunctionType or scope.call_depth == _MAX_CALL_DEPTH:
         raise UnknownValue
     code = function.__code__
-    given = dict(zip(code.co_varnames[: code.co_argcount], arguments, strict=True))
-    variables = ChainMap(given, function.__globals__, vars(builtins))
-    return _value(
-        _returned_by(code), EvaluationScope(variables, code, call_depth=scope.call_depth + 1)
-    )
+    parameters = dict(zip(code.co_varnames[: code.co_argcount], arguments, strict=True))
+    variables = ChainMap(parameters, function.__globals__, vars(builtins))
+    inner_scope = EvaluationScope(variables, code, call_depth=scope.call_depth + 1)
+    return _evaluate(_returned_expression(code), inner_scope)
+
+
+def _aggregate(function: Any, arguments: list[Any]) -> Any:
+    """Call `min`, `max` or `sum`. Raises `UnknownValue` if that might have side effects."""
+    # `sum` always iterates over its first argument; `min` and `max` only if it is the only one.
+    summands = _require_collection(arguments[0]) if function is sum else None
+    _check_operands(summands, *arguments)
+    if len(arguments) == 1:
+        _require_collection(arguments[0])
+    return function(*arguments)
 
 
 @lru_cache(maxsize=256)
-def _returned_by(code: CodeType) -> ast.expr:
-    """Return the expression of a function that does nothing but return it."""
+def _returned_expression(code: CodeType) -> ast.expr:
+    """Return the expression of a function that is a single ``return``, perhaps after a docstring.
+
+    Raises `UnknownValue` for any other function, and for a closure.
+    """
     match getattr(definition_of_code(code), "body", None):
         case [ast.Return(value)] | [ast.Expr(ast.Constant()), ast.Return(value)]:
             if value is not None and not code.co_freevars:

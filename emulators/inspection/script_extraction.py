@@ -1,6 +1,9 @@
-"""Definitions of a script or a notebook: what some of its classes need, as a file of its own.
+"""Extracts some classes from a script or a notebook, with all that they need, as a separate file.
 
-A script cannot be executed anew for each run, since it would start its runs again. This file can.
+Each run needs freshly executed classes, but a script cannot be executed again: it would start its
+runs again. So we follow the names that the classes use, and keep only the statements that define
+them. Each statement stays on its original line, so that tracebacks still point into the script.
+A value that no statement can recreate is shared with the script through `shared`.
 """
 
 from __future__ import annotations
@@ -17,7 +20,7 @@ from typing import Any, NamedTuple
 
 from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.bootstrap.file_locations import IMPORT_PATHS_GLOBAL
-from emulators.inspection.referenced_classes import closure_variables
+from emulators.inspection.referenced_classes import IPYTHON_HISTORY, closure_variables
 from emulators.inspection.source import current_source_text, symbol_table_of, syntax_tree_or_empty
 
 _Definition = ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
@@ -26,10 +29,11 @@ _Assignment = ast.Assign | ast.AnnAssign
 
 _PURE_MODULES = ("__future__", "abc", "collections", "dataclasses", "emulators", "enum", "typing")
 """Modules that are the same in every run."""
-_IMMUTABLE = (bool, int, float, str, bytes, type(None), range, Enum, PurePath)
-_FILLING = ("add", "append", "extend", "insert", "setdefault", "update")
+_IMMUTABLE_TYPES = (bool, int, float, str, bytes, type(None), range, Enum, PurePath)
+_FILLING_METHODS = ("add", "append", "extend", "insert", "setdefault", "update")
 _UNKNOWN = object()
-_shared: dict[int, object] = {}
+_shared_objects: dict[int, object] = {}
+"""The script's objects that extracted sources refer to, by their ids."""
 
 
 class DefinitionNotFound(Exception):
@@ -37,274 +41,381 @@ class DefinitionNotFound(Exception):
 
 
 class ExtractedSource(NamedTuple):
-    """The `source` that defines some classes anew, among them the `copied_classes` ones.
-
-    If it `shares_objects` objects with the script, only this process can execute it.
-    """
+    """The source of a file that defines some classes of a script again."""
 
     source: str
     copied_classes: list[type]
+    """The script's classes of which the source defines a copy."""
     shares_objects: bool
+    """Whether the source refers to objects of the script, so that only this process can run it."""
 
 
 def extract_definitions(
     classes: Sequence[type], may_share: bool = False, in_full: bool = False
 ) -> ExtractedSource:
-    """Return the definitions of some classes of one module, each on the lines that it has there.
+    """Return a source that defines some classes of one module, each on its original lines.
 
-    A constant has the value that it has now. Classes without a state of their own, such as enums
-    and messages, stay those of the script if it `may_share` them, or must. `in_full`, it also has
-    earlier definitions of a name, and statements that fill a table or change a class.
-    Raises `DefinitionNotFound`.
+    Constants get the values that they have now. With `may_share`, or if some object has to be
+    shared anyway, stateless classes such as enums and messages are shared instead of copied. With
+    `in_full`, the source also has earlier definitions of a name, and statements that fill a table
+    or change a class. Raises `DefinitionNotFound`.
     """
-    needed = _Needed(classes, may_share, in_full)
-    if needed.shares and not may_share:
-        needed = _Needed(classes, True, in_full)
-    return needed.result()
+    extractor = _Extractor(classes, may_share, in_full)
+    if extractor.shares_objects and not may_share:
+        extractor = _Extractor(classes, may_share=True, in_full=in_full)
+    return extractor.result()
 
 
 def shared(key: int) -> object:
-    """Return an object of the script, for the source of some definitions."""
-    return _shared[key]
+    """Return the object of the script that has this id. Extracted sources call this."""
+    return _shared_objects[key]
 
 
-class _Needed:
-    """The statements that some classes need, found by following the names in them."""
+class _Extractor:
+    """Collects the statements that some classes need, by following the names that they use.
+
+    The parameters are those of `extract_definitions`.
+    """
 
     def __init__(self, classes: Sequence[type], may_share: bool, in_full: bool) -> None:
+        self._may_share = may_share
         self._in_full = in_full
-        module = vars(sys.modules[classes[0].__module__])
-        cells = (
-            cell for cell in module.get("_ih", ()) if syntax_tree_or_empty(cell).body
-        )  # of IPython
-        source = "\n".join(cells) or current_source_text(module.get("__file__") or "")
-        around = {name for kind in classes for name in kind.__qualname__.split(".")[:-1]}
-        self._lines, self._may_share, self.shares = source.splitlines(), may_share, False
-        self._statements = [*_statements(syntax_tree_or_empty(source).body, around)]
-        self._values = {**_locals_of(around, module), **{kind.__name__: kind for kind in classes}}
-        self._values |= (
-            pair for kind in classes for own in _functions(kind) for pair in closure_variables(own)
-        )
-        self._seen: set[str] = set()
-        self._kept: list[ast.stmt] = []
-        self._copied: list[type] = []
-        self._first = [ast.unparse(node) for node in self._statements if _is_always_kept(node)]
-        self._last: list[str] = []
-        always = (node for node in self._statements if isinstance(node, ast.ImportFrom))
-        self._imported = {node.module for node in always if _is_always_kept(node)}
-        for kind in classes:
-            if not isinstance(self._statement_for(kind.__name__), ast.ClassDef):
-                raise DefinitionNotFound(kind.__name__)
-            self._add(kind.__name__)
-        while in_full and (more := [*filter(self._takes_part, self._statements)]):
-            self._keep_all(more)
+        self.shares_objects = False
 
-    def _takes_part(self, node: ast.stmt) -> bool:
-        """Return whether a further statement changes what is kept, or may register itself there."""
+        module_globals = vars(sys.modules[classes[0].__module__])
+        source = _source_of_script(module_globals)
+        enclosing_scopes = {name for cls in classes for name in cls.__qualname__.split(".")[:-1]}
+        self._lines = source.splitlines()
+        self._statements = list(
+            _walk_statements(syntax_tree_or_empty(source).body, enclosing_scopes)
+        )
+        self._values = _visible_values(classes, enclosing_scopes, module_globals)
+
+        self._seen_names: set[str] = set()
+        self._kept: list[ast.stmt] = []
+        self._copied_classes: list[type] = []
+        self._prologue: list[str] = []
+        """Statements for the first line: special imports, constants and shared objects."""
+        self._epilogue: list[str] = []
+        """Statements for the end, which give the constants of classes their current values."""
+        self._imported_modules: set[str | None] = set()
+        self._collect(classes)
+
+    def _collect(self, classes: Sequence[type]) -> None:
+        """Find everything that the classes need. Raises `DefinitionNotFound`."""
+        for node in self._statements:
+            if isinstance(node, ast.ImportFrom) and _is_future_or_star_import(node):
+                self._prologue.append(ast.unparse(node))
+                self._imported_modules.add(node.module)
+        for cls in classes:
+            if not isinstance(self._defining_statement(cls.__name__), ast.ClassDef):
+                raise DefinitionNotFound(cls.__name__)
+            self._add_name(cls.__name__)
+        if self._in_full:
+            # Each statement that we keep may make further ones relevant.
+            while relevant := [node for node in self._statements if self._affects_kept(node)]:
+                self._keep_statements(relevant)
+
+    def _affects_kept(self, node: ast.stmt) -> bool:
+        """Return whether a statement that is not kept yet may change an object that is.
+
+        A definition may do so by registering itself through a decorator or a base class.
+        """
         if self._is_kept(node):
             return False
-        if isinstance(node, _Definition):
-            bases = node.bases if isinstance(node, ast.ClassDef) else []
-            return bool(node.decorator_list) or any(self._registers(base) for base in bases)
-        return not self._seen.isdisjoint(_changed_by(node))
+        if not isinstance(node, _Definition):
+            return not self._seen_names.isdisjoint(_names_mutated_by(node))
+        if node.decorator_list:
+            return True
+        bases = node.bases if isinstance(node, ast.ClassDef) else []
+        return any(self._has_subclass_hook(base) for base in bases)
 
     def _is_kept(self, node: ast.stmt) -> bool:
+        """Return whether a statement is kept, by itself or inside another one."""
         return any(inner is node for kept in self._kept for inner in ast.walk(kept))
 
-    def _registers(self, base: ast.expr) -> bool:
-        return "__init_subclass__" in getattr(self._values.get(ast.unparse(base)), "__dict__", ())
+    def _has_subclass_hook(self, base: ast.expr) -> bool:
+        """Return whether the class that an expression names defines ``__init_subclass__``."""
+        base_class = self._values.get(ast.unparse(base))
+        return "__init_subclass__" in getattr(base_class, "__dict__", ())
 
-    def _add(self, name: str) -> None:
-        """Add what defines a name, and all that this needs."""
-        if name in self._seen or name.startswith("__"):
+    def _add_name(self, name: str) -> None:
+        """Make the source define a name: by a literal, by its statement, or by sharing."""
+        if name in self._seen_names or name.startswith("__"):
             return
-        self._seen.add(name)
-        value, statement = self._values.get(name, _UNKNOWN), self._statement_for(name)
-        is_table = self._in_full and statement and isinstance(value, (list, dict, set))
-        if _is_literal(value) and not is_table:
-            self._first.append(f"{name} = {value!r}")
-        elif isinstance(statement, (ast.Import, ast.ImportFrom)):
-            self._keep_all([statement])
-        elif statement and not (self._may_share and self._is_stateless(name, set())):
-            self._keep(statement, name, value)
-        elif value is not _UNKNOWN and (statement or not self._is_imported_by_star(name, value)):
-            _shared[id(value)], self.shares = value, True
-            self._first += [f"from {__name__} import shared", f"{name} = shared({id(value)})"]
+        self._seen_names.add(name)
+        value = self._values.get(name, _UNKNOWN)
+        statement = self._defining_statement(name)
 
-    def _statement_for(self, name: str) -> ast.stmt | None:
-        found = [node for node in self._statements if name in _bound_by(node)]
-        lines = [own.__code__.co_firstlineno for own in _functions(self._values.get(name))]
-        exact = [node for node in found if any(line in _span(node) for line in lines)]
-        is_in_file = "_ih" not in self._values  # a cell counts its lines from 1
-        return next(reversed(exact if exact and is_in_file else found), None)
+        is_table = isinstance(value, (list, dict, set))
+        rebuilds_table = self._in_full and is_table and statement is not None
+        if _is_literal(value) and not rebuilds_table:
+            self._prologue.append(f"{name} = {value!r}")
+        elif statement is None:
+            if value is not _UNKNOWN and not self._is_imported_by_star(name, value):
+                self._share(name, value)
+        elif isinstance(statement, (ast.Import, ast.ImportFrom)):
+            self._keep_statements([statement])
+        elif self._may_share and self._is_stateless(name, set()):
+            self._share(name, value)
+        else:
+            self._keep_definition(statement, name, value)
+
+    def _share(self, name: str, value: object) -> None:
+        """Make the source bind a name to the script's own object, if the name has a value."""
+        if value is _UNKNOWN:
+            return
+        _shared_objects[id(value)] = value
+        self.shares_objects = True
+        self._prologue.append(f"from {__name__} import shared")
+        self._prologue.append(f"{name} = shared({id(value)})")
+
+    def _defining_statement(self, name: str) -> ast.stmt | None:
+        """Return the statement that gave a name its current value, or None if there is none.
+
+        That is the last one that binds it, unless the line numbers of the value's code show better.
+        """
+        candidates = [node for node in self._statements if name in _names_bound_by(node)]
+        if not candidates:
+            return None
+        if IPYTHON_HISTORY not in self._values:  # in a notebook, each cell counts its lines from 1
+            functions = _functions_of(self._values.get(name))
+            first_lines = [function.__code__.co_firstlineno for function in functions]
+            for node in reversed(candidates):
+                if any(line in _line_range(node) for line in first_lines):
+                    return node
+        return candidates[-1]
 
     def _is_imported_by_star(self, name: str, value: object) -> bool:
-        modules = (sys.modules.get(module or "") for module in self._imported)
+        """Return whether a module that the source imports has this value under this name."""
+        modules = (sys.modules.get(module or "") for module in self._imported_modules)
         return any(getattr(module, name, _UNKNOWN) is value for module in modules)
 
-    def _is_stateless(self, name: str, asked: set[str]) -> bool:
-        """Return whether a name has a value that is the same in every run."""
-        value, statement = self._values.get(name, _UNKNOWN), self._statement_for(name)
-        if name in asked or value is _UNKNOWN or isinstance(value, _IMMUTABLE):
+    def _is_stateless(self, name: str, in_progress: set[str]) -> bool:
+        """Return whether the value of a name is the same in every run, so that it can be shared.
+
+        `in_progress` holds the names whose check has led here, which ends cycles.
+        """
+        value = self._values.get(name, _UNKNOWN)
+        if name in in_progress or value is _UNKNOWN or isinstance(value, _IMMUTABLE_TYPES):
             return True
+        statement = self._defining_statement(name)
         if isinstance(statement, (ast.Import, ast.ImportFrom)):
-            return all(
-                module.partition(".")[0] in _PURE_MODULES for module in _modules_of(statement)
-            )
-        if not (
-            isinstance(statement, ast.ClassDef) and isinstance(value, type) and _is_data(value)
-        ):
-            return False
-        used = _names_from_outside(statement)
-        return all(self._is_stateless(other, {*asked, name}) for other in used)
+            packages = [module.partition(".")[0] for module in _modules_imported_by(statement)]
+            return all(package in _PURE_MODULES for package in packages)
+        if isinstance(statement, ast.ClassDef) and isinstance(value, type) and _is_record(value):
+            used_names = _free_names(statement)
+            return all(self._is_stateless(used, in_progress | {name}) for used in used_names)
+        return False
 
-    def _keep(self, statement: ast.stmt, name: str, value: object) -> None:
-        earlier = (node for node in self._statements if node.lineno < statement.lineno)
-        replaced = [node for node in earlier if self._in_full and name in _bound_by(node)]
+    def _keep_definition(self, statement: ast.stmt, name: str, value: object) -> None:
+        """Keep the statement that defines `name`, whose current value is `value`."""
         if isinstance(statement, ast.ClassDef) and isinstance(value, type):
-            self._copied.append(value)
-            constants = (pair for pair in vars(value).items() if _is_constant(*pair))
-            self._last += (f"{name}.{attribute} = {now!r}" for attribute, now in constants)
-        self._keep_all([*replaced, statement])
+            self._copied_classes.append(value)
+            for attribute, current in vars(value).items():
+                if _is_public_constant(attribute, current):
+                    self._epilogue.append(f"{name}.{attribute} = {current!r}")
+        earlier_definitions = []
+        if self._in_full:
+            earlier_definitions = [
+                node
+                for node in self._statements
+                if node.lineno < statement.lineno and name in _names_bound_by(node)
+            ]
+        self._keep_statements([*earlier_definitions, statement])
 
-    def _keep_all(self, statements: list[ast.stmt]) -> None:
+    def _keep_statements(self, statements: list[ast.stmt]) -> None:
+        """Keep some statements, and add all names that they use."""
         for node in statements:
             if isinstance(node, (ast.Import, ast.ImportFrom)):
-                self._imported |= {*_modules_of(node)}
+                self._imported_modules.update(_modules_imported_by(node))
             if not self._is_kept(node):
                 self._kept.append(node)
-                for used in _names_from_outside(node):
-                    self._add(used)
+                for name in _free_names(node):
+                    self._add_name(name)
 
     def result(self) -> ExtractedSource:
-        """Return the source: constants on the first line, all else where it was."""
-        future = [line for line in self._first if "__future__" in line]
-        folders = f"{IMPORT_PATHS_GLOBAL} = {_folders_of(self._imported)!r}"
-        lines = ["; ".join(dict.fromkeys([*future, folders, *self._first]))]
+        """Assemble the source: constants on the first line, and each statement where it was."""
+        future_imports = [line for line in self._prologue if "__future__" in line]
+        import_paths = f"{IMPORT_PATHS_GLOBAL} = {_import_folders(self._imported_modules)!r}"
+        # Python requires future imports to come first. The dictionary drops repetitions.
+        first_statements = dict.fromkeys([*future_imports, import_paths, *self._prologue])
+        lines = ["; ".join(first_statements)]
         for node in sorted(self._kept, key=lambda node: (node.lineno, node.col_offset)):
-            span, indent = _span(node), self._lines[node.lineno - 1][: node.col_offset]
-            own = [line.removeprefix(indent) for line in self._lines[span[0] - 1 : span[-1]]]
-            lines += [""] * (span[0] - 1 - len(lines))
-            is_alone = isinstance(node, _Definition) or not (indent.strip() or ";" in own[-1])
-            if len(lines) < span[0] or isinstance(node, _Definition):
-                lines += own if is_alone else ast.unparse(node).splitlines()
-            else:  # it shares its line with the one before
+            first_line = _line_range(node).start
+            while len(lines) < first_line - 1:
+                lines.append("")
+            if len(lines) < first_line or isinstance(node, _Definition):
+                lines += self._lines_of(node)
+            else:  # its line is already taken
                 lines[-1] += f"; {ast.unparse(node)}"
-        return ExtractedSource("\n".join([*lines, *self._last, ""]), self._copied, self.shares)
+        source = "\n".join([*lines, *self._epilogue, ""])
+        return ExtractedSource(source, self._copied_classes, self.shares_objects)
+
+    def _lines_of(self, node: ast.stmt) -> list[str]:
+        """Return the unindented lines of a statement, without any other statement on them."""
+        line_numbers = _line_range(node)
+        indent = self._lines[node.lineno - 1][: node.col_offset]
+        original = self._lines[line_numbers[0] - 1 : line_numbers[-1]]
+        lines = [line.removeprefix(indent) for line in original]
+        if not isinstance(node, _Definition) and (indent.strip() or ";" in lines[-1]):
+            return ast.unparse(node).splitlines()
+        return lines
 
 
-def _locals_of(functions: set[str], module: dict[str, Any]) -> dict[str, Any]:
-    """Return the variables of a module, and those of some of its functions that are running."""
-    frames = [frame for frame, _ in walk_stack(sys._getframe())][::-1]
-    own = (frame for frame in frames if frame.f_globals is module)
-    running = (frame.f_locals for frame in own if frame.f_code.co_name in functions)
-    return {name: value for names in (module, *running) for name, value in names.items()}
+def _source_of_script(module_globals: dict[str, Any]) -> str:
+    """Return the text of a script's file or, for a notebook, all executed cells that parse."""
+    history = module_globals.get(IPYTHON_HISTORY, ())
+    cells = [cell for cell in history if syntax_tree_or_empty(cell).body]
+    if cells:
+        return "\n".join(cells)
+    return current_source_text(module_globals.get("__file__") or "")
 
 
-def _modules_of(node: ast.Import | ast.ImportFrom) -> list[str]:
+def _visible_values(
+    classes: Sequence[type], enclosing_scopes: set[str], module_globals: dict[str, Any]
+) -> dict[str, Any]:
+    """Return the current values of the names that the code of some classes can use.
+
+    These are the module's globals, the locals of the running functions that are named in
+    `enclosing_scopes`, the classes themselves, and the closures of their methods.
+    """
+    values = dict(module_globals)
+    innermost_first = [frame for frame, _ in walk_stack(sys._getframe())]
+    for frame in reversed(innermost_first):
+        if frame.f_globals is module_globals and frame.f_code.co_name in enclosing_scopes:
+            values.update(frame.f_locals)
+    for cls in classes:
+        values[cls.__name__] = cls
+    for cls in classes:
+        for method in _functions_of(cls):
+            values.update(closure_variables(method))
+    return values
+
+
+def _modules_imported_by(node: ast.Import | ast.ImportFrom) -> list[str]:
+    """Return the modules that an import may load: for ``from a import b``, both a and a.b."""
     if isinstance(node, ast.Import):
         return [alias.name for alias in node.names]
-    return [node.module or "", *(f"{node.module}.{alias.name}" for alias in node.names)]
+    submodules = [f"{node.module}.{alias.name}" for alias in node.names]
+    return [node.module or "", *submodules]
 
 
-def _folders_of(modules: Iterable[str | None]) -> list[str]:
-    """Return the folders from which some modules were imported, if they are the user's own."""
+def _import_folders(modules: Iterable[str | None]) -> list[str]:
+    """Return the folders of the import path in which the user's own among `modules` were found."""
     folders = set()
-    for name in filter(None, modules):
+    for name in modules:
+        if not name:
+            continue
         file = getattr(sys.modules.get(name), "__file__", None)
-        if file and not (is_library_file(file) or is_framework_file(file)):
-            depth = name.count(".") + file.endswith("__init__.py")
-            folders.add(str(Path(file).resolve().parents[depth]))
+        if not file or is_library_file(file) or is_framework_file(file):
+            continue
+        depth = name.count(".")
+        if file.endswith("__init__.py"):
+            depth += 1
+        folders.add(str(Path(file).resolve().parents[depth]))
     return sorted(folders)
 
 
-def _is_data(kind: type) -> bool:
-    """Return whether a class is an enum, a message or a record, without variables of its own."""
-    bases = {base.__name__ for base in kind.__mro__}
-    fields = getattr(kind, "__dataclass_fields__", ())
-    variables = [name for name, value in vars(kind).items() if _is_constant(name, value)]
-    is_record = bool(fields) or not bases.isdisjoint(("Enum", "MessageStub", "tuple"))
-    return is_record and "Device" not in bases and all(name in fields for name in variables)
+def _is_record(cls: type) -> bool:
+    """Return whether a class is an enum, message, tuple or dataclass without class variables."""
+    base_names = {base.__name__ for base in cls.__mro__}
+    fields = getattr(cls, "__dataclass_fields__", ())
+    holds_data = bool(fields) or not base_names.isdisjoint(("Enum", "MessageStub", "tuple"))
+    if not holds_data or "Device" in base_names:
+        return False
+    # The default of a field looks like a class variable, but is not one.
+    variables = [name for name, value in vars(cls).items() if _is_public_constant(name, value)]
+    return all(name in fields for name in variables)
 
 
-def _changed_by(node: ast.stmt) -> set[str]:
-    """Return the names of the objects to whose parts a statement assigns, or that it fills.
+def _names_mutated_by(node: ast.stmt) -> set[str]:
+    """Return the names of the objects that a statement fills, or whose items or attributes it sets.
 
     A loop counts only if it does nothing else.
     """
     if isinstance(node, ast.For):
-        inner = [_changed_by(part) for part in node.body]
-        return set().union(*inner) if all(inner) else set()
-    changed: ast.expr | None = None
+        names_by_statement = [_names_mutated_by(statement) for statement in node.body]
+        return set().union(*names_by_statement) if all(names_by_statement) else set()
+    target: ast.expr | None = None
     if isinstance(node, ast.Assign) and not isinstance(node.targets[0], ast.Name):
-        changed = node.targets[0]
-    elif isinstance(node, ast.Expr) and isinstance(call := node.value, ast.Call):
+        target = node.targets[0]
+    elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
+        call = node.value
         if ast.unparse(call.func) == "setattr":
-            changed = call.args[0]
-        elif isinstance(call.func, ast.Attribute) and call.func.attr in _FILLING:
-            changed = call.func
-    while isinstance(changed, (ast.Attribute, ast.Subscript)):
-        changed = changed.value
-    return {changed.id} if isinstance(changed, ast.Name) else set()
+            target = call.args[0]
+        elif isinstance(call.func, ast.Attribute) and call.func.attr in _FILLING_METHODS:
+            target = call.func
+    while isinstance(target, (ast.Attribute, ast.Subscript)):
+        target = target.value
+    return {target.id} if isinstance(target, ast.Name) else set()
 
 
-def _statements(body: list[ast.stmt], around: set[str]) -> Iterator[ast.stmt]:
-    """Return the statements of a module, also those in its blocks and in the functions `around`."""
+def _walk_statements(body: list[ast.stmt], scopes: set[str]) -> Iterator[ast.stmt]:
+    """Yield the statements of a body and its blocks, entering only the definitions in `scopes`."""
     for node in body:
         yield node
-        if not isinstance(node, _Definition) or node.name in around:
-            inner = (child for child in ast.iter_child_nodes(node) if isinstance(child, ast.stmt))
-            yield from _statements([*inner], around)
+        if not isinstance(node, _Definition) or node.name in scopes:
+            children = [
+                child for child in ast.iter_child_nodes(node) if isinstance(child, ast.stmt)
+            ]
+            yield from _walk_statements(children, scopes)
 
 
-def _bound_by(node: ast.stmt) -> set[str]:
+def _names_bound_by(node: ast.stmt) -> set[str]:
+    """Return the names that a definition, import or assignment binds; none for other statements."""
     if isinstance(node, _Definition):
         return {node.name}
     if isinstance(node, (ast.Import, ast.ImportFrom)):
         return {alias.asname or alias.name.partition(".")[0] for alias in node.names}
-    names = (name for name in ast.walk(node) if isinstance(name, ast.Name))
-    is_assignment = isinstance(node, _Assignment)
-    return {name.id for name in names if is_assignment and isinstance(name.ctx, ast.Store)}
+    if isinstance(node, _Assignment):
+        names = (child for child in ast.walk(node) if isinstance(child, ast.Name))
+        return {name.id for name in names if isinstance(name.ctx, ast.Store)}
+    return set()
 
 
-def _names_from_outside(node: ast.stmt) -> list[str]:
+def _free_names(node: ast.stmt) -> list[str]:
     """Return the names that a statement uses, without the local variables of its functions."""
     tables = [symbol_table_of(ast.unparse(node))]
-    names: list[str] = []
-    for table in tables:
+    names = []
+    for table in tables:  # the list grows by the nested scopes
         tables += table.get_children()
         is_function = table.get_type() == "function"
-        used = (symbol for symbol in table.get_symbols() if symbol.is_referenced())
-        names += (symbol.get_name() for symbol in used if symbol.is_global() or not is_function)
+        used = [symbol for symbol in table.get_symbols() if symbol.is_referenced()]
+        names += [symbol.get_name() for symbol in used if symbol.is_global() or not is_function]
     return names
 
 
-def _is_always_kept(node: ast.stmt) -> bool:
-    return isinstance(node, ast.ImportFrom) and (
-        node.module == "__future__" or node.names[0].name == "*"
-    )
+def _is_future_or_star_import(node: ast.ImportFrom) -> bool:
+    return node.module == "__future__" or node.names[0].name == "*"
 
 
-def _span(node: ast.stmt) -> range:
-    marks = node.decorator_list if isinstance(node, _Definition) else []
-    return range(
-        min([node.lineno, *(mark.lineno for mark in marks)]), (node.end_lineno or node.lineno) + 1
-    )
+def _line_range(node: ast.stmt) -> range:
+    """Return the numbers of the lines that a statement occupies, including its decorators."""
+    first_line = node.lineno
+    if isinstance(node, _Definition) and node.decorator_list:
+        first_line = node.decorator_list[0].lineno
+    last_line = node.end_lineno or node.lineno
+    return range(first_line, last_line + 1)
 
 
-def _functions(value: object) -> list[FunctionType]:
+def _functions_of(value: object) -> list[FunctionType]:
+    """Return the plain methods of a class, or the value itself if it is a function."""
     members = vars(value).values() if isinstance(value, type) else [value]
     return [member for member in members if isinstance(member, FunctionType)]
 
 
-def _is_literal(value: object) -> bool:
+def _is_literal(value: Any) -> bool:
+    """Return whether evaluating the ``repr`` of a value recreates it, without any imports."""
     if type(value) in (tuple, list, set):
-        return all(map(_is_literal, value))  # type: ignore[call-overload]
+        return all(map(_is_literal, value))
     if type(value) is dict:
         return all(map(_is_literal, value.items()))
-    is_finite = type(value) is not float or math.isfinite(value)
-    return is_finite and type(value) in (bool, int, float, str, bytes, type(None))
+    if type(value) is float:
+        return math.isfinite(value)
+    return type(value) in (bool, int, str, bytes, type(None))
 
 
-def _is_constant(name: str, value: object) -> bool:
+def _is_public_constant(name: str, value: object) -> bool:
+    """Return whether a class attribute has a public name, and a literal value other than None."""
     return not name.startswith("_") and _is_literal(value) and value is not None

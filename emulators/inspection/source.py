@@ -1,7 +1,7 @@
-"""Source of a program: reads, decodes and parses it.
+"""Reads, decodes and parses the source of a program.
 
 Whatever keeps a source from being parsed is raised as a `SyntaxError`. Python's warnings about a
-source are left to the compiler, so that a student sees them once.
+source are suppressed here and left to the compiler, so that a student sees them only once.
 """
 
 from __future__ import annotations
@@ -20,6 +20,8 @@ from emulators.base.input_limits import MAX_TEXT_BYTES, MB, read_at_most
 
 _Result = TypeVar("_Result")
 _UNNAMED = "<unknown>"
+_UTF8_BOM = b"\xef\xbb\xbf"
+"""The byte order mark with which some editors on Windows begin a file."""
 
 
 # -- files
@@ -33,45 +35,53 @@ def read_source(path: os.PathLike[str] | str) -> bytes:
         raise SyntaxError(
             f"the file has more than {MAX_TEXT_BYTES // MB} MB", (str(path), 1, 0, None)
         )
-    return source.removeprefix(b"\xef\xbb\xbf")  # of an editor on Windows
+    return source.removeprefix(_UTF8_BOM)
 
 
 def decode_source_leniently(source: bytes) -> str:
-    """Return a source as Python reads it, with line feeds; as UTF-8 where Python cannot."""
+    """Decode a source as Python does, with line feeds as line ends; if that fails, as UTF-8."""
     if first_undecodable_line(source):
-        return source.decode("utf-8-sig", "replace").replace("\r\n", "\n").replace("\r", "\n")
-    return decode_source(source + b"\n" if source.endswith(b"\r") else source)  # or it is lost
+        text = source.decode("utf-8-sig", "replace")
+        return text.replace("\r\n", "\n").replace("\r", "\n")
+    if source.endswith(b"\r"):  # `decode_source` would drop a final carriage return
+        source += b"\n"
+    return decode_source(source)
 
 
 def first_undecodable_line(source: bytes) -> int:
-    """Return the number of the first line that is not in the encoding of a source, or 0."""
-    at = source.find(b"\0")  # of UTF-16
+    """Return the number of the first line that cannot be decoded, or 0 if all of them can."""
+    offset = source.find(b"\0")  # a null byte is a sign of UTF-16
     try:
         decode_source(source)
     except UnicodeDecodeError as error:
-        at = error.start
-    except (SyntaxError, ValueError, LookupError):  # in the lines where an encoding is declared
-        at = 0
-    return source.count(b"\n", 0, at) + 1 if at >= 0 else 0
+        offset = error.start
+    except (SyntaxError, ValueError, LookupError):  # in the lines that may declare an encoding
+        offset = 0
+    if offset < 0:
+        return 0
+    return source.count(b"\n", 0, offset) + 1
 
 
 def cached_source_lines(file: str) -> list[str]:
-    """Return the lines of a file or a notebook's cell, as of the last `refresh_line_cache`; or none."""
+    """Return the lines of a file or a notebook's cell, as of the last `refresh_line_cache`.
+
+    The list is empty if there is no such file.
+    """
     return linecache.getlines(file)
 
 
 def refresh_line_cache(file: str | None = None) -> None:
-    """Let `cached_source_lines` read a file, or every file, anew if it has been edited."""
+    """Make `cached_source_lines` reread a file, or every file, if it has been edited."""
     linecache.checkcache(file)
 
 
 def clear_line_cache() -> None:
-    """Let `cached_source_lines` read every file anew, even if its size and time are the same."""
+    """Make `cached_source_lines` reread every file, even if its size and time are unchanged."""
     linecache.clearcache()
 
 
 def current_source_text(file: str) -> str:
-    """Return the text that a file or a notebook's cell has now; an empty one if there is none."""
+    """Return the current text of a file or a notebook's cell, or "" if there is none."""
     refresh_line_cache(file)
     return "".join(cached_source_lines(file))
 
@@ -81,13 +91,13 @@ def current_source_text(file: str) -> str:
 
 def parse_source(source: bytes | str, name: str = _UNNAMED) -> ast.Module:
     """Return a new syntax tree of a source, which may be changed. Raises SyntaxError."""
-    tree: ast.Module = _parsed_by(ast.parse, source, name)
+    tree: ast.Module = _run_parser(ast.parse, source, name)
     return tree
 
 
 @lru_cache(maxsize=64)  # a grader asks again and again
 def cached_syntax_tree(source: bytes | str) -> ast.Module:
-    """Return the syntax tree of a source, which nobody may change. Raises SyntaxError."""
+    """Return the shared syntax tree of a source. Do not change it. Raises SyntaxError."""
     return parse_source(source)
 
 
@@ -101,18 +111,19 @@ def syntax_tree_or_empty(source: bytes | str) -> ast.Module:
 
 def parse_expression(text: str) -> ast.expr:
     """Return the syntax tree of an expression. Raises SyntaxError."""
-    tree: ast.Expression = _parsed_by(ast.parse, text, _UNNAMED, "eval")
+    tree: ast.Expression = _run_parser(ast.parse, text, _UNNAMED, "eval")
     return tree.body
 
 
 def symbol_table_of(source: bytes | str, name: str = _UNNAMED) -> symtable.SymbolTable:
     """Return the symbol table of a source, in half the time of a tree. Raises SyntaxError."""
-    return _parsed_by(symtable.symtable, source, name)
+    return _run_parser(symtable.symtable, source, name)
 
 
-def _parsed_by(
+def _run_parser(
     parser: Callable[..., _Result], source: bytes | str, name: str, mode: str = "exec"
 ) -> _Result:
+    """Call `ast.parse` or `symtable.symtable` silently, and turn each failure into SyntaxError."""
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
@@ -120,8 +131,9 @@ def _parsed_by(
     except (RecursionError, MemoryError):
         raise SyntaxError("the code is nested too deeply", (name, None, None, None)) from None
     except (SyntaxError, ValueError) as error:  # ValueError: a null byte, before Python 3.12
-        if isinstance(source, bytes) and (line := first_undecodable_line(source)):
-            raise SyntaxError("save the file as UTF-8", (name, line, None, None)) from None
+        bad_line = first_undecodable_line(source) if isinstance(source, bytes) else 0
+        if bad_line:
+            raise SyntaxError("save the file as UTF-8", (name, bad_line, None, None)) from None
         if isinstance(error, SyntaxError):
             raise
         raise SyntaxError(str(error), (name, None, None, None)) from None

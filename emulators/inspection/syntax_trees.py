@@ -1,4 +1,4 @@
-"""Syntax trees of a running program: the definitions of its functions, and the nodes in them."""
+"""Links a running program to its syntax trees: finds its functions' definitions and nodes."""
 
 from __future__ import annotations
 
@@ -15,14 +15,16 @@ _Node = TypeVar("_Node", bound=ast.AST)
 
 
 class ParsedFile:
-    """The syntax tree of a file, in which each node knows the one around it."""
+    """The syntax tree of a file, with lookups for the nodes that surround a node or a line."""
 
     def __init__(self, text: str) -> None:
         self.tree = syntax_tree_or_empty(text)
 
     @cached_property
     def _parents(self) -> dict[ast.AST, ast.AST]:
-        return {part: node for node in _nodes_in(self.tree) for part in ast.iter_child_nodes(node)}
+        return {
+            child: node for node in _nodes_in(self.tree) for child in ast.iter_child_nodes(node)
+        }
 
     @cached_property
     def functions_by_line(self) -> dict[int, ast.FunctionDef]:
@@ -30,36 +32,46 @@ class ParsedFile:
         return {first_line(node): node for node in find_nodes(ast.FunctionDef, self.tree)}
 
     def ancestors(self, node: ast.AST) -> Iterator[ast.AST]:
-        """Return the nodes that contain a node, the innermost first."""
+        """Yield the nodes that contain a node, the innermost first."""
         while node in self._parents:
             node = self._parents[node]
             yield node
 
     def enclosing_function(self, node: ast.AST) -> ast.FunctionDef | None:
         """Return the innermost function that contains a node."""
-        return next((up for up in self.ancestors(node) if isinstance(up, ast.FunctionDef)), None)
+        for ancestor in self.ancestors(node):
+            if isinstance(ancestor, ast.FunctionDef):
+                return ancestor
+        return None
 
     def class_name_at(self, line: int) -> str:
-        """Return the name of the innermost class that contains a line, or an empty text."""
-        classes = reversed(find_nodes(ast.ClassDef, self.tree))
-        return next((c.name for c in classes if c.lineno <= line <= (c.end_lineno or 0)), "")
+        """Return the name of the innermost class that contains a line, or "" if there is none."""
+        for definition in reversed(find_nodes(ast.ClassDef, self.tree)):
+            last_line = definition.end_lineno or 0
+            if definition.lineno <= line <= last_line:
+                return definition.name
+        return ""
 
 
 def parse_file(file: str) -> ParsedFile:
-    """Return the source that a file has now; an empty one if it cannot be read or parsed."""
+    """Parse the current text of a file. The tree is empty if it cannot be read or parsed."""
     return parse_text(current_source_text(file))
 
 
 parse_text = lru_cache(maxsize=16)(ParsedFile)
-"""Returns the source that has this text."""
+"""Returns the `ParsedFile` for a text, from a cache."""
 
 
 # -- nodes
 
 
 def find_nodes(kind: type[_Node], *roots: ast.AST | None) -> list[_Node]:
-    """Return the nodes of a kind in some syntax trees, outer ones first."""
-    return [node for root in roots if root for node in _nodes_in(root) if isinstance(node, kind)]
+    """Return the nodes of the class `kind` in some syntax trees, outer ones first."""
+    nodes: list[_Node] = []
+    for root in roots:
+        if root is not None:
+            nodes += [node for node in _nodes_in(root) if isinstance(node, kind)]
+    return nodes
 
 
 @lru_cache(maxsize=64)  # a failing run is repeated many times to shrink it
@@ -69,8 +81,10 @@ def _nodes_in(root: ast.AST) -> list[ast.AST]:
 
 def called_name(node: ast.AST) -> str:
     """Return the name of the function or method that a call calls; "" for any other node."""
-    called = node.func if isinstance(node, ast.Call) else None
-    return str(getattr(called, "attr", getattr(called, "id", "")))
+    match node:
+        case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name)):
+            return name
+    return ""
 
 
 def first_line(statement: ast.stmt) -> int:
@@ -84,19 +98,22 @@ def first_line(statement: ast.stmt) -> int:
 
 def definition_of(function: object) -> ast.FunctionDef | None:
     """Return the syntax tree of a function or method of the student, or None for anything else."""
-    function = function.__func__ if isinstance(function, MethodType) else function
+    if isinstance(function, MethodType):
+        function = function.__func__
     if isinstance(function, FunctionType) and is_program_file(function.__code__.co_filename):
         return definition_of_code(function.__code__)
     return None
 
 
 def definition_of_code(code: CodeType) -> ast.FunctionDef | None:
-    """Return the ``def`` that some code was compiled from; None if its file has no such one."""
-    found = parse_file(code.co_filename).functions_by_line.get(code.co_firstlineno)
-    return found if found is not None and found.name == code.co_name else None
+    """Return the ``def`` from which a code object was compiled, or None if its file lacks it."""
+    definition = parse_file(code.co_filename).functions_by_line.get(code.co_firstlineno)
+    if definition is not None and definition.name == code.co_name:
+        return definition
+    return None
 
 
 def student_method_definitions(kind: type) -> list[ast.FunctionDef]:
-    """Return the syntax trees of the methods that the student's files give a class."""
-    found = (definition_of(value) for base in kind.__mro__ for value in vars(base).values())
-    return [method for method in found if method is not None]
+    """Return the syntax trees of a class's methods, inherited or not, that a student wrote."""
+    definitions = (definition_of(member) for base in kind.__mro__ for member in vars(base).values())
+    return [method for method in definitions if method is not None]

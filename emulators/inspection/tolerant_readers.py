@@ -1,8 +1,8 @@
-"""Readers of the attributes of devices and messages, for programs of other people.
+"""Reads the attributes of students' devices and messages, however they chose to expose them.
 
-A name may have an underscore before it; an accessor may be an attribute, a property or a method.
-`required` and `table` raise `Missing` for what is not there. `attribute` is for what a program
-may lack, and returns None.
+A name may have a leading underscore, and it may be an attribute, a property or a method. `required`
+and `table` raise `Missing` for what is not there. `attribute` is for what a program may lack, and
+returns None.
 """
 
 from __future__ import annotations
@@ -32,8 +32,8 @@ def attribute(owner: Any, name: str) -> Any:
     The name is tried with and without a leading underscore. If it is a method, the method is
     called.
     """
-    found = read_or_call(owner, name)
-    return read_or_call(owner, f"_{name}") if found is None else found
+    value = read_or_call(owner, name)
+    return read_or_call(owner, f"_{name}") if value is None else value
 
 
 def index_of(device: Any) -> int:
@@ -48,52 +48,65 @@ def required(owner: Any, name: str) -> Any:
     called. When `Missing` is raised, the outcome is *cannot tell* for a property, and *could not
     run* for a test case.
     """
-    known = [known for known in (name, f"_{name}") if _has(owner, known)]
-    if not known:
+    has_public = _has_attribute(owner, name)
+    has_private = _has_attribute(owner, f"_{name}")
+    if not has_public and not has_private:
         raise missing_attribute_error(owner, name)
     return attribute(owner, name)
 
 
 def missing_attribute_error(owner: Any, name: str) -> Missing:
     """Return the exception for an attribute that an object lacks."""
-    return Missing(_in_words(owner), name, f"attribute {name}")
+    return Missing(_describe_owner(owner), name, f"attribute {name}")
 
 
-def _has(owner: Any, name: str) -> bool:
+def _has_attribute(owner: Any, name: str) -> bool:
+    """Like `hasattr`, but a property that raises an exception counts as present."""
     try:
         return hasattr(owner, name)
-    except Exception:  # a property that fails is there
+    except Exception:
         return True
 
 
-def _in_words(owner: Any) -> str:
-    """Return what to call an object: a module or a class by its name, others by their class."""
+def _describe_owner(owner: Any) -> str:
+    """Return a module's file name, a class's name, or the class name of any other object."""
     if isinstance(owner, ModuleType):
         return Path(owner.__file__ or owner.__name__).name
-    return (owner if isinstance(owner, type) else type(owner)).__name__
+    cls = owner if isinstance(owner, type) else type(owner)
+    return cls.__name__
 
 
 def has_flag(owner: Any, words: str, value: bool = True) -> bool:
-    """Return whether an attribute named by one of `words`, as ``is_down``, has this value."""
-    flags = (name for name, found in variables_of(owner).items() if found is value)
-    return any(name.lower().replace("_", "").removeprefix("is") in words.split() for name in flags)
+    """Return whether an attribute that is named after one of the `words` has this value.
+
+    `words` is separated by spaces. Case, underscores and a leading "is" in the attribute's name
+    are ignored, so the word "down" matches ``is_down`` and ``_isDown``.
+    """
+    for name, attribute_value in variables_of(owner).items():
+        word = name.lower().replace("_", "").removeprefix("is")
+        if attribute_value is value and word in words.split():
+            return True
+    return False
 
 
 def read_or_call(owner: Any, name: str) -> Any:
-    """Return the attribute, or the result of the method, with exactly this name; else None."""
+    """Return the attribute with exactly this name, or its result if it is a method.
+
+    Return None if it is missing or raises an exception.
+    """
     try:
-        found = getattr(owner, name, None)
-        return found() if callable(found) and not isinstance(found, type) else found
+        value = getattr(owner, name, None)
+        return value() if callable(value) and not isinstance(value, type) else value
     except Exception:
         return None
 
 
 def table(owner: Any, name: str) -> dict[Any, Any]:
     """Return an attribute as `required` does, but raise `Missing` if it is not a dictionary."""
-    found = required(owner, name)
-    if not isinstance(found, dict):
-        raise Missing(_in_words(owner), name, f"dictionary {name}")
-    return found
+    value = required(owner, name)
+    if not isinstance(value, dict):
+        raise Missing(_describe_owner(owner), name, f"dictionary {name}")
+    return value
 
 
 def parts(value: Any, depth: int = MAX_PARTS_DEPTH) -> Iterator[Any]:
@@ -102,12 +115,12 @@ def parts(value: Any, depth: int = MAX_PARTS_DEPTH) -> Iterator[Any]:
     if depth == 0 or isinstance(value, (str, bytes, int, float, type(None), type)):
         return
     if isinstance(value, dict):
-        held: Iterable[Any] = [*value.keys(), *value.values()]
+        children: Iterable[Any] = [*value.keys(), *value.values()]
     elif isinstance(value, (list, tuple, set, frozenset)):
-        held = value
+        children = value
     else:
-        held = variables_of(value).values()
-    for part in held:
+        children = variables_of(value).values()
+    for part in children:
         if type(part) in IMMUTABLE_TYPES:  # a generator for each would take most of the time
             yield part
         else:

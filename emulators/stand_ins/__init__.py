@@ -1,7 +1,21 @@
-"""Stand-ins for modules of the standard library that would make a run nondeterministic.
+"""Deterministic stand-ins for the parts of the standard library that a program may use.
 
-A student's file gets them in place of `time`, `random`, `threading` and others: `loader` and
-`patch_imported_files` see to that. Outside a run a stand-in does what the real module does.
+A run must be repeatable, yet students write ordinary Python with ``time.sleep``, ``random`` and
+``threading``. A stand-in is a module with the same names and signatures as the real one, in which
+the nondeterministic functions are routed through the scheduler: sleeping advances a virtual clock,
+a random number is a recorded decision, and a thread is one more task. Outside a run, the stand-ins
+fall back on the real clock, real random numbers and real threads.
+
+The real modules are never replaced for the whole process, because pytest, the window and every
+library need them. Only the program's files see the stand-ins, in one of three ways:
+
+- `loader` executes an exercise file afresh for each run and answers its imports. Start here.
+- `patch_imported_files` swaps the globals of a script or test file for the duration of a run.
+- `provided_programs` permanently swaps the globals of the programs that a lecture provides.
+
+The stand-ins themselves are in `clocks`, `randomness`, `threads`, `synchronization`, `built_ins`
+and `debuggers`. `from_source` runs modules such as ``queue`` on top of them, and `refusals` rejects
+what cannot be made deterministic.
 """
 
 from __future__ import annotations
@@ -13,17 +27,16 @@ from types import ModuleType
 from typing import Any
 
 from emulators.base.file_cache import cached_while_files_unchanged
-from emulators.stand_ins.refusals import REFUSED_BY_MODULE, refusing_replacements
-from emulators.stand_ins.threads import threading_replacements
-from emulators.stand_ins.time_and_random_numbers import (
-    datetime_replacements,
+from emulators.stand_ins.clocks import datetime_replacements, time_replacements
+from emulators.stand_ins.randomness import (
     random_replacements,
     secrets_replacements,
-    time_replacements,
     uuid_replacements,
 )
+from emulators.stand_ins.refusals import REFUSED_BY_MODULE, refusing_replacements
+from emulators.stand_ins.threads import threading_replacements
 
-_REPLACED: dict[str, Callable[[], dict[str, Any]]] = {
+_REPLACEMENT_FACTORIES: dict[str, Callable[[], dict[str, Any]]] = {
     "time": time_replacements,
     "datetime": datetime_replacements,
     "random": random_replacements,
@@ -31,38 +44,42 @@ _REPLACED: dict[str, Callable[[], dict[str, Any]]] = {
     "uuid": uuid_replacements,
     "threading": threading_replacements,
 }
-"""By module: a function that returns the replacements for some of its names."""
+"""For each module, a function that returns the replacements for some of its names."""
 UNAVAILABLE_MODULES = ("_queue",)
-"""Modules in C that wait for real threads; Python has a replacement for them in its own source."""
+"""C modules that block real threads. Without them, Python falls back on pure Python code."""
 
 
 class StandInModules:
-    """Replacements for modules of the standard library in one run, each created when first
-    needed.
-    """
+    """The stand-in modules of one run, by name. Each is created when it is first needed."""
 
     def __init__(self) -> None:
-        self._made: dict[str, ModuleType] = {}
+        self._modules: dict[str, ModuleType] = {}
 
     def __contains__(self, name: str) -> bool:
-        return name in _REPLACED or name in REFUSED_BY_MODULE
+        return name in _REPLACEMENT_FACTORIES or name in REFUSED_BY_MODULE
 
     def __getitem__(self, name: str) -> ModuleType:
-        if name not in self._made:
-            real = import_module(name)
-            own = _names_of(real)
-            new = refusing_replacements(real) if name in REFUSED_BY_MODULE else _REPLACED[name]()
-            self._made[name] = overlay_module(real, {**own, **new, "__virtual__": True})
-        return self._made[name]
+        if name not in self._modules:
+            real_module = import_module(name)
+            real_globals = _globals_without_dunders(real_module)
+            if name in REFUSED_BY_MODULE:
+                replacements = refusing_replacements(real_module)
+            else:
+                replacements = _REPLACEMENT_FACTORIES[name]()
+            namespace = {**real_globals, **replacements, "__virtual__": True}
+            self._modules[name] = overlay_module(real_module, namespace)
+        return self._modules[name]
 
 
 @cached_while_files_unchanged
-def _names_of(module: ModuleType) -> dict[str, Any]:
-    return {key: getattr(module, key) for key in list(vars(module)) if key[:2] != "__"}
+def _globals_without_dunders(module: ModuleType) -> dict[str, Any]:
+    """Return a module's globals, except those whose names begin with two underscores."""
+    names = list(vars(module))
+    return {name: getattr(module, name) for name in names if not name.startswith("__")}
 
 
 def overlay_module(real: ModuleType, names: dict[str, Any]) -> ModuleType:
-    """Return a module that has these names, and all others of a real one."""
+    """Return a new module that contains `names` and looks up all other names in `real`."""
     module = ModuleType(real.__name__, real.__doc__)
     vars(module).update(names, __getattr__=partial(getattr, real))
     return module
@@ -70,12 +87,12 @@ def overlay_module(real: ModuleType, names: dict[str, Any]) -> ModuleType:
 
 @cache
 def replaced_objects() -> dict[Any, tuple[str, str]]:
-    """Return the module and name of each real function or class that has a replacement."""
-    found = {}
-    for module, names in _REPLACED.items():
-        real = import_module(module)
-        for name, value in names().items():
-            original = getattr(real, name, value)
-            if original is not value and callable(original):
-                found[original] = (module, name)
-    return found
+    """Map each real function or class that has a stand-in to its module's name and its own name."""
+    origins = {}
+    for module_name, make_replacements in _REPLACEMENT_FACTORIES.items():
+        real_module = import_module(module_name)
+        for name, replacement in make_replacements().items():
+            original = getattr(real_module, name, replacement)
+            if original is not replacement and callable(original):
+                origins[original] = (module_name, name)
+    return origins

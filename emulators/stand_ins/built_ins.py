@@ -1,36 +1,84 @@
-"""Stand-ins for the built-in functions ``breakpoint``, ``input`` and ``hash``."""
+"""Stand-ins for the built-in functions ``breakpoint``, ``input`` and ``hash``.
+
+The loader puts them among the built-in names of each exercise file. `hash` gives the results of a
+64-bit Python even on a 32-bit one, such as the Python in a browser.
+"""
 
 from __future__ import annotations
 
 import builtins
 import os
 import sys
+from collections.abc import Callable
 from typing import Any
 
 from emulators.EmulatorStub import active_emulator
 from emulators.stand_ins import debuggers
-from emulators.stand_ins.wide_hash import hash64
-
-
-def _device() -> Any:
-    """Return the index of the device at work, or None while a file is loaded."""
-    emulator = active_emulator()
-    scheduler = None if emulator is None else emulator.scheduler
-    return None if scheduler is None else getattr(scheduler.current_owner(), "index", None)
-
 
 _HASH_OF_NONE = 0xFCA86420
-"""That of Python since 3.12; before, it was an address."""
+"""The value of ``hash(None)`` since Python 3.12. Earlier versions derive it from an address."""
+
+# The constants of CPython's hash functions. Its hash of tuples is a variant of xxHash.
+_MASK_64_BITS = 2**64 - 1
+_INT_HASH_MODULUS = 2**61 - 1
+_XXHASH_PRIME_1 = 11400714785074694791
+_XXHASH_PRIME_2 = 14029467366897019727
+_XXHASH_PRIME_5 = 2870177450012600261
+_TUPLE_LENGTH_SALT = _XXHASH_PRIME_5 ^ 3527539
+
+
+def emulate_hash64(value: Any) -> int:
+    """Return the hash that 64-bit CPython gives an integer or a tuple; else the native hash."""
+    if type(value) is int:
+        return _hash_int(value)
+    if type(value) is tuple:
+        return _hash_tuple(value)
+    return hash(value)
+
+
+def _hash_int(number: int) -> int:
+    """Return the hash of an integer as 64-bit CPython computes it."""
+    result = abs(number) % _INT_HASH_MODULUS
+    if number < 0:
+        result = -result
+    return -2 if result == -1 else result  # CPython reserves -1 for errors
+
+
+def _hash_tuple(items: tuple[Any, ...]) -> int:
+    """Return the hash of a tuple as 64-bit CPython computes it."""
+    state = _XXHASH_PRIME_5
+    for item in items:
+        state = (state + emulate_hash64(item) * _XXHASH_PRIME_2) & _MASK_64_BITS
+        rotated = (state << 31) | (state >> 33)
+        state = (rotated * _XXHASH_PRIME_1) & _MASK_64_BITS
+    state = (state + (len(items) ^ _TUPLE_LENGTH_SALT)) & _MASK_64_BITS
+    return state - 2**64 if state >= 2**63 else state  # as a signed integer
+
+
+hash64: Callable[[Any], int] = hash if sys.hash_info.width == 64 else emulate_hash64
+
+
+def _current_device_index() -> int | None:
+    """Return the index of the running device, or None outside one, as while a file is loaded."""
+    emulator = active_emulator()
+    if emulator is None or emulator.scheduler is None:
+        return None
+    return getattr(emulator.scheduler.current_owner(), "index", None)
 
 
 class BuiltIns:
-    """The functions, as class methods: like built-in ones, they get no `self` in another class."""
+    """The stand-ins for built-in functions.
+
+    They are class methods so that, like real built-ins, they receive no `self` when a program
+    stores one as a class attribute.
+    """
 
     @classmethod
     def breakpoint(cls, *arguments: Any, **options: Any) -> None:
-        """Replacement for ``breakpoint``: its prompt names the device, and ``q`` ends the run.
+        """Stand-in for ``breakpoint``: its prompt names the device, and ``q`` ends the run.
 
-        Where nobody can answer, as in a search, it is skipped. An editor's debugger is kept.
+        It is skipped where nobody can answer, as in a search. If an editor or the environment has
+        configured another debugger, that one is used.
         """
         if debuggers.is_unattended():
             debuggers.skip_debugger()
@@ -42,8 +90,9 @@ class BuiltIns:
 
         class Debugger(pdb.Pdb):
             def interaction(self, *arguments: Any) -> None:
-                device = _device()
-                self.prompt = f"({'file' if device is None else f'device {device}'}) "
+                """Prompt with the device's name, and interrupt the run if the user quits."""
+                device = _current_device_index()
+                self.prompt = "(file) " if device is None else f"(device {device}) "
                 super().interaction(*arguments)
                 if self.quitting:
                     sys.settrace(None)
@@ -53,14 +102,14 @@ class BuiltIns:
 
     @classmethod
     def input(cls, prompt: object = "", /) -> str:
-        """Replacement for ``input`` that explains the EOFError in a device without a terminal.
+        """Stand-in for ``input`` that explains the EOFError which a device gets without a terminal.
 
-        Outside a device, as while a file is loaded, it returns an empty text instead of that error.
+        Outside a device, as while a file is loaded, it returns "" instead of raising that error.
         """
         try:
             return builtins.input(prompt)
-        except (EOFError, ValueError):  # nobody, or a closed stream
-            if _device() is None:
+        except (EOFError, ValueError):  # there is no input, or the stream is closed
+            if _current_device_index() is None:
                 return ""
             raise EOFError(
                 "input() does not work inside a device: write the value into the file"
@@ -68,7 +117,7 @@ class BuiltIns:
 
     @classmethod
     def hash(cls, value: Any, /) -> int:
-        """Replacement for ``hash``: text, bytes and None have the same hash in every process."""
+        """Stand-in for ``hash``: strings, bytes and None hash the same in every process."""
         if value is None:
             return _HASH_OF_NONE
         if type(value) is str:
@@ -79,5 +128,6 @@ class BuiltIns:
             digest = blake2b(value, digest_size=8).digest()
             return hash64(int.from_bytes(digest, "big", signed=True))
         if type(value) in (tuple, frozenset):
-            return hash64(type(value)(map(cls.hash, value)))
+            item_hashes = type(value)(map(cls.hash, value))
+            return hash64(item_hashes)
         return hash64(value)

@@ -1,10 +1,11 @@
-"""Compiler for programs that catch every exception, which would keep their tasks from ending.
+"""Compiles programs so that their tasks can be ended even if they catch every exception.
 
-``while True`` around ``try … except: pass`` swallows `Killed` each time, and the task would stay in
-memory with its whole run. So each handler of such a file begins with a call that raises `Killed`
-again once the scheduler insists. So does the statement after a ``with``, which may suppress it too.
+The scheduler ends a task by raising `Killed` in it. A ``while True`` around ``try … except: pass``
+swallows that exception each time, and the task would stay in memory with its whole run. So we
+insert a check at the start of each handler in such a file, which raises `Killed` again once the
+scheduler forces the task to end. A check also follows each ``with``, which may suppress it too.
 
-A file that a script imports itself has no such calls. Its device is never resumed again, and stays
+A file that a script imports itself has no such checks. Its device is never resumed again, and stays
 in memory.
 """
 
@@ -18,43 +19,59 @@ from emulators.kernel.coroutines import Killed
 from emulators.kernel.thread_state import thread_state
 
 _MAY_CATCH_ALL = re.compile(rb"\bexcept[\s\\]*:|\bBaseException\b")
-"""Quick test that saves most files from being parsed."""
+"""A quick test that spares most files the rewriting of their syntax tree."""
 
 
-def _end_if_insisted() -> None:
+def _raise_if_force_killed() -> None:
+    """Raise `Killed` if the scheduler is forcing the running task to end."""
     if thread_state.is_force_killing:
         raise Killed
 
 
-_CHECK = "__end_if_insisted__"
-REQUIRED_BUILTINS = {_CHECK: _end_if_insisted}
-"""What the compiled code needs among its built-in names."""
+_CHECK_NAME = "__end_if_insisted__"
+REQUIRED_BUILTINS = {_CHECK_NAME: _raise_if_force_killed}
+"""The names that the compiled code needs among its built-ins."""
 
 
 def compile_program(source: bytes, file: str) -> CodeType:
-    """Return the code of a file whose functions run as tasks; its lines keep their numbers."""
+    """Compile a file whose functions run as tasks. Line numbers are preserved."""
     if not _MAY_CATCH_ALL.search(source):
         return compile(source, file, "exec", dont_inherit=True)
-    tree = compile(source, file, "exec", ast.PyCF_ONLY_AST, dont_inherit=True)  # with warnings
+    # Unlike `parse_source`, this lets Python show its warnings about the source.
+    tree = compile(source, file, "exec", ast.PyCF_ONLY_AST, dont_inherit=True)
     assert isinstance(tree, ast.Module)
     return compile_tree(tree, source, file)
 
 
 def compile_tree(tree: ast.Module, source: bytes, file: str) -> CodeType:
-    """Return the code of a syntax tree, which is changed for that; `source` is its text."""
-    for node in [*ast.walk(tree)] if _MAY_CATCH_ALL.search(source) else ():
-        if isinstance(node, ast.ExceptHandler):
-            node.body.insert(0, _check_at(node.body[0]))
-        for name in ("body", "orelse", "finalbody"):
-            if isinstance(block := getattr(node, name, None), list):
-                block[:] = [part for statement in block for part in _checked(statement)]
+    """Compile the syntax tree of `source`. Any checks that it needs are inserted in place."""
+    if _MAY_CATCH_ALL.search(source):
+        _insert_checks(tree)
     return compile(tree, file, "exec", dont_inherit=True)
 
 
-def _checked(statement: ast.stmt) -> list[ast.stmt]:
-    return [statement, _check_at(statement)] if isinstance(statement, ast.With) else [statement]
+def _insert_checks(tree: ast.Module) -> None:
+    """Insert a check for `Killed` at the start of each handler and after each ``with``."""
+    for node in list(ast.walk(tree)):
+        if isinstance(node, ast.ExceptHandler):
+            node.body.insert(0, _make_check(node.body[0]))
+        for field in ("body", "orelse", "finalbody"):
+            block = getattr(node, field, None)
+            if isinstance(block, list):  # the body of a lambda is a single expression
+                block[:] = _add_checks_after_with(block)
 
 
-def _check_at(statement: ast.stmt) -> ast.stmt:
-    check = ast.Expr(ast.Call(ast.Name(_CHECK, ast.Load()), [], []))
+def _add_checks_after_with(block: list[ast.stmt]) -> list[ast.stmt]:
+    """Return the statements of a block, with a check for `Killed` after each ``with``."""
+    statements = []
+    for statement in block:
+        statements.append(statement)
+        if isinstance(statement, ast.With):
+            statements.append(_make_check(statement))
+    return statements
+
+
+def _make_check(statement: ast.stmt) -> ast.stmt:
+    """Return a statement that checks for `Killed`, at the source position of `statement`."""
+    check = ast.Expr(ast.Call(ast.Name(_CHECK_NAME, ast.Load()), [], []))
     return ast.fix_missing_locations(ast.copy_location(check, statement))

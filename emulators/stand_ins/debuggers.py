@@ -17,27 +17,28 @@ from typing import Any
 
 from emulators.base.source_locations import SourceLocation, location_of_frame
 
-_skipped: dict[SourceLocation, None] | None = None
+_skipped_locations: dict[SourceLocation, None] | None = None
+"""The lines that have called a debugger, or None outside `skipping_debuggers`."""
 
 
 @contextmanager
 def skipping_debuggers() -> Iterator[dict[SourceLocation, None]]:
     """Skip calls to debuggers within the block. Yields an ordered set of the lines that call."""
-    global _skipped
-    outer = _skipped
-    hook = sys.breakpointhook
-    _skipped = {}
+    global _skipped_locations
+    previous_locations = _skipped_locations
+    previous_hook = sys.breakpointhook
+    _skipped_locations = {}
     sys.breakpointhook = skip_debugger
     try:
-        yield _skipped
+        yield _skipped_locations
     finally:
-        _skipped = outer
-        sys.breakpointhook = hook
+        _skipped_locations = previous_locations
+        sys.breakpointhook = previous_hook
 
 
 def is_unattended() -> bool:
     """Return whether nobody can answer a prompt, as in grading, in a search or in a window."""
-    return _skipped is not None or isinstance(sys.stdin, io.StringIO)
+    return _skipped_locations is not None or isinstance(sys.stdin, io.StringIO)
 
 
 class SkippedDebugger:
@@ -45,8 +46,11 @@ class SkippedDebugger:
 
     def __call__(self, *arguments: Any, **options: Any) -> None:
         """Note the line of the program from which the debugger was called."""
-        if _skipped is not None and (place := location_of_frame(sys._getframe(1))):
-            _skipped[place] = None
+        if _skipped_locations is None:
+            return
+        location = location_of_frame(sys._getframe(1))
+        if location is not None:
+            _skipped_locations[location] = None
 
 
 skip_debugger = SkippedDebugger()
@@ -84,22 +88,26 @@ def stand_in(name: str) -> ModuleType | None:
     """Return the replacement for a debugger's module, or None if the real module will do."""
     if name not in _REPLACEMENTS or not is_unattended():
         return None
-    return _module(name)
+    return _stand_in_module(name)
 
 
 @cache  # a search compares modules by identity
-def _module(name: str) -> ModuleType:
+def _stand_in_module(name: str) -> ModuleType:
+    """Return the stand-in for the debugger module with this name."""
     module = ModuleType(name)
-    vars(module).update(_REPLACEMENTS[name], __getattr__=partial(_other_attribute, name))
+    vars(module).update(_REPLACEMENTS[name], __getattr__=partial(_look_up_other_attribute, name))
     return module
 
 
-def _other_attribute(name: str, attribute: str) -> Any:
-    """Return what a replacement lacks. It comes from the real module, if that is installed."""
+def _look_up_other_attribute(name: str, attribute: str) -> Any:
+    """Return an attribute that the stand-in for the module `name` does not replace.
+
+    It is the stand-in for a submodule, or comes from the real module if that is installed.
+    """
     if attribute.startswith("__"):  # the import system asks for such names
         raise AttributeError(attribute)
     if f"{name}.{attribute}" in _REPLACEMENTS:
-        return _module(f"{name}.{attribute}")
+        return _stand_in_module(f"{name}.{attribute}")
     try:
         real = import_module(name)
     except ModuleNotFoundError as error:

@@ -1,7 +1,9 @@
-"""Modules of the standard library whose own source is executed for each run, with the stand-ins.
+"""Support for the standard modules that are executed afresh for each run, on top of the stand-ins.
 
-So their state, such as the handlers of loggers, is new in each run. This file has what else they
-need: the few modules that they see differently than a program does, and some adjustments.
+Modules such as ``queue`` and ``logging`` need no stand-in: their own source is deterministic once
+it imports our ``threading`` and ``time``. Executing them for each run also resets their state, such
+as the handlers of loggers. The loader does that. This module finds their code, overrides the few
+imports that must differ from a program's, and adjusts the modules after they have been executed.
 """
 
 from __future__ import annotations
@@ -23,67 +25,72 @@ from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import active_scheduler
 from emulators.stand_ins import overlay_module, threads
 from emulators.stand_ins.catch_all import compile_program
-from emulators.stand_ins.time_and_random_numbers import logging_time_replacements
+from emulators.stand_ins.clocks import logging_time_replacements
 
 RELOADED_MODULES = ("queue", "sched", "concurrent", "logging")
 """Modules and packages whose own source works when it is executed with the stand-ins."""
-_PROCESSORS = 28
-"""With so many, a pool of threads has its largest default size, 32, and that on every computer."""
+_CPU_COUNT = 28
+"""The count that gives a thread pool its largest default size, 32, on every computer."""
 
 
 def is_reloaded_per_run(name: str) -> bool:
-    """Return whether a module is executed for each run."""
-    return name.partition(".")[0] in RELOADED_MODULES and not name.startswith(
-        "concurrent.interpreters"
-    )
+    """Return whether the standard module with this name is executed afresh for each run."""
+    package = name.partition(".")[0]
+    return package in RELOADED_MODULES and not name.startswith("concurrent.interpreters")
 
 
 @cache
 def find_module_code(name: str) -> tuple[Path, CodeType, bool] | None:
-    """Return the file and the code of such a module, and whether it is a package; or None."""
+    """Return a module's file, its code and whether it is a package; None if it has no source."""
     try:
         spec = find_spec(name)
-    except ModuleNotFoundError:  # what it would be a part of is no package
+    except ModuleNotFoundError:  # its parent is not a package
         return None
     if spec is None or spec.origin is None or not spec.origin.endswith(".py"):
         return None
-    path, loader = Path(spec.origin), cast("Any", spec.loader)
-    if name == "concurrent.futures.thread" and path.is_file():  # a worker catches everything
+    path = Path(spec.origin)
+    loader = cast("Any", spec.loader)
+    if name == "concurrent.futures.thread" and path.is_file():  # its workers catch everything
         code = compile_program(path.read_bytes(), str(path))
     else:
         code = loader.get_code(name)  # from Python's cache, or from an archive as in a browser
-    return path, code, spec.submodule_search_locations is not None
+    is_package = spec.submodule_search_locations is not None
+    return path, code, is_package
 
 
 @cache
 def import_overrides(name: str) -> dict[str, ModuleType]:
-    """Return, by name, the modules that a library imports in place of a program's stand-ins.
+    """Return the modules that the standard module `name` imports instead of the usual stand-ins.
 
-    It leaves nothing behind in the process. Logging neither waits nor lets time pass: a line more
-    or less does not change a run.
+    They keep it from leaving hooks behind in the process. They also keep logging from waiting or
+    advancing the clock, so that adding a log line does not change a run.
     """
-    processors = partial(int, _PROCESSORS)
-    of_os = {"register_at_fork": _ignore, "cpu_count": processors, "process_cpu_count": processors}
-    found = {"os": overlay_module(os, of_os)}
+    cpu_count = partial(int, _CPU_COUNT)  # a callable that returns the constant
+    os_names = {"register_at_fork": _ignore, "cpu_count": cpu_count, "process_cpu_count": cpu_count}
+    overrides = {"os": overlay_module(os, os_names)}
     if name.partition(".")[0] == "logging":
-        found["time"] = overlay_module(time, logging_time_replacements())
+        overrides["time"] = overlay_module(time, logging_time_replacements())
     if name == "logging":
-        of_threading = {"get_ident": threads.get_ident, "current_thread": _named_thread}
-        found["threading"] = overlay_module(threading, of_threading)
-        found["atexit"] = overlay_module(atexit, {"register": _ignore})
-    return found
+        threading_names = {
+            "get_ident": threads.get_ident,
+            "current_thread": _current_thread_for_logging,
+        }
+        overrides["threading"] = overlay_module(threading, threading_names)
+        overrides["atexit"] = overlay_module(atexit, {"register": _ignore})
+    return overrides
 
 
 def _ignore(*arguments: Any, **options: Any) -> None:
     """Do nothing."""
 
 
-def _named_thread() -> SimpleNamespace:
+def _current_thread_for_logging() -> SimpleNamespace:
+    """Return an object with the current thread's name, which is all that logging reads."""
     return SimpleNamespace(name=threads.current_thread_name())
 
 
 def adjust_module(module: ModuleType) -> None:
-    """Complete a module that has just been executed."""
+    """Apply our adjustments, if there are any, to a standard module that was just executed."""
     if module.__name__ in _ADJUSTMENTS:
         _ADJUSTMENTS[module.__name__](module)
 
@@ -92,13 +99,17 @@ def adjust_module(module: ModuleType) -> None:
 
 
 def _adjust_futures(base: Any) -> None:
-    """Let sets of futures have the same order in every run; ignore threads that end with it."""
+    """Adjust `base`, a fresh copy of ``concurrent.futures._base``.
+
+    Sets of futures get the same order in every run, and workers that end with the run log no error.
+    """
     base.Future.__new__ = staticmethod(threads.SerialHashMixin.__new__)
     base.Future.__hash__ = threads.SerialHashMixin.__hash__
     base.LOGGER.addFilter(_is_worth_logging)
 
 
 def _is_worth_logging(record: Any) -> bool:
+    """Log filter that drops the reports of tasks that the scheduler has killed."""
     return not (record.exc_info and isinstance(record.exc_info[1], Killed))
 
 
@@ -106,43 +117,55 @@ def _is_worth_logging(record: Any) -> bool:
 
 
 def _adjust_logging(logging: Any) -> None:
-    """Leave to the logging of the process, as a script may set it up, what a program does not."""
-    of_process = import_module("logging")
+    """Make a fresh copy of ``logging`` fall back on the process's own ``logging``.
 
-    def hand_on(record: Any) -> None:
-        of_process.getLogger(record.name).handle(record)
-
-    logging.root.setLevel(of_process.root.level)
-    logging.lastResort = logging.Handler()
-    logging.lastResort.emit = hand_on
-    _forget_handlers_of_earlier_devices(logging.Logger)
-    _in_use().add(logging)
-
-
-def _forget_handlers_of_earlier_devices(logger: Any) -> None:
-    """Let no handlers pile up in a search, which constructs devices again and again in one program.
-
-    There each device has a scheduler of its own.
+    A script may have configured that one, and its settings apply unless the program has its own.
     """
-    add = logger.addHandler
+    process_logging = import_module("logging")
+
+    def forward_to_process(record: Any) -> None:
+        process_logging.getLogger(record.name).handle(record)
+
+    logging.root.setLevel(process_logging.root.level)
+    logging.lastResort = logging.Handler()
+    logging.lastResort.emit = forward_to_process
+    _forget_handlers_of_earlier_devices(logging.Logger)
+    _live_logging_modules().add(logging)
+
+
+def _forget_handlers_of_earlier_devices(logger_class: Any) -> None:
+    """Patch ``Logger.addHandler`` so that handlers do not pile up during a search.
+
+    A search constructs devices again and again within one loaded program, each under a scheduler
+    of its own. So a handler that was added under another scheduler is a leftover.
+    """
+    original_add_handler = logger_class.addHandler
 
     def addHandler(self: Any, hdlr: Any) -> None:  # noqa: N802
+        """Add a handler, and drop those that devices have added under other schedulers."""
         scheduler = active_scheduler()
         if scheduler is not None and scheduler.current_owner() is not None:
             self.handlers[:] = [
-                one for one in self.handlers if getattr(one, "_added_in", scheduler) is scheduler
+                handler
+                for handler in self.handlers
+                if getattr(handler, "_added_in", scheduler) is scheduler
             ]
             hdlr._added_in = scheduler
-        add(self, hdlr)
+        original_add_handler(self, hdlr)
 
-    logger.addHandler = addHandler
+    logger_class.addHandler = addHandler
 
 
 @cache
-def _in_use() -> WeakSet[Any]:
+def _live_logging_modules() -> WeakSet[Any]:
     """Return the living copies of ``logging``, whose handlers are flushed when Python ends."""
     copies: WeakSet[Any] = WeakSet()
-    atexit.register(lambda: [logging.shutdown() for logging in list(copies)])
+
+    def shut_down_copies() -> None:
+        for logging in list(copies):
+            logging.shutdown()
+
+    atexit.register(shut_down_copies)
     return copies
 
 

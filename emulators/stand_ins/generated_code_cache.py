@@ -1,7 +1,8 @@
-"""Cache of the methods that Python writes for dataclasses and named tuples.
+"""Caches the code of the methods that Python generates for dataclasses and named tuples.
 
-An exercise file is executed anew for each run. Python compiles the same texts for its classes each
-time, which can take longer than a short run. The classes stay new; only their code is shared.
+An exercise file is executed afresh for each run. Python then compiles the same generated source for
+its classes each time, which can take longer than a short run. With the cache, the classes are still
+new in each run, and only their code objects are shared.
 """
 
 from __future__ import annotations
@@ -16,29 +17,39 @@ from typing import Any
 
 
 @lru_cache(maxsize=512)
-def _compiled(text: str, mode: str) -> CodeType:
+def _compile_cached(text: str, mode: str) -> CodeType:
     return compile(text, "<string>", mode, dont_inherit=True)
 
 
-def _exec(source: Any, *names: Any) -> None:
-    exec(_compiled(source, "exec") if isinstance(source, str) else source, *names)
+def _caching_exec(source: Any, *namespaces: Any) -> None:
+    """Like `exec`, but compile each source string only once."""
+    code = _compile_cached(source, "exec") if isinstance(source, str) else source
+    exec(code, *namespaces)
 
 
-def _eval(source: Any, *names: Any) -> Any:
-    return eval(_compiled(source, "eval") if isinstance(source, str) else source, *names)
+def _caching_eval(source: Any, *namespaces: Any) -> Any:
+    """Like `eval`, but compile each source string only once."""
+    code = _compile_cached(source, "eval") if isinstance(source, str) else source
+    return eval(code, *namespaces)
 
 
-_CACHING = ((vars(dataclasses), "exec", _exec), (vars(collections), "eval", _eval))
+_OVERRIDES = (
+    (vars(dataclasses), "exec", _caching_exec),
+    (vars(collections), "eval", _caching_eval),
+)
+"""The globals of a module, a built-in that it calls, and the function to shadow that with."""
 
 
 @contextmanager
 def caching_generated_code() -> Iterator[None]:
-    """Context manager: let the two modules that write such code use the cache."""
-    added = [(names, name, own) for names, name, own in _CACHING if name not in names]
-    for names, name, own in added:
-        names[name] = own
+    """Make ``dataclasses`` and ``collections`` use the cache within the block. Blocks may nest."""
+    installed = []
+    for module_globals, name, replacement in _OVERRIDES:
+        if name not in module_globals:
+            module_globals[name] = replacement
+            installed.append((module_globals, name))
     try:
         yield
     finally:
-        for names, name, _ in added:
-            names.pop(name, None)
+        for module_globals, name in installed:
+            module_globals.pop(name, None)

@@ -1,7 +1,18 @@
-"""Loader of exercise files: executes a file anew for each run, with stand-ins for some modules.
+"""Loads exercise files: executes them afresh for each run, and gives them the stand-ins.
 
-So class variables and globals are new in each run, on which restart, replay and the model checker
-depend. Modules that the file imports from its folder are loaded in the same way.
+Python executes a module once per process, so globals and class variables would carry over from one
+run to the next. Restarts, replays and the model checker all depend on a clean state. Each run
+therefore has a `Loader`, which is a small private import system:
+
+- It executes each file with its own dictionary of built-ins, whose ``__import__`` is the loader's.
+  Every import statement in the file then comes back here, and no other code is affected.
+- It answers an import with a stand-in (``time``), with a standard module that it executes afresh
+  (``queue``), or with another file of the student, which it loads in the same way. All other
+  imports, such as those of the framework and the lectures, are left to Python.
+- Its modules are in ``sys.modules`` only temporarily: while they are executed, and within
+  `Loader.in_sys_modules`. So several runs can exist side by side.
+
+Only compiled code is shared between runs. Start reading at `Loader.load` and `Loader._import`.
 """
 
 from __future__ import annotations
@@ -22,7 +33,7 @@ from typing import Any
 
 from emulators.base.file_cache import cached_while_files_unchanged
 from emulators.base.source_locations import is_library_file
-from emulators.bootstrap import file_locations as place
+from emulators.bootstrap import file_locations
 from emulators.bootstrap.course_folders import course_roots
 from emulators.stand_ins import (
     UNAVAILABLE_MODULES,
@@ -38,13 +49,13 @@ from emulators.stand_ins.generated_code_cache import caching_generated_code
 from emulators.stand_ins.provided_programs import install_stand_ins
 from emulators.stand_ins.shadowed_modules import merge_with_library
 
-PROJECT_ROOT = Path(place.PROJECT_DIR).resolve()
+PROJECT_ROOT = Path(file_locations.PROJECT_DIR).resolve()
 """The folder that contains ``exercises``."""
-_PACKAGE = "exercises"
-_FRAMEWORK = "emulators"
-_DECLARATIONS = "lectures."
-_lazily = getattr(builtins, "__lazy_import__", None)
-"""Python's own function, which only the code of a module can call."""
+_EXERCISES_PACKAGE = "exercises"
+_FRAMEWORK_PACKAGE = "emulators"
+_LECTURES_PREFIX = "lectures."
+_real_lazy_import = getattr(builtins, "__lazy_import__", None)
+"""Python's ``__lazy_import__`` (since 3.15), which can only be called from module-level code."""
 on_import: Callable[[str, Sequence[str]], object] | None = None
 """Called after each import of a program, with the name of the module and the names from it."""
 on_load: Callable[[CodeType], object] | None = None
@@ -52,17 +63,18 @@ on_load: Callable[[CodeType], object] | None = None
 
 
 ProgramCode = dict[Path, CodeType]
-"""Code of all files that a run has loaded, so that a repetition uses the same."""
+"""The code of all files that a run has loaded, so that a repetition can execute the same code."""
 Compiler = Callable[[Path, ast.Module | None], CodeType]
 """Compiles a file, or a syntax tree that takes the place of the file's own."""
 
 
 class RewrittenProgram(ProgramCode):
-    """A program whose files have a `compiler` of their own, whose code needs `built_ins`."""
+    """A program whose files are compiled by a custom `compiler`, whose code needs `built_ins`."""
 
     def __init__(self, compiler: Compiler, built_ins: dict[str, object]) -> None:
         super().__init__()
-        self.compiler, self.built_ins = compiler, built_ins
+        self.compiler = compiler
+        self.built_ins = built_ins
 
 
 class Loader:
@@ -73,8 +85,8 @@ class Loader:
 
     def __init__(self, folder: Path | None = None, program: ProgramCode | None = None) -> None:
         self._program: ProgramCode = {} if program is None else program
-        self._others = _exercise_folders(course_roots())
-        self.folder = _resolved(folder) if folder else self._others[0]
+        self._course_folders = _exercise_folders(course_roots())
+        self.folder = _resolve_path(folder) if folder else self._course_folders[0]
         self._stand_ins = StandInModules()
         self._loaded: dict[Path, ModuleType] = {}
         default_to_utf8()
@@ -89,27 +101,32 @@ class Loader:
             self._compile = program.compiler
             self._builtins |= program.built_ins
         self._packages: dict[str, ModuleType] = {}
-        self._joined: dict[Path, ModuleType] = {}
-        self._libraries: dict[str, str] = {}
+        """Modules without a file: ``exercises``, ``importlib``, and namespace packages."""
+        self._merged_modules: dict[Path, ModuleType] = {}
+        """For each student's file that is named like a stand-in, the module that combines both."""
+        self._library_names: dict[str, str] = {}
         """The names of the modules of the standard library that were executed, by their files."""
 
     def load(self, name: str, tree: ast.Module | None = None) -> ModuleType:
         """Execute the file ``name.py``, or a `tree` in its place, and return the new module.
 
-        Raises what the file raises, and FileNotFoundError if it does not exist.
+        Exceptions from the file propagate. Raises FileNotFoundError if it does not exist.
         """
         path = self.folder / f"{name}.py"
         if tree is not None and path not in self._program:
             self._program[path] = self._compile(path, tree)
-        return self._load(path, f"{_PACKAGE}.{name}")
+        return self._load(path, f"{_EXERCISES_PACKAGE}.{name}")
 
     def modules(self) -> list[ModuleType]:
         """Return the exercise files that were loaded for this run, as modules."""
-        return [module for path, module in self._loaded.items() if str(path) not in self._libraries]
+        return [
+            module for path, module in self._loaded.items() if str(path) not in self._library_names
+        ]
 
     def code_of(self, module: ModuleType) -> CodeType:
         """Return the code that was executed to make one of the `modules`."""
-        return next(self._program[path] for path, known in self._loaded.items() if known is module)
+        path = next(path for path, loaded in self._loaded.items() if loaded is module)
+        return self._program[path]
 
     def in_sys_modules(self) -> SysModulesPatch:
         """Return a context manager for code that needs the exercise files in ``sys.modules``."""
@@ -117,7 +134,8 @@ class Loader:
 
     # -- executing a file
 
-    def _load(self, path: Path, name: str, package: bool = False) -> ModuleType:
+    def _load(self, path: Path, name: str, is_package: bool = False) -> ModuleType:
+        """Execute a file as the module `name`, unless this run has already loaded it."""
         if path in self._loaded:
             return self._loaded[path]
         if path not in self._program:
@@ -125,21 +143,22 @@ class Loader:
         code = self._program[path]
         if on_load is not None:
             on_load(code)
-        inside = [str(path.parent)] if package else None
-        spec = spec_from_file_location(name, path, submodule_search_locations=inside)
+        search_path = [str(path.parent)] if is_package else None
+        spec = spec_from_file_location(name, path, submodule_search_locations=search_path)
         assert spec is not None
         module = module_from_spec(spec)
         module.__dict__["__builtins__"] = self._builtins
-        self._loaded[path] = module
-        _show(module)
+        self._loaded[path] = module  # before it is executed, so that circular imports work
+        _register_module(module)
         try:
             with caching_generated_code():
                 exec(code, module.__dict__)
         except BaseException:
-            del self._loaded[path], self._program[path]
+            del self._loaded[path]
+            del self._program[path]
             raise
         finally:
-            _hide(module)
+            _unregister_module(module)
         return module
 
     # -- imports of exercise files
@@ -152,100 +171,126 @@ class Loader:
         fromlist: Any = (),
         level: int = 0,
     ) -> ModuleType:
+        """Replacement for ``__import__``, which every import statement in a loaded file calls."""
+        importer_globals = globals or {}
+        imported_names = fromlist or ()
         if level:
-            package = (globals or {}).get("__package__") or ""
+            package = importer_globals.get("__package__") or ""
             name = resolve_name("." * level + name, package)
-        importer = (globals or {}).get("__file__", "")
-        module = self._find(name, importer)
+        importer = importer_globals.get("__file__", "")
+
+        module = self._find_module(name, importer)
         if module is None:
             module = builtins.__import__(name, globals, locals, fromlist, 0)
-            if "." in name and not fromlist:  # `import os.path` assigns `os`
-                module = self._stand_in(name.partition(".")[0]) or module
-            if name.startswith(_DECLARATIONS):
-                for imported in (name, *(f"{name}.{part}" for part in fromlist or ())):
-                    install_stand_ins(sys.modules.get(imported))
-        elif fromlist:
-            listed = vars(module).get("__all__", ()) if "__path__" in vars(module) else ()
-            for part in listed if "*" in fromlist else fromlist:
-                self._attach(module, name, part, importer)
-        elif "." in name:  # `import a.b.c` assigns `a`
-            module = self._find(name.partition(".")[0], importer) or module
+            if "." in name and not imported_names:  # `import os.path` binds `os`
+                module = self._find_overlay(name.partition(".")[0]) or module
+            if name.startswith(_LECTURES_PREFIX):
+                _install_stand_ins_in_lecture(name, imported_names)
+        elif imported_names:
+            for child in _possible_submodules(module, imported_names):
+                self._import_submodule(module, name, child, importer)
+        elif "." in name:  # `import a.b.c` binds `a`
+            module = self._find_module(name.partition(".")[0], importer) or module
+
         if on_import is not None and not is_library_file(importer):
-            on_import(name, fromlist or ())
+            on_import(name, imported_names)
         return module
 
     def _import_lazily(
         self,
         name: str,
-        names: dict[str, Any] | None = None,
-        inner_names: dict[str, Any] | None = None,
+        importer_globals: dict[str, Any] | None = None,
+        importer_locals: dict[str, Any] | None = None,
         fromlist: Any = (),
         level: int = 0,
     ) -> Any:
-        """Execute a lazy import (Python 3.15) at once, if that is possible.
+        """Replacement for ``__lazy_import__`` (Python 3.15) that imports at once if it can.
 
-        Python itself would do it later, and take the real module from ``sys.modules``.
+        Python itself would import later, and take the real module from ``sys.modules``. An import
+        that fails now is left to Python, and stays lazy.
         """
         with suppress(ImportError):
-            module = self._import(name, names, inner_names, fromlist, level)
-            if all(hasattr(module, part) for part in fromlist or ()):
+            module = self._import(name, importer_globals, importer_locals, fromlist, level)
+            if all(hasattr(module, attribute) for attribute in fromlist or ()):
                 return module
-        call = {"lazily": _lazily, "arguments": (name, names, names, fromlist, level)}
+        # Python's function can only be called from module-level code, which `eval` provides.
+        call = {
+            "lazily": _real_lazy_import,
+            "arguments": (name, importer_globals, importer_globals, fromlist, level),
+        }
         return eval("lazily(*arguments)", {"__builtins__": self._builtins, **call})
 
     def _import_module(self, name: str, package: str | None = None) -> ModuleType:
         """Replacement for ``importlib.import_module``."""
         name = resolve_name(name, package)
         importer = sys._getframe(1).f_globals.get("__file__", "")
-        return self._find(name, importer) or importlib.import_module(name)
+        return self._find_module(name, importer) or importlib.import_module(name)
 
-    def _exercises(self) -> ModuleType:
+    def _exercises_package(self) -> ModuleType:
         """Return the package ``exercises`` of this run, which contains the imported modules."""
-        if _PACKAGE not in self._packages:
-            package = self._packages[_PACKAGE] = ModuleType(_PACKAGE)
-            package.__path__ = [str(self.folder), *map(str, self._others)]
-        return self._packages[_PACKAGE]
+        if _EXERCISES_PACKAGE not in self._packages:
+            package = ModuleType(_EXERCISES_PACKAGE)
+            package.__path__ = [str(self.folder), *map(str, self._course_folders)]
+            self._packages[_EXERCISES_PACKAGE] = package
+        return self._packages[_EXERCISES_PACKAGE]
 
-    def _attach(self, module: ModuleType, name: str, part: str, importer: str) -> None:
-        """Import a part of a module if it is a module, as ``from name import part`` does."""
-        if self._stand_in(name) is module:
-            builtins.__import__(name, fromlist=[part])
-        elif not hasattr(module, part):
-            if debuggers.stand_in(name) is module:  # Python says if the real one is not installed
-                builtins.__import__(name, fromlist=[part])
-            self._find(f"{name}.{part}", importer)
+    def _import_submodule(self, module: ModuleType, name: str, child: str, importer: str) -> None:
+        """Handle ``from name import child``: import `child` if it is a submodule of `module`."""
+        if self._find_overlay(name) is module:
+            # An overlay finds the submodule in the real package, once Python has imported it.
+            builtins.__import__(name, fromlist=[child])
+        elif not hasattr(module, child):
+            if debuggers.stand_in(name) is module:
+                # Let Python raise its usual error if the real debugger is not installed.
+                builtins.__import__(name, fromlist=[child])
+            self._find_module(f"{name}.{child}", importer)
 
-    def _find(self, name: str, importer: str) -> ModuleType | None:
-        """Return the replacement or exercise module for a name, or None if Python shall import it.
+    def _find_module(self, name: str, importer: str) -> ModuleType | None:
+        """Return this run's module for an import, or None if Python should import it.
 
-        As in Python, a module of a package is imported after the package, and is kept in it.
+        `importer` is the path of the importing file. As in Python, a submodule is imported after
+        its package, and becomes an attribute of it.
         """
-        if name == _PACKAGE:
-            return self._exercises()
-        if importer in self._libraries:
-            private = from_source.import_overrides(self._libraries[importer])
-            if name in private:
-                return private[name]
-        path = self._student_file(name, importer)
-        package, _, child = name.rpartition(".")
-        is_own = path is not None or from_source.is_reloaded_per_run(name)
-        folder = None if is_own else self._student_folder(name, importer)
-        parent = self._find(package, importer) if package and (is_own or folder) else None
-        module = self._module(name, path) if folder is None else self._namespace(folder, name)
-        if parent is not None and module is not None:
-            vars(parent).setdefault(child, module)
+        if name == _EXERCISES_PACKAGE:
+            return self._exercises_package()
+        if importer in self._library_names:
+            overrides = from_source.import_overrides(self._library_names[importer])
+            if name in overrides:
+                return overrides[name]
+
+        path = self._find_student_file(name, importer)
+        has_source = path is not None or from_source.is_reloaded_per_run(name)
+        folder = None if has_source else self._find_student_folder(name, importer)
+
+        package_name, _, child_name = name.rpartition(".")
+        package = None
+        if package_name and (has_source or folder):
+            package = self._find_module(package_name, importer)
+
+        if folder is None:
+            module = self._load_module(name, path)
+        else:
+            module = self._namespace_package(folder, name)
+        if package is not None and module is not None:
+            vars(package).setdefault(child_name, module)
         return module
 
-    def _module(self, name: str, path: Path | None) -> ModuleType | None:
-        library = self._stand_in(name) or self.stand_in_module(name)
-        if library is not None:
-            return library if path is None else self._with_names_of(path, library)
-        if path is None and name in UNAVAILABLE_MODULES:
-            raise ImportError(f"{name} knows only real threads", name=name)
-        return None if path is None else self._student_module(path, name)
+    def _load_module(self, name: str, student_file: Path | None) -> ModuleType | None:
+        """Return the stand-in for `name`, the student's module, or a merge of both if both exist.
 
-    def _stand_in(self, name: str) -> ModuleType | None:
-        """Return a module that is Python's own but for some names, or None."""
+        Return None if there is neither.
+        """
+        stand_in = self._find_overlay(name) or self.stand_in_module(name)
+        if student_file is not None:
+            if stand_in is not None:
+                return self._merge_student_file(student_file, stand_in)
+            return self._load_student_module(student_file, name)
+        if stand_in is None and name in UNAVAILABLE_MODULES:
+            raise ImportError(f"{name} knows only real threads", name=name)
+        return stand_in
+
+    def _find_overlay(self, name: str) -> ModuleType | None:
+        """Return the stand-in that overrides some names of a real module, or None."""
         if name in self._stand_ins:
             return self._stand_ins[name]
         if name != "importlib":
@@ -254,84 +299,119 @@ class Loader:
             self._packages[name] = overlay_module(importlib, {"import_module": self._import_module})
         return self._packages[name]
 
-    def _with_names_of(self, path: Path, library: ModuleType) -> ModuleType:
-        if path not in self._joined:
-            load = partial(self._student_module, path, library.__name__)
-            self._joined[path] = merge_with_library(library, path, load)
-        return self._joined[path]
+    def _merge_student_file(self, path: Path, library: ModuleType) -> ModuleType:
+        """Return the module that combines a stand-in with the student's file of the same name."""
+        if path not in self._merged_modules:
+            load = partial(self._load_student_module, path, library.__name__)
+            self._merged_modules[path] = merge_with_library(library, path, load)
+        return self._merged_modules[path]
 
     def stand_in_module(self, name: str) -> ModuleType | None:
         """Return the replacement for a module of the standard library, or None if it needs none."""
         if name in self._stand_ins:
             return self._stand_ins[name]
-        if debugger := debuggers.stand_in(name):
+        debugger = debuggers.stand_in(name)
+        if debugger is not None:
             return debugger
-        if name == "pdb" and place.IN_BROWSER:
+        if name == "pdb" and file_locations.IN_BROWSER:
             debugger = ModuleType(name)
             vars(debugger).update(set_trace=BuiltIns.breakpoint)
             return debugger
-        return self._from_source(name) if from_source.is_reloaded_per_run(name) else None
+        if from_source.is_reloaded_per_run(name):
+            return self._load_library(name)
+        return None
 
-    def _from_source(self, name: str) -> ModuleType | None:
-        found = from_source.find_module_code(name)
-        if found is None:
+    def _load_library(self, name: str) -> ModuleType | None:
+        """Execute a standard module for this run and return it; None if it has no source."""
+        module_code = from_source.find_module_code(name)
+        if module_code is None:
             return None
-        path, code, is_package = found
+        path, code, is_package = module_code
         if path not in self._loaded:
-            self._libraries[str(path)] = name
+            self._library_names[str(path)] = name
             self._program.setdefault(path, code)
-            from_source.adjust_module(self._load(path, name, is_package))
+            module = self._load(path, name, is_package)
+            from_source.adjust_module(module)
             if name == "concurrent":
-                self._find("concurrent.futures", str(path))
+                self._find_module("concurrent.futures", str(path))
         return self._loaded[path]
 
-    def _places(self, name: str, importer: str) -> list[str]:
+    def _candidate_stems(self, name: str, importer: str) -> list[str]:
         """Return the paths, without a suffix, at which an import looks for the student's files.
 
         The framework and the lectures are never the student's, even if they lie in the same folder.
         """
-        if f"{name}.".startswith((f"{_FRAMEWORK}.", _DECLARATIONS)) or is_library_file(importer):
+        is_provided = f"{name}.".startswith((f"{_FRAMEWORK_PACKAGE}.", _LECTURES_PREFIX))
+        if is_provided or is_library_file(importer):
             return []
-        inside = name.removeprefix(f"{_PACKAGE}.")
-        program = next(map(vars, self._loaded.values()), {})
-        further = self._others if name != inside else program.get(place.IMPORT_PATHS_GLOBAL, ())
-        return [_stem_in(folder, inside) for folder in (self.folder, *further)]
+        relative_name = name.removeprefix(f"{_EXERCISES_PACKAGE}.")
+        other_folders: Sequence[Path | str] = ()
+        if relative_name != name:
+            other_folders = self._course_folders
+        elif self._loaded:
+            # A file extracted from a script lists the folders that the script imported from.
+            main_module = next(iter(self._loaded.values()))
+            other_folders = vars(main_module).get(file_locations.IMPORT_PATHS_GLOBAL, ())
+        return [_stem_in(folder, relative_name) for folder in (self.folder, *other_folders)]
 
-    def _student_file(self, name: str, importer: str) -> Path | None:
-        """Return the file of the student that an import means, or None."""
-        for stem in self._places(name, importer):
-            if f"{stem}.py" != importer and (file := _file_of_module(stem)):
+    def _find_student_file(self, name: str, importer: str) -> Path | None:
+        """Return the student's file that an import refers to, or None. No file imports itself."""
+        for stem in self._candidate_stems(name, importer):
+            if f"{stem}.py" == importer:
+                continue
+            file = _file_of_module(stem)
+            if file is not None:
                 return file
         return None
 
-    def _student_folder(self, name: str, importer: str) -> str | None:
-        """Return the folder without ``__init__.py`` that an import means, or None.
+    def _find_student_folder(self, name: str, importer: str) -> str | None:
+        """Return the student's folder without ``__init__.py`` that an import refers to, or None.
 
-        As in Python, an installed module of the same name comes first.
+        As in Python, an installed module of the same name takes precedence.
         """
         if name in sys.stdlib_module_names:
             return None
-        folder = next(filter(os.path.isdir, self._places(name, importer)), None)
+        stems = self._candidate_stems(name, importer)
+        folder = next(filter(os.path.isdir, stems), None)
         if folder is None:
             return None
-        top = name.partition(".")[0]
-        is_own = top == _PACKAGE or self._student_file(top, importer) or not _is_installed(top)
-        return folder if is_own else None
+        top_package = name.partition(".")[0]
+        if top_package == _EXERCISES_PACKAGE or self._find_student_file(top_package, importer):
+            return folder
+        return None if _is_installed(top_package) else folder
 
-    def _namespace(self, folder: str, name: str) -> ModuleType:
+    def _namespace_package(self, folder: str, name: str) -> ModuleType:
+        """Return this run's package for a folder that has no ``__init__.py``."""
         if folder not in self._packages:
-            package = self._packages[folder] = ModuleType(name)
-            package.__package__, package.__path__ = name, [folder]
+            package = ModuleType(name)
+            package.__package__ = name
+            package.__path__ = [folder]
+            self._packages[folder] = package
         return self._packages[folder]
 
-    def _student_module(self, path: Path, name: str) -> ModuleType:
-        """Load a student's file; in ``sys.modules`` it never takes the place of Python's own."""
-        is_taken = name.partition(".")[0] in sys.stdlib_module_names
-        own_name = f"{_PACKAGE}.{name}" if is_taken else name
-        return self._load(path, own_name, path.name == "__init__.py")
+    def _load_student_module(self, path: Path, name: str) -> ModuleType:
+        """Load a student's file, under a name that hides no standard module in ``sys.modules``."""
+        if name.partition(".")[0] in sys.stdlib_module_names:
+            name = f"{_EXERCISES_PACKAGE}.{name}"
+        return self._load(path, name, is_package=path.name == "__init__.py")
 
 
-_resolved = cached_while_files_unchanged(Path.resolve)
+def _install_stand_ins_in_lecture(name: str, imported_names: Sequence[str]) -> None:
+    """Install the stand-ins in a lecture's module, and in the submodules imported from it."""
+    install_stand_ins(sys.modules.get(name))
+    for child in imported_names:
+        install_stand_ins(sys.modules.get(f"{name}.{child}"))
+
+
+def _possible_submodules(module: ModuleType, imported_names: Sequence[str]) -> Sequence[str]:
+    """Return the names in ``from module import …`` that may be submodules, expanding a ``*``."""
+    if "*" not in imported_names:
+        return imported_names
+    is_package = "__path__" in vars(module)
+    return vars(module).get("__all__", ()) if is_package else ()
+
+
+_resolve_path = cached_while_files_unchanged(Path.resolve)
 
 
 @lru_cache(maxsize=256)
@@ -343,76 +423,82 @@ def _stem_in(folder: Path | str, module: str) -> str:
 @cached_while_files_unchanged
 def _file_of_module(stem: str) -> Path | None:
     """Return the file of the module or package at a path without a suffix, or None."""
-    files = (f"{stem}.py", os.path.join(stem, "__init__.py"))
-    return next(map(Path, filter(os.path.isfile, files)), None)
+    for file in (f"{stem}.py", os.path.join(stem, "__init__.py")):
+        if os.path.isfile(file):
+            return Path(file)
+    return None
 
 
 @cache
 def _exercise_folders(folders: tuple[str, ...]) -> list[Path]:
     """Return the folders in which an exercise file of a course finds other exercise files."""
-    return [Path(folder).resolve() / _PACKAGE for folder in folders]
+    return [Path(folder).resolve() / _EXERCISES_PACKAGE for folder in folders]
 
 
 def _is_installed(name: str) -> bool:
-    """Return whether Python has a module of this name that is more than a folder of the user's."""
+    """Return whether Python can import `name` as anything but a plain folder of the user's."""
     try:
         spec = find_spec(name)
-    except ValueError:  # imported, and made without a file
+    except ValueError:  # it is already imported, and was created without a spec
         return True
     if spec is None:
         return False
-    return spec.origin is not None or any(
-        map(is_library_file, spec.submodule_search_locations or ())
-    )
+    if spec.origin is not None:
+        return True
+    folders = spec.submodule_search_locations or ()
+    return any(is_library_file(folder) for folder in folders)
 
 
-_shown: dict[str, list[ModuleType | None]] = {}
-"""By name: the module that Python has imported, then those of the active runs in their order."""
+_module_stacks: dict[str, list[ModuleType | None]] = {}
+"""For each name, the original entry of ``sys.modules`` or None, then the modules of the runs."""
 
 
 class SysModulesPatch:
-    """Context manager: puts exercise files into ``sys.modules``, for pickle and inspect."""
+    """Context manager that puts exercise files into ``sys.modules``, for pickle and inspect."""
 
     def __init__(self, loader: Loader) -> None:
         self._loader = loader
-        self._shown: list[list[ModuleType]] = []
+        self._registered: list[list[ModuleType]] = []
+        """The modules that each nested ``with`` has registered."""
 
     def __enter__(self) -> None:
-        self._shown.append(self._loader.modules())
-        for module in self._shown[-1]:
-            _show(module)
+        modules = self._loader.modules()
+        self._registered.append(modules)
+        for module in modules:
+            _register_module(module)
 
     def __exit__(self, *error: object) -> None:
-        for module in self._shown.pop():
-            _hide(module)
+        for module in self._registered.pop():
+            _unregister_module(module)
 
 
-def _show(module: ModuleType) -> None:
+def _register_module(module: ModuleType) -> None:
     """Put a module into ``sys.modules``, where dataclasses and enums look for it.
 
-    Runs in several threads may end in any order. The module of the youngest run that goes on is
-    shown, and after the last run the one that was there before.
+    Runs in different threads may end in any order, so each name has a stack of modules. The module
+    of the newest active run is the visible one, and the original returns after the last run.
     """
     name = module.__name__
-    _shown.setdefault(name, [sys.modules.get(name)]).append(module)
+    _module_stacks.setdefault(name, [sys.modules.get(name)]).append(module)
     sys.modules[name] = module
 
 
-def _hide(module: ModuleType) -> None:
-    """Remove a module that `_show` has put into ``sys.modules``."""
+def _unregister_module(module: ModuleType) -> None:
+    """Undo `_register_module`, and make the newest remaining module of that name visible."""
     name = module.__name__
-    shown = _shown[name]
-    place = len(shown) - 1
-    while shown[place] is not module:
-        place -= 1
-    del shown[place]
-    rest = shown[-1]
-    if len(shown) == 1:
-        _shown.pop(name, None)
-    if rest is None:
+    stack = _module_stacks[name]
+    index = len(stack) - 1
+    while stack[index] is not module:
+        index -= 1
+    del stack[index]
+
+    visible = stack[-1]
+    if len(stack) == 1:  # only the original entry is left
+        _module_stacks.pop(name, None)
+    if visible is None:
         sys.modules.pop(name, None)
     else:
-        sys.modules[name] = rest
+        sys.modules[name] = visible
 
 
 def _compile(source: bytes, file: str) -> CodeType:
@@ -422,23 +508,25 @@ def _compile(source: bytes, file: str) -> CodeType:
 def compile_file(path: Path, compiler: Callable[[bytes, str], CodeType] = _compile) -> CodeType:
     """Return the compiled code of a source file, from a cache if the file has not changed."""
     status = path.stat()
-    return _compiled(path, status.st_mtime_ns, status.st_size, compiler)
+    return _compile_file_cached(path, status.st_mtime_ns, status.st_size, compiler)
 
 
 def compile_program_file(path: Path, tree: ast.Module | None = None) -> CodeType:
     """Return the compiled code of a file whose functions run as tasks, or of a tree for it."""
     if tree is not None:
-        return _compiled_tree(path, tree)
+        return _compile_tree_cached(path, tree)
     return compile_file(path, catch_all.compile_program)
 
 
 @lru_cache(maxsize=16)
-def _compiled_tree(path: Path, tree: ast.Module) -> CodeType:
+def _compile_tree_cached(path: Path, tree: ast.Module) -> CodeType:
+    """Compile a copy of a syntax tree, since compiling may insert statements into it."""
     return catch_all.compile_tree(copy.deepcopy(tree), ast.unparse(tree).encode(), str(path))
 
 
 @lru_cache(maxsize=256)
-def _compiled(
-    path: Path, changed: int, size: int, compiler: Callable[[bytes, str], CodeType]
+def _compile_file_cached(
+    path: Path, mtime_ns: int, size: int, compiler: Callable[[bytes, str], CodeType]
 ) -> CodeType:
+    """Compile a file. `mtime_ns` and `size` only serve to invalidate the cache."""
     return compiler(path.read_bytes(), str(path))

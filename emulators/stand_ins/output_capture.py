@@ -1,4 +1,4 @@
-"""Capture of what a program prints, in place of a terminal."""
+"""Captures what a program prints, with streams that can stand in for a terminal."""
 
 from __future__ import annotations
 
@@ -12,30 +12,33 @@ from typing import Any, TextIO
 
 
 @cache
-def _nowhere() -> TextIO:
+def _null_device() -> TextIO:
+    """Return a stream to the null device, which stays open until the process ends."""
     return open(os.open(os.devnull, os.O_WRONLY), "w", encoding="utf-8", closefd=False)
 
 
 class TextCapture(io.StringIO):
-    """Keeps what is printed as text, and takes the calls that a terminal's stream takes."""
+    """A `StringIO` that also has the attributes that programs expect of ``sys.stdout``."""
 
     encoding = "utf-8"
     errors = "backslashreplace"
 
     def fileno(self) -> int:
-        """Return the number of a file that keeps nothing, for modules that need one."""
-        return _nowhere().fileno()
+        """Return a file descriptor of the null device, for modules that need a real one."""
+        return _null_device().fileno()
 
     def reconfigure(self, **options: Any) -> None:
-        """Do nothing: text has no encoding."""
+        """Do nothing, because the captured text is never encoded."""
 
     @property
     def buffer(self) -> Any:
-        """Return a stream for bytes, whose text is kept."""
-        return _Bytes(self)
+        """A binary stream whose output is decoded and added to the captured text."""
+        return _BinaryBuffer(self)
 
 
-class _Bytes(io.BytesIO):
+class _BinaryBuffer(io.BytesIO):
+    """The ``buffer`` of a `TextCapture`: it decodes bytes and writes them to the capture."""
+
     def __init__(self, text: TextCapture) -> None:
         super().__init__()
         self._text = text
@@ -47,18 +50,20 @@ class _Bytes(io.BytesIO):
 
 @contextmanager
 def capture_output(output: TextCapture | None = None) -> Iterator[TextCapture]:
-    """Keep all that is printed until the block ends, and let nobody answer ``input``."""
-    output = output or TextCapture()
-    before, sys.stdin = sys.stdin, TextCapture()
+    """Capture stdout and stderr within the block, and give ``input`` an empty stdin."""
+    if output is None:
+        output = TextCapture()
+    previous_stdin = sys.stdin
+    sys.stdin = TextCapture()
     try:
         with redirect_stdout(output), redirect_stderr(output):
             yield output
     finally:
-        sys.stdin = before
+        sys.stdin = previous_stdin
 
 
 @contextmanager
 def suppress_output() -> Iterator[None]:
-    """Context manager: print nothing, because a repeated part of a run was printed before."""
+    """Discard all output within the block, as when repeating a run that has already printed."""
     with capture_output():
         yield

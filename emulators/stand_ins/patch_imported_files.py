@@ -1,8 +1,10 @@
-"""Stand-ins for files that Python has imported itself, as in scripts and tests: only during a run.
+"""Gives the stand-ins to files that Python has imported itself, such as scripts and tests.
 
-Such a file has the real modules in its global names, and perhaps locks that it has made of them. A
-real lock would block all devices for ever. So the global names of the file are replaced when a run
-begins, and restored when it ends. Files that come from the loader do not need this.
+The globals of such a file hold the real modules, and perhaps real locks. A real lock would block
+all devices forever. So `GlobalsPatch` replaces those globals when a run begins, and restores them
+when it ends. Files that come from the loader do not need this.
+
+`ActiveRun` is the context in which a program's code runs, and applies the patch.
 """
 
 from __future__ import annotations
@@ -22,10 +24,10 @@ from emulators.base.source_locations import is_framework_file, is_library_file
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.kernel.scheduler import Scheduler, set_active_scheduler
 from emulators.stand_ins import replaced_objects
+from emulators.stand_ins.clocks import EPOCH
 from emulators.stand_ins.from_source import import_overrides
 from emulators.stand_ins.loader import Loader
 from emulators.stand_ins.provided_programs import install_stand_ins
-from emulators.stand_ins.time_and_random_numbers import EPOCH
 
 _REPLACED_TYPES: dict[type, tuple[str, str, tuple[str, ...]]] = {
     type(threading.Lock()): ("threading", "Lock", ()),
@@ -40,7 +42,9 @@ _REPLACED_TYPES: dict[type, tuple[str, str, tuple[str, ...]]] = {
     queue.PriorityQueue: ("queue", "PriorityQueue", ("maxsize",)),
     queue.SimpleQueue: ("queue", "SimpleQueue", ()),
 }
-"""By type of an object that waits for real threads: module, class and arguments of its stand-in."""
+"""For each type that blocks real threads: the module and class of its stand-in, and the attributes
+of the real object to pass to the stand-in's constructor.
+"""
 _PUBLIC_MODULES = {
     "queue": "queue",
     "_queue": "queue",
@@ -49,7 +53,7 @@ _PUBLIC_MODULES = {
     "concurrent.futures.thread": "concurrent.futures",
     "concurrent.futures.process": "concurrent.futures",
 }
-"""By module in which a class is defined: the module from which it is imported."""
+"""Maps the module in which a class is defined to the module from which programs import it."""
 
 
 class StandInResolver:
@@ -57,41 +61,50 @@ class StandInResolver:
 
     def __init__(self) -> None:
         self._loader = Loader()
-        self._made: dict[int, tuple[Any, Any]] = {}
+        self._locks: dict[int, tuple[Any, Any]] = {}
+        """By the id of a real lock or queue: its stand-in, and itself to keep the id unique."""
 
     def resolve(self, value: Any) -> Any:
-        """Return the replacement for the value of a global name, or the value itself."""
+        """Return the stand-in for the value of a global, or the value itself if it needs none."""
         if isinstance(value, ModuleType):
-            real = value is sys.modules.get(value.__name__) and not _is_logging(value)
-            return (self._loader.stand_in_module(value.__name__) if real else None) or value
+            is_real_module = value is sys.modules.get(value.__name__)
+            if not is_real_module or _is_logging(value):
+                return value
+            return self._loader.stand_in_module(value.__name__) or value
         if type(value) in _REPLACED_TYPES:
             return self.resolve_lock(value)
-        module, name = _origin_of(value)
-        return (
-            value if module is None else getattr(self._loader.stand_in_module(module), name, value)
-        )
+        origin = _origin_of(value)
+        if origin is None:
+            return value
+        module_name, name = origin
+        return getattr(self._loader.stand_in_module(module_name), name, value)
 
     def resolve_lock(self, value: Any) -> Any:
-        """Return the replacement for a lock or queue, the same one during the whole run."""
+        """Return the stand-in for a lock or queue, and any other value unchanged.
+
+        An object gets the same stand-in during the whole run. A queue's items are copied into it.
+        """
         if type(value) not in _REPLACED_TYPES:
             return value
-        if id(value) not in self._made:
-            module, name, arguments = _REPLACED_TYPES[type(value)]
-            kind = getattr(self._loader.stand_in_module(module), name)
-            made = kind(*(getattr(value, argument) for argument in arguments))
-            for item in _items(value):
-                made.put(item)
-            self._made[id(value)] = (made, value)  # keeps the value alive, and so its id unique
-        return self._made[id(value)][0]
+        if id(value) not in self._locks:
+            module_name, class_name, attributes = _REPLACED_TYPES[type(value)]
+            stand_in_class = getattr(self._loader.stand_in_module(module_name), class_name)
+            arguments = [getattr(value, attribute) for attribute in attributes]
+            stand_in = stand_in_class(*arguments)
+            for item in _queued_items(value):
+                stand_in.put(item)
+            self._locks[id(value)] = (stand_in, value)
+        stand_in, _ = self._locks[id(value)]
+        return stand_in
 
 
 def _is_logging(module: ModuleType) -> bool:
-    """Return whether a module belongs to ``logging``, with which a file has made its loggers."""
+    """Return whether a module is part of ``logging``, which must stay: loggers already use it."""
     return module.__name__.partition(".")[0] == "logging"
 
 
-def _items(value: Any) -> list[Any]:
-    """Return what is in a queue, and nothing for a lock."""
+def _queued_items(value: Any) -> list[Any]:
+    """Return the items in a queue, leaving them there. A lock has none."""
     if not isinstance(value, queue.SimpleQueue):
         return list(getattr(value, "queue", ()))
     items = [value.get() for _ in range(value.qsize())]  # the only way to see them
@@ -100,156 +113,204 @@ def _items(value: Any) -> list[Any]:
     return items
 
 
-def _origin_of(value: Any) -> tuple[str | None, str]:
-    """Return module and name of a function or class that has a replacement, else None."""
+def _origin_of(value: Any) -> tuple[str, str] | None:
+    """Return the module name and name of a function or class that may have a stand-in, or None."""
     try:
         origin = replaced_objects().get(value)
-    except TypeError:  # it has no hash, so it is neither
-        return None, ""
+    except TypeError:  # it is not hashable, so it is neither a function nor a class
+        return None
     if origin is not None:
         return origin
-    if not isinstance(value, (type, FunctionType)):
-        return None, ""
-    return _PUBLIC_MODULES.get(value.__module__), value.__name__
+    if isinstance(value, (type, FunctionType)) and value.__module__ in _PUBLIC_MODULES:
+        return _PUBLIC_MODULES[value.__module__], value.__name__
+    return None
+
+
+class _Swap:
+    """An attribute of a module or class that has one value during a run and another outside it."""
+
+    def __init__(self, owner: object, name: str, stand_in: object) -> None:
+        self._owner = owner
+        self._name = name
+        self._inactive_value = stand_in
+
+    def toggle(self) -> None:
+        """Exchange the attribute's current value with the inactive one."""
+        new_value = self._inactive_value
+        with suppress(TypeError):  # a class whose instances are laid out in C keeps its bases
+            self._inactive_value = getattr(self._owner, self._name, new_value)
+            setattr(self._owner, self._name, new_value)
 
 
 class GlobalsPatch:
-    """Context manager: replaces global names in the student's files, and restores them at the end.
+    """Context manager that replaces globals in the student's files, and restores them at the end.
 
-    The names are searched once. Entered again, it goes on with the values that the run has left.
+    `kinds` are the classes or factories of the devices, which lead to those files. The files are
+    searched only once. When entered again, it continues with the values that the run left behind.
+    It is false if there is nothing to replace.
     """
 
     def __init__(self, kinds: Iterable[Any], stand_ins: StandInResolver) -> None:
-        self._names = list(_replacements(kinds, stand_ins))
-        self._inside = 0
+        self._swaps = list(_find_swaps(kinds, stand_ins))
+        self._depth = 0
 
     def __bool__(self) -> bool:
-        return bool(self._names)
+        return bool(self._swaps)
 
     def __enter__(self) -> None:
-        if not self._inside:
-            self._exchange(self._names)
-        self._inside += 1
+        if self._depth == 0:
+            for swap in self._swaps:
+                swap.toggle()
+        self._depth += 1
 
     def __exit__(self, *error: object) -> None:
-        self._inside -= 1
-        if not self._inside:
-            self._exchange(self._names[::-1])
-
-    def _exchange(self, names: list[list[Any]]) -> None:
-        for place in names:
-            holder, name, other = place
-            with suppress(TypeError):  # a class whose objects are built in C keeps its bases
-                place[2] = getattr(holder, name, other)
-                setattr(holder, name, other)
+        self._depth -= 1
+        if self._depth == 0:
+            for swap in reversed(self._swaps):
+                swap.toggle()
 
 
-def _replacements(kinds: Iterable[Any], stand_ins: StandInResolver) -> Iterator[list[Any]]:
-    """Return the names to patch in the devices' modules, each as owner, name and stand-in."""
+def _find_swaps(factories: Iterable[Any], stand_ins: StandInResolver) -> Iterator[_Swap]:
+    """Yield the swaps that give the stand-ins to the files behind some device factories."""
     seen: set[ModuleType] = set()
-    for module in [module for kind in kinds for module in _modules_of(kind, seen)]:
-        names = _contents(module)
-        for _, value in names:
-            install_stand_ins(value)
-            if isinstance(value, type) and value.__module__ == module.__name__:
-                yield from _in_class(value, stand_ins)
-        for name, value in names:
-            replacement = stand_ins.resolve(value)
-            if replacement is not value:
-                yield [module, name, replacement]
+    modules: list[ModuleType] = []
+    for factory in factories:
+        modules.extend(_student_modules_of(factory, seen))
+    for module in modules:
+        yield from _swaps_in_module(module, stand_ins)
     logging = sys.modules.get("logging")
-    if logging and any(
-        _source_of(value) is logging for module in seen for _, value in _contents(module)
-    ):
-        yield from _clock_of(logging)
+    if logging is not None and any(_has_global_from(module, logging) for module in modules):
+        yield from _swaps_for_logging_clock(logging)
 
 
-def _clock_of(logging: Any) -> Iterator[list[Any]]:
-    """Return the names by which the logging of the process shows the time of the run."""
-    stamps = import_overrides("logging")["time"]
-    yield [logging, "time", stamps]
-    yield [logging, "_startTime", EPOCH * (10**9 if isinstance(logging._startTime, int) else 1.0)]
+def _swaps_in_module(module: ModuleType, stand_ins: StandInResolver) -> Iterator[_Swap]:
+    """Yield the swaps for a module's classes and globals.
+
+    Any provided program that the module imports gets its stand-ins on the way.
+    """
+    module_globals = _global_items(module)
+    for _, value in module_globals:
+        install_stand_ins(value)
+        if isinstance(value, type) and value.__module__ == module.__name__:
+            yield from _swaps_in_class(value, stand_ins)
+    for name, value in module_globals:
+        replacement = stand_ins.resolve(value)
+        if replacement is not value:
+            yield _Swap(module, name, replacement)
+
+
+def _has_global_from(module: ModuleType, library: ModuleType) -> bool:
+    """Return whether a global of `module` is `library`, or something that `library` defines."""
+    return any(_defining_module(value) is library for _, value in _global_items(module))
+
+
+def _swaps_for_logging_clock(logging: Any) -> Iterator[_Swap]:
+    """Yield the swaps that make the process's own ``logging`` show the virtual time."""
+    virtual_time = import_overrides("logging")["time"]
+    yield _Swap(logging, "time", virtual_time)
+    # Newer Pythons store the start time as nanoseconds in an int, older ones as seconds.
+    start_time = EPOCH * 10**9 if isinstance(logging._startTime, int) else float(EPOCH)
+    yield _Swap(logging, "_startTime", start_time)
     if logging.Formatter.converter is time.localtime:
-        yield [logging.Formatter, "converter", stamps.localtime]
+        yield _Swap(logging.Formatter, "converter", virtual_time.localtime)
 
 
-def _in_class(cls: type, stand_ins: StandInResolver) -> Iterator[list[Any]]:
+def _swaps_in_class(cls: type, stand_ins: StandInResolver) -> Iterator[_Swap]:
+    """Yield the swaps for a class's bases, and for locks and queues among its attributes."""
     bases = tuple(map(stand_ins.resolve, cls.__bases__))
     if bases != cls.__bases__:
-        yield [cls, "__bases__", bases]
+        yield _Swap(cls, "__bases__", bases)
     for name, value in list(vars(cls).items()):
         replacement = stand_ins.resolve_lock(value)
         if replacement is not value:
-            yield [cls, name, replacement]
+            yield _Swap(cls, name, replacement)
 
 
-# -- which files
+# -- finding the files to patch
 
 
-def _modules_of(kind: Any, seen: set[ModuleType]) -> Iterator[ModuleType]:
-    if isinstance(kind, partial):
-        kind = kind.func
-    cells = getattr(kind, "__closure__", None) or ()
-    parts = [*getattr(kind, "__mro__", (kind,)), *(cell.cell_contents for cell in cells)]
-    for module in map(_source_of, parts):
+def _student_modules_of(factory: Any, seen: set[ModuleType]) -> Iterator[ModuleType]:
+    """Yield the student's modules that a device class or factory function depends on.
+
+    They define the factory, its base classes or the values in its closure, or are imported by a
+    module that does. Modules in `seen` are skipped, and the others are added to it.
+    """
+    if isinstance(factory, partial):
+        factory = factory.func
+    definitions = list(getattr(factory, "__mro__", [factory]))
+    closure = getattr(factory, "__closure__", None) or ()
+    definitions += [cell.cell_contents for cell in closure]
+    for definition in definitions:
+        module = _defining_module(definition)
         if module is not None and module not in seen and _is_student_file(module):
             seen.add(module)
             yield module
-            yield from _imports_of(module, seen)
+            yield from _imported_student_modules(module, seen)
 
 
-def _imports_of(module: ModuleType, seen: set[ModuleType]) -> Iterator[ModuleType]:
-    """Return the student's files that a file imports: from its folder, or with a device."""
-    for _, value in _contents(module):
-        other = _source_of(value)
-        if other is None or other in seen or not _is_student_file(other):
+def _imported_student_modules(module: ModuleType, seen: set[ModuleType]) -> Iterator[ModuleType]:
+    """Yield the student's modules that a module imports from its folder, or takes a device from.
+
+    Modules in `seen` are skipped, and the others are added to it.
+    """
+    for _, value in _global_items(module):
+        imported = _defining_module(value)
+        if imported is None or imported in seen or not _is_student_file(imported):
             continue
-        if _folder(other) == _folder(module) or _is_device(value):
-            seen.add(other)
-            yield other
+        if _folder_of(imported) == _folder_of(module) or _extends_framework_class(value):
+            seen.add(imported)
+            yield imported
 
 
-def _contents(module: ModuleType) -> list[tuple[str, Any]]:
+def _global_items(module: ModuleType) -> list[tuple[str, Any]]:
     """Return the global names of a module with their values."""
-    found = []
+    items = []
     for name in list(vars(module)):
         try:
-            found.append((name, getattr(module, name)))
-        except ImportError:  # of a lazy import
+            items.append((name, getattr(module, name)))
+        except ImportError:  # a lazy import that fails
             continue
-    return found
+    return items
 
 
-def _is_device(value: Any) -> bool:
-    return any(is_framework_file(_file(_source_of(base))) for base in getattr(value, "__mro__", ()))
+def _extends_framework_class(value: Any) -> bool:
+    """Return whether a value is a class with a base in the framework, as a device class is."""
+    for base in getattr(value, "__mro__", ()):
+        if is_framework_file(_file_of(_defining_module(base))):
+            return True
+    return False
 
 
-def _source_of(value: Any) -> ModuleType | None:
+def _defining_module(value: Any) -> ModuleType | None:
     """Return the module in which a class or function is defined, or the value if it is a module."""
     if isinstance(value, ModuleType):
         return value
     return sys.modules.get(getattr(value, "__module__", None) or "")
 
 
-def _file(module: ModuleType | None) -> str:
+def _file_of(module: ModuleType | None) -> str:
+    """Return the path of a module's file, or "" if there is none."""
     return str(getattr(module, "__file__", None) or "")
 
 
-def _folder(module: ModuleType) -> str:
-    return os.path.dirname(os.path.abspath(_file(module)))
+def _folder_of(module: ModuleType) -> str:
+    return os.path.dirname(os.path.abspath(_file_of(module)))
 
 
 def _is_student_file(module: ModuleType) -> bool:
-    file = _file(module)
+    """Return whether a module is the student's, rather than the framework's or a library's."""
+    file = _file_of(module)
     if not file:  # what is typed at a prompt or into a notebook
         return module.__name__ == "__main__"
     return not is_framework_file(file) and not is_library_file(file)
 
 
 class ActiveRun:
-    """Context manager: makes a simulation the active run of this thread, which student code uses.
+    """Context manager that makes a simulation this thread's active run, which student code uses.
 
-    A run in steps enters it anew for each step. The names to replace are searched only once.
+    It also enters `names`, which patches the student's globals, and `modules`, which puts the
+    exercise files into ``sys.modules``. A run in steps enters the same object again for each step,
+    so that the globals are searched only once.
     """
 
     def __init__(
@@ -259,19 +320,21 @@ class ActiveRun:
         names: GlobalsPatch,
         modules: AbstractContextManager[None],
     ) -> None:
-        self._run, self._scheduler = run, scheduler
-        self._parts = (names, modules) if names else (modules,)
-        self._before: list[tuple[EmulatorStub | None, Scheduler | None]] = []
+        self._run = run
+        self._scheduler = scheduler
+        self._contexts = (names, modules) if names else (modules,)
+        self._previous: list[tuple[EmulatorStub | None, Scheduler | None]] = []
 
     def __enter__(self) -> None:
-        run = self._run
-        self._before.append((set_active_emulator(run), set_active_scheduler(self._scheduler)))
-        for part in self._parts:
-            part.__enter__()
+        previous_emulator = set_active_emulator(self._run)
+        previous_scheduler = set_active_scheduler(self._scheduler)
+        self._previous.append((previous_emulator, previous_scheduler))
+        for context in self._contexts:
+            context.__enter__()
 
     def __exit__(self, *error: object) -> None:
-        for part in self._parts:
-            part.__exit__(None, None, None)
-        emulator, scheduler = self._before.pop()
+        for context in self._contexts:
+            context.__exit__(None, None, None)
+        emulator, scheduler = self._previous.pop()
         set_active_emulator(emulator)
         set_active_scheduler(scheduler)

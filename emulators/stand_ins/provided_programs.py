@@ -1,8 +1,8 @@
-"""Given programs: the files of a lecture's folder that an exercise file imports.
+"""Installs the stand-ins in provided programs: the files of a lecture that an exercise imports.
 
-Their code runs in devices, so it needs the stand-ins for ``random``, ``time`` and the like. It is
-not executed anew for each run, because the lecture's properties use the same classes. So it gets
-stand-ins once and for all; outside a run they do what the real ones do.
+Their code runs in devices, so it needs the stand-ins for ``random``, ``time`` and the like. It
+cannot be executed afresh for each run, because the lecture's properties use the same classes. So it
+gets the stand-ins permanently; outside a run they do what the real modules do.
 """
 
 from __future__ import annotations
@@ -17,28 +17,33 @@ from emulators.bootstrap.course_folders import declaration_folders
 from emulators.stand_ins import StandInModules, replaced_objects
 
 _stand_ins = StandInModules()
-_seen: WeakSet[ModuleType] = WeakSet()
+_visited_modules: WeakSet[ModuleType] = WeakSet()
 
 
 def install_stand_ins(value: object) -> None:
-    """Let a given program use the stand-ins. `value` is its module, a class or a function."""
+    """Replace the globals of a provided program, and of those that it imports, with stand-ins.
+
+    `value` is the program's module, or one of its classes or functions. Anything else is ignored.
+    """
     if isinstance(value, (type, FunctionType)):
         value = sys.modules.get(value.__module__)
-    if not isinstance(value, ModuleType) or value in _seen:
+    if not isinstance(value, ModuleType) or value in _visited_modules:
         return
-    _seen.add(value)
-    file = vars(value).get("__file__")
+    module = value
+    _visited_modules.add(module)
+    file = vars(module).get("__file__")
     if file and os.path.abspath(file).startswith(declaration_folders()):
-        for name, used in [*vars(value).items()]:
-            setattr(value, name, _stand_in(used))
-            install_stand_ins(used)
+        for name, original in list(vars(module).items()):
+            setattr(module, name, _stand_in_for(original))
+            install_stand_ins(original)
 
 
-def _stand_in(value: object) -> object:
+def _stand_in_for(value: object) -> object:
+    """Return the stand-in for a module, function or class, or the value itself if it has none."""
     if isinstance(value, ModuleType):
         is_replaced = value.__name__ in _stand_ins
         return _stand_ins[value.__name__] if is_replaced else value
-    with suppress(KeyError, TypeError):
-        module, name = replaced_objects()[value]
-        return getattr(_stand_ins[module], name)
+    with suppress(KeyError, TypeError):  # TypeError: the value is not hashable
+        module_name, name = replaced_objects()[value]
+        return getattr(_stand_ins[module_name], name)
     return value

@@ -1,4 +1,7 @@
-"""Refusals: functions and classes of the standard library that cannot be used during a run."""
+"""Stand-ins that reject the parts of the standard library that cannot be used during a run.
+
+Each raises a `Refusal` that gives the reason and says what to use instead.
+"""
 
 from __future__ import annotations
 
@@ -20,51 +23,74 @@ REFUSED_BY_MODULE = {
     ),
     "asyncio": (
         (
-            *("run", "Runner", "get_event_loop", "new_event_loop", "get_event_loop_policy"),
-            *("EventLoop", "SelectorEventLoop", "ProactorEventLoop"),
+            "run",
+            "Runner",
+            "get_event_loop",
+            "new_event_loop",
+            "get_event_loop_policy",
+            "EventLoop",
+            "SelectorEventLoop",
+            "ProactorEventLoop",
         ),
         "an asyncio event loop waits for the real clock, which is not part of a run",
         "write run() without async and await; docs/how-to/devices.md shows what to use instead",
     ),
     "multiprocessing": (
         (
-            *("Process", "Pool", "Queue", "SimpleQueue", "JoinableQueue", "Pipe", "Manager"),
-            *("Lock", "RLock", "Condition", "Event", "Semaphore", "BoundedSemaphore", "Barrier"),
-            *("Value", "Array", "get_context"),
+            "Process",
+            "Pool",
+            "Queue",
+            "SimpleQueue",
+            "JoinableQueue",
+            "Pipe",
+            "Manager",
+            "Lock",
+            "RLock",
+            "Condition",
+            "Event",
+            "Semaphore",
+            "BoundedSemaphore",
+            "Barrier",
+            "Value",
+            "Array",
+            "get_context",
         ),
         "multiprocessing starts real processes, which are not part of a run",
         "use threading.Thread and queue.Queue instead: in a run they are deterministic",
     ),
 }
-"""By module: its refused names, the reason, and what to try instead."""
+"""For each module: its refused names, the reason, and what to try instead."""
 
 
 def refusing_replacements(real: ModuleType) -> dict[str, Any]:
     """Return the classes that replace the refused names of a module."""
     names, problem, hint = REFUSED_BY_MODULE[real.__name__]
     return {
-        name: _refusing(name, getattr(real, name), problem.format(name), hint)
+        name: _make_refusing_class(name, getattr(real, name), problem.format(name), hint)
         for name in names
         if hasattr(real, name)
     }
 
 
-def _refusing(name: str, real: Any, problem: str, hint: str) -> type:
-    """Return a class that raises `Refusal` when it is called in a run, and else calls `real`.
+def _make_refusing_class(name: str, real: Any, problem: str, hint: str) -> type:
+    """Return a class that raises `Refusal` when it is called in a run, and otherwise calls `real`.
 
-    The run hears of it first, because an executor or an ``except`` may keep the exception.
+    The scheduler is notified first, because an executor or an ``except`` may swallow the exception.
     """
 
     class Refusing:
         def __new__(cls, *args: Any, **kwargs: Any) -> Any:
+            """Refuse the call during a run; outside a run, forward it to the real callable."""
             scheduler = active_scheduler()
             if scheduler is None:
                 return real(*args, **kwargs)
-            for coroutine in filter(inspect.iscoroutine, args):
-                coroutine.close()
-            place = location_of_frame(sys._getframe())
-            is_own = place is not None and not is_library_file(os.path.abspath(place.file))
-            refusal = Refusal(problem, hint, place if is_own else None)
+            for argument in args:
+                if inspect.iscoroutine(argument):
+                    argument.close()  # or Python warns that it was never awaited
+            location = location_of_frame(sys._getframe())
+            if location is not None and is_library_file(os.path.abspath(location.file)):
+                location = None
+            refusal = Refusal(problem, hint, location)
             scheduler.on_refusal(refusal)
             raise refusal
 

@@ -1,7 +1,8 @@
 """Stand-ins for the locks, semaphores, conditions, events and barriers of ``threading``.
 
-Locks and semaphores are written here; every wait goes through `block_until_woken`. Conditions, events and
-barriers are Python's own classes, which use these locks.
+Only locks and semaphores are implemented here. Every wait goes through `block_until_woken`, which
+suspends a task instead of a real thread. Conditions, events and barriers are copies of Python's own
+classes that use these locks, so they behave as the real ones do.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ from emulators.kernel.time_units import seconds, ticks
 
 
 class _Waiter:
-    """A task that waits for a lock or the like, with whether it was released."""
+    """A blocked task. `released` becomes true if it is woken before its timeout."""
 
     __slots__ = ("released", "task")
 
@@ -28,10 +29,11 @@ class _Waiter:
 
 
 Waiters = deque[_Waiter]
-_NO_TIMEOUT = "can't specify a timeout for a non-blocking call"
+_TIMEOUT_WITHOUT_BLOCKING = "can't specify a timeout for a non-blocking call"
 
 
-def _scheduler() -> Scheduler:
+def _require_scheduler() -> Scheduler:
+    """Return the active scheduler. Raise `StudentError` outside a run."""
     scheduler = active_scheduler()
     if scheduler is None:
         raise StudentError(
@@ -42,11 +44,11 @@ def _scheduler() -> Scheduler:
 
 
 def block_until_woken(waiters: Waiters, timeout: float | None, what: str) -> bool:
-    """Suspend the running task until `wake_next_waiter` wakes it; return False after `timeout` seconds.
+    """Suspend the running task until `wake_next_waiter` wakes it, or `timeout` seconds have passed.
 
-    `what` names what it waits for, in the report of a deadlock.
+    Return False after a timeout. `what` names what the task waits for, for reports of deadlocks.
     """
-    scheduler = _scheduler()
+    scheduler = _require_scheduler()
     task = scheduler.current_task()
     if task is None:
         raise StudentError(
@@ -57,9 +59,9 @@ def block_until_woken(waiters: Waiters, timeout: float | None, what: str) -> boo
     waiters.append(waiter)
     timer = None
     if timeout is not None:
-        end = scheduler.time_after(ticks(max(0.0, timeout)))
+        deadline = scheduler.time_after(ticks(max(0.0, timeout)))
         timer = scheduler.call_at_for_owner(
-            task.owner, end, lambda: _expire(scheduler, waiters, waiter)
+            task.owner, deadline, lambda: _time_out(scheduler, waiters, waiter)
         )
         timer.task = task
     scheduler.park(what)
@@ -68,7 +70,8 @@ def block_until_woken(waiters: Waiters, timeout: float | None, what: str) -> boo
     return waiter.released
 
 
-def _expire(scheduler: Scheduler, waiters: Waiters, waiter: _Waiter) -> None:
+def _time_out(scheduler: Scheduler, waiters: Waiters, waiter: _Waiter) -> None:
+    """End a wait whose timeout has passed, unless the task has been woken already."""
     if waiter in waiters:
         waiters.remove(waiter)
         scheduler.wake(waiter.task)
@@ -80,19 +83,23 @@ def wake_next_waiter(waiters: Waiters) -> bool:
         waiter = waiters.popleft()
         if waiter.task.alive:
             waiter.released = True
-            _scheduler().wake(waiter.task)
+            _require_scheduler().wake(waiter.task)
             return True
     return False
 
 
-TAKES_LOCK, TAKES_SEMAPHORE = "takes a lock", "takes a semaphore"
+TAKES_LOCK = "takes a lock"
+TAKES_SEMAPHORE = "takes a semaphore"
 STARTED_THREAD = "goes on after starting a thread"
 EXPLORED_SWITCH_POINTS = frozenset({TAKES_LOCK, TAKES_SEMAPHORE, STARTED_THREAD})
-"""The deeds before which a search switches. They suffice where locks guard all shared data."""
+"""The actions before which a search switches threads. They suffice if locks guard shared data."""
 
 
 def switch_point(deed: str) -> None:
-    """Let other threads run before this one does a `deed`, in a run in which threads switch."""
+    """Give other threads a chance to run, if this run switches between threads.
+
+    `deed` describes what the calling thread is about to do, such as "takes a lock".
+    """
     scheduler = active_scheduler()
     if scheduler is not None and scheduler.on_switch_point is not None:
         task = scheduler.current_task()
@@ -103,11 +110,12 @@ def switch_point(deed: str) -> None:
 def current_task() -> object:
     """Return the running task, or one fixed value for all code outside tasks."""
     scheduler = active_scheduler()
-    return (scheduler and scheduler.current_task()) or "outside"
+    task = None if scheduler is None else scheduler.current_task()
+    return "outside" if task is None else task
 
 
 class Lock:
-    """Mutual exclusion lock; `wake_next_waiter` hands it to the task that has waited longest."""
+    """Stand-in for ``threading.Lock``. `release` hands it to the task that has waited longest."""
 
     _waits_for = "a lock"
     _has_switch_points = True
@@ -119,9 +127,11 @@ class Lock:
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Acquire the lock, waiting if necessary; return whether it was acquired."""
         if timeout != -1 and (timeout < 0 or not blocking):
-            raise ValueError(_NO_TIMEOUT if timeout >= 0 else "timeout value must be positive")
+            if timeout >= 0:
+                raise ValueError(_TIMEOUT_WITHOUT_BLOCKING)
+            raise ValueError("timeout value must be positive")
         if self._has_switch_points and not self._locked:
-            switch_point(TAKES_LOCK)
+            switch_point(TAKES_LOCK)  # another thread may take the lock here
         if not self._locked:
             self._locked = True
             return True
@@ -133,7 +143,7 @@ class Lock:
         """Release the lock, and give it to the next waiting task."""
         if not self._locked:
             raise RuntimeError("release unlocked lock")
-        self._locked = wake_next_waiter(self._waiters)
+        self._locked = wake_next_waiter(self._waiters)  # it stays locked if a waiter takes over
         if self._has_switch_points:
             switch_point("goes on after releasing a lock")
 
@@ -141,7 +151,10 @@ class Lock:
         """Return whether a task holds the lock."""
         return self._locked
 
-    acquire_lock, release_lock, locked_lock = acquire, release, locked  # as Python's have them
+    # Python's locks have these aliases.
+    acquire_lock = acquire
+    release_lock = release
+    locked_lock = locked
 
     def _at_fork_reinit(self) -> None:
         self._locked = False
@@ -166,17 +179,18 @@ class RLock:
         if self._owner is not None and self._owner is current_task():
             self._depth += 1
             return True
-        taken = self._lock.acquire(blocking, timeout)
-        if taken:
-            self._owner, self._depth = current_task(), 1
-        return taken
+        acquired = self._lock.acquire(blocking, timeout)
+        if acquired:
+            self._owner = current_task()
+            self._depth = 1
+        return acquired
 
     def release(self) -> None:
         """Undo one `acquire`; after the last one the lock is free."""
         if self._owner is not current_task():
             raise RuntimeError("cannot release un-acquired lock")
         self._depth -= 1
-        if not self._depth:
+        if self._depth == 0:
             self._owner = None
             self._lock.release()
 
@@ -185,15 +199,18 @@ class RLock:
         return self._lock.locked()
 
     def _is_owned(self) -> bool:
+        """Return whether the running task holds the lock. Python's `Condition` calls this."""
         return self._owner is current_task()
 
     def _release_save(self) -> int:
         """Release the lock completely while a condition waits; return how often it was taken."""
-        depth, self._depth = self._depth, 1
+        depth = self._depth
+        self._depth = 1
         self.release()
         return depth
 
     def _acquire_restore(self, depth: int) -> None:
+        """Reacquire the lock after a condition has waited, at the depth from `_release_save`."""
         self.acquire()
         self._depth = depth
 
@@ -205,9 +222,9 @@ class RLock:
 
 
 class Semaphore:
-    """Semaphore: a counter of free places; `wake_next_waiter` gives a place to the longest waiting task.
+    """Stand-in for ``threading.Semaphore``. A released permit goes to the longest waiting task.
 
-    Python's own class lets a newcomer take that place first, which would change recorded runs.
+    Python's own class lets a newcomer take that permit first, which would change recorded runs.
     """
 
     def __init__(self, value: int = 1) -> None:
@@ -217,18 +234,18 @@ class Semaphore:
         self._waiters: Waiters = deque()
 
     def acquire(self, blocking: bool = True, timeout: float | None = None) -> bool:
-        """Take a place, if necessary after waiting for it; return whether it was taken."""
+        """Take a permit, waiting for one if necessary; return whether one was taken."""
         if not blocking and timeout is not None:
-            raise ValueError(_NO_TIMEOUT)
+            raise ValueError(_TIMEOUT_WITHOUT_BLOCKING)
         if self._value > 0:
-            switch_point(TAKES_SEMAPHORE)
+            switch_point(TAKES_SEMAPHORE)  # another thread may take the last permit here
         if self._value > 0:
             self._value -= 1
             return True
         return blocking and block_until_woken(self._waiters, timeout, "a semaphore")
 
     def release(self, n: int = 1) -> None:
-        """Give `n` places to the next tasks that wait, or make them free."""
+        """Release `n` permits. Waiting tasks get them first."""
         if n < 1:
             raise ValueError("n must be one or more")
         for _ in range(n):
@@ -244,14 +261,14 @@ class Semaphore:
 
 
 class BoundedSemaphore(Semaphore):
-    """Semaphore that never has more free places than in the beginning."""
+    """A semaphore that never has more permits than it started with."""
 
     def __init__(self, value: int = 1) -> None:
         super().__init__(value)
         self._initial_value = value
 
     def release(self, n: int = 1) -> None:
-        """Give `n` places back; raises ValueError if that is more than were taken."""
+        """Release `n` permits. Raise ValueError if that is more than were taken."""
         if self._value + n > self._initial_value:
             raise ValueError("Semaphore released too many times")
         super().release(n)
@@ -263,50 +280,62 @@ class BoundedSemaphore(Semaphore):
 def copy_threading_class(original: type, **names: Any) -> Any:
     """Return a copy of a class of ``threading`` that uses the locks and the clock of the run.
 
-    `names` replace further global names of that module.
+    The methods of the copy share their code with the original, but see different globals. `names`
+    replace further globals of ``threading``, including base classes.
     """
-    own = {"Lock": Lock, "RLock": RLock, "_time": _virtual_seconds}
-    module = {**vars(real_threading), **own, **names}
-    cell = CellType()  # of `super()`
+    stand_ins = {"Lock": Lock, "RLock": RLock, "_time": _virtual_seconds}
+    new_globals = {**vars(real_threading), **stand_ins, **names}
+    class_cell = CellType()  # the `__class__` cell, through which `super()` finds the class
 
-    def copy(value: Any) -> Any:
-        if isinstance(value, property):
-            return property(copy(value.fget))
-        if not isinstance(value, FunctionType):
-            return value
-        closure = (cell,) if value.__closure__ else None
-        return FunctionType(value.__code__, module, value.__name__, value.__defaults__, closure)
+    def rebind(member: Any) -> Any:
+        """Return a copy of a method or property that uses the new globals; others unchanged."""
+        if isinstance(member, property):
+            return property(rebind(member.fget))
+        if not isinstance(member, FunctionType):
+            return member
+        closure = (class_cell,) if member.__closure__ else None
+        return FunctionType(
+            member.__code__, new_globals, member.__name__, member.__defaults__, closure
+        )
 
-    bases = tuple(module.get(base.__name__, base) for base in original.__bases__)
-    hidden = ("__dict__", "__weakref__")
-    body = {name: copy(value) for name, value in vars(original).items() if name not in hidden}
-    cell.cell_contents = made = type(original.__name__, bases, body)
-    return made
+    bases = tuple(new_globals.get(base.__name__, base) for base in original.__bases__)
+    members = {
+        name: rebind(member)
+        for name, member in vars(original).items()
+        if name not in ("__dict__", "__weakref__")
+    }
+    new_class = type(original.__name__, bases, members)
+    class_cell.cell_contents = new_class
+    return new_class
 
 
 def _virtual_seconds() -> float:
-    return seconds(_scheduler().local_time())
+    """Return the running device's local time in seconds, without letting time pass."""
+    return seconds(_require_scheduler().local_time())
 
 
 def _wait_for(self: Any, predicate: Callable[[], Any], timeout: float | None = None) -> Any:
-    """Wait until `predicate` returns true; return its last value.
+    """Replacement for ``Condition.wait_for``: wait until `predicate` holds, and return its value.
 
-    Python's own method computes the time that is left, which as a float may be less than a tick.
+    Python's own method computes the remaining time as a float, which may be less than a tick.
     """
-    end = None if timeout is None else _scheduler().local_time_after(ticks(timeout))
+    deadline = None if timeout is None else _require_scheduler().local_time_after(ticks(timeout))
     while not (result := predicate()):
-        left = None if end is None else seconds(end - _scheduler().local_time())
-        if left is not None and (left <= 0 or not self.wait(left)):
-            return predicate()
-        if left is None:
+        if deadline is None:
             self.wait()
+            continue
+        remaining = seconds(deadline - _require_scheduler().local_time())
+        if remaining <= 0 or not self.wait(remaining):
+            return predicate()
     return result
 
 
-def _condition(waits_for: str) -> Any:
-    """Return a class `Condition` for threads of a run; `waits_for` names it in error reports."""
+def _make_condition_class(waits_for: str) -> Any:
+    """Return a stand-in for ``Condition``. Reports say that its waiters wait for `waits_for`."""
 
     class Notification(Lock):
+        """The lock on which a waiter of the condition blocks until it is notified."""
+
         _waits_for = waits_for
         _has_switch_points = False
 
@@ -314,11 +343,11 @@ def _condition(waits_for: str) -> Any:
             """Wait for the notification; without `blocking`, let other tasks run once."""
             return super().acquire(True, timeout if blocking else 0)
 
-    made = copy_threading_class(real_threading.Condition, _allocate_lock=Notification)
-    made.wait_for = _wait_for
-    return made
+    condition_class = copy_threading_class(real_threading.Condition, _allocate_lock=Notification)
+    condition_class.wait_for = _wait_for
+    return condition_class
 
 
-Condition = _condition("a notification")
-Event = copy_threading_class(real_threading.Event, Condition=_condition("an event"))
-Barrier = copy_threading_class(real_threading.Barrier, Condition=_condition("a barrier"))
+Condition = _make_condition_class("a notification")
+Event = copy_threading_class(real_threading.Event, Condition=_make_condition_class("an event"))
+Barrier = copy_threading_class(real_threading.Barrier, Condition=_make_condition_class("a barrier"))

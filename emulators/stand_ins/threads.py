@@ -35,39 +35,44 @@ from emulators.stand_ins.synchronization import (
 )
 
 THREAD_BEGINS = "begins"
-"""What a thread does after its first switch point."""
+"""The description of the switch point at which a new thread starts to run."""
 
 
 class SerialHashMixin:
-    """Object whose hash is a serial number and no address: a set has the same order in each run."""
+    """Hashes objects by a serial number instead of an address, so that sets keep their order."""
 
     _hash_number: int
 
     def __new__(cls, *args: Any, **kwargs: Any) -> Any:
-        """Return an object with the next number of the device that makes it."""
-        made, scheduler = object.__new__(cls), active_scheduler()
-        number = id(made)
-        if scheduler is not None:
+        """Create an object with the next serial number of the running device."""
+        instance = object.__new__(cls)
+        scheduler = active_scheduler()
+        if scheduler is None:
+            number = id(instance)
+        else:
             owner = scheduler.current_owner()
-            number = scheduler.hash_counters[owner] = scheduler.hash_counters.get(owner, 0) + 1
-        vars(made)["_hash_number"] = number
-        return made
+            number = scheduler.hash_counters.get(owner, 0) + 1
+            scheduler.hash_counters[owner] = number
+        vars(instance)["_hash_number"] = number
+        return instance
 
     def __hash__(self) -> int:
         return self._hash_number
 
 
 class Thread(SerialHashMixin):
-    """Thread of a device: a task of the scheduler. Outside a run it is a real thread.
+    """Stand-in for ``threading.Thread``: a task of the scheduler, or a real thread outside a run.
 
-    Subclasses have attributes of their own, so it uses no name that Python's class leaves free.
+    Students' subclasses add attributes of their own. To avoid clashes, every attribute here either
+    exists in Python's class too, or is mangled by two leading underscores.
     """
 
     _initialized = False
     __task: Task | None = None
     __real: real_threading.Thread | None = None
     __main: Thread | None = None
-    __is_left_alone = False
+    """The thread in which ``run()`` of the starting device runs."""
+    __start_has_returned = False
 
     def __init__(
         self,
@@ -84,8 +89,9 @@ class Thread(SerialHashMixin):
         scheduler = active_scheduler()
         number = scheduler.next_serial() if scheduler is not None else 0
         self._name = str(name) if name is not None else f"Thread-{number}"
-        if daemon is None:
-            daemon = getattr(_by_task.get(current_task()), "_daemonic", False)
+        if daemon is None:  # inherit it from the creating thread
+            creator = _threads_by_task.get(current_task())
+            daemon = getattr(creator, "_daemonic", False)
         self._daemonic = daemon
         self._target = target
         self._args = tuple(args)
@@ -94,12 +100,13 @@ class Thread(SerialHashMixin):
 
     @classmethod
     def _of_task(cls, task: Task | None) -> Thread:
-        """Return a thread for a task that no `Thread` has started, as the ``run()`` of a device."""
-        thread = cls(name=_MAIN if task is None else task.name)
+        """Return a thread for a task that no `Thread` started, such as a device's ``run()``."""
+        thread = cls(name=_MAIN_THREAD_NAME if task is None else task.name)
         thread.__task = task
         return thread
 
     def _main_of_device(self) -> Thread:
+        """Return the thread in which ``run()`` of this thread's device runs."""
         return self.__main or self
 
     def start(self) -> None:
@@ -114,14 +121,16 @@ class Thread(SerialHashMixin):
             self.__real.start()
             return
         self.__main = main_thread()
-        self.__task = scheduler.spawn(self.__begin, self.name, _owner(scheduler))
-        _by_task[self.__task] = self
+        self.__task = scheduler.spawn(self.__begin, self.name, _current_device(scheduler))
+        _threads_by_task[self.__task] = self
         switch_point(STARTED_THREAD)
-        self.__is_left_alone = True
+        self.__start_has_returned = True
 
     @calls_program
     def __begin(self) -> None:
-        if self.__is_left_alone:  # or else its starter has just let it go first
+        """Run the thread. This is the entry point of its task."""
+        # If `start` has not returned, its switch point has just chosen to run this thread first.
+        if self.__start_has_returned:
             switch_point(THREAD_BEGINS)
         self.run()
 
@@ -199,18 +208,18 @@ class Thread(SerialHashMixin):
 
 
 class _ThreadsByTask(dict[Any, Thread]):
-    """Dictionary of threads by task; a task that ends removes itself."""
+    """Maps living tasks to their threads. An entry is removed when its task ends."""
 
     def __setitem__(self, task: Task, thread: Thread) -> None:
         super().__setitem__(task, thread)
         if task.alive:
             task.end_callbacks.append(lambda: self.pop(task, None))
-        else:  # it asks while it is being ended
+        else:  # the task asked for its thread while it was being ended
             del self[task]
 
 
-_by_task = _ThreadsByTask()
-_MAIN = "MainThread"
+_threads_by_task = _ThreadsByTask()
+_MAIN_THREAD_NAME = "MainThread"
 
 
 class _ThreadOutsideTasks(Thread):
@@ -221,12 +230,12 @@ class _ThreadOutsideTasks(Thread):
 
     @property
     def ident(self) -> int | None:
-        """The number that `get_ident` has there."""
+        """The number that `get_ident` returns outside every task."""
         return 0
 
 
 class _BuiltIn:
-    """A function that Python has built in: kept in a class, it gets no `self`."""
+    """Holds `get_ident` as a class method, so that like the built-in it never receives a `self`."""
 
     @classmethod
     def get_ident(cls) -> int:
@@ -249,18 +258,23 @@ def current_thread() -> Any:
     task = scheduler.current_task()
     if task is None:
         return _ThreadOutsideTasks._of_task(None)
-    thread = _by_task.get(task)
+    thread = _threads_by_task.get(task)
     if thread is None:
-        thread = _by_task[task] = Thread._of_task(task)
+        thread = Thread._of_task(task)
+        _threads_by_task[task] = thread
     return thread
 
 
 def current_thread_name() -> str:
-    """Return the name of `current_thread`, and take no serial number of the run as that may."""
+    """Return the name of the calling thread.
+
+    Unlike `current_thread`, this never creates a thread object, which would use up a serial number.
+    """
     if active_scheduler() is None:
         return real_threading.current_thread().name
     task = current_task()
-    return getattr(_by_task.get(task, task), "name", _MAIN)
+    thread_or_task = _threads_by_task.get(task, task)
+    return getattr(thread_or_task, "name", _MAIN_THREAD_NAME)  # outside tasks there is no name
 
 
 def main_thread() -> Any:
@@ -275,21 +289,21 @@ def active_threads() -> list[Any]:
     scheduler = active_scheduler()
     if scheduler is None:
         return real_threading.enumerate()
-    owner = _owner(scheduler)
-    own = [thread for task, thread in _by_task.items() if task.owner is owner]
-    return list(dict.fromkeys([current_thread(), main_thread(), *own]))
+    device = _current_device(scheduler)
+    device_threads = [thread for task, thread in _threads_by_task.items() if task.owner is device]
+    return list(dict.fromkeys([current_thread(), main_thread(), *device_threads]))
 
 
 def tasks_running_methods_of(owner: object) -> list[Task]:
-    """Return the tasks of the threads whose target is a method of an object, or that are it."""
+    """Return the tasks of the threads whose target is a method of `owner`, or that are `owner`."""
     return [
         task
-        for task, thread in _by_task.items()
+        for task, thread in _threads_by_task.items()
         if getattr(thread._target, "__self__", thread) is owner
     ]
 
 
-def _owner(scheduler: Scheduler) -> Any:
+def _current_device(scheduler: Scheduler) -> Any:
     """Return the device to which the running task belongs, or which is being constructed."""
     task = scheduler.current_task()
     return scheduler.callback_owner if task is None else task.owner
@@ -301,27 +315,28 @@ def active_count() -> int:
 
 
 class local:  # noqa: N801
-    """Object with attributes of its own for each thread."""
+    """Stand-in for ``threading.local``: an object whose attributes are separate for each thread."""
 
     def __new__(cls, *args: Any, **kwargs: Any) -> Any:
         """Return an object whose ``__init__`` is called again in each thread that uses it."""
         if (args or kwargs) and cls.__init__ is object.__init__:
             raise TypeError("Initialization arguments are not supported")
-        made = super().__new__(cls)
-        object.__setattr__(made, "__values", {get_ident(): {}})
-        object.__setattr__(made, "__begin", lambda: made.__init__(*args, **kwargs))  # type: ignore[misc]
-        return made
+        instance = super().__new__(cls)
+        # These two attributes are shared by all threads, so they bypass our `__setattr__`.
+        object.__setattr__(instance, "__values", {get_ident(): {}})
+        object.__setattr__(instance, "__begin", lambda: instance.__init__(*args, **kwargs))  # type: ignore[misc]
+        return instance
 
     def __getattribute__(self, name: str) -> Any:
         if name == "__dict__":
-            return _values_of(self)
+            return _thread_attributes(self)
         try:
-            return _values_of(self)[name]
+            return _thread_attributes(self)[name]
         except KeyError:
             return object.__getattribute__(self, name)
 
     def __setattr__(self, name: str, value: Any) -> None:
-        values = _values_of(self)
+        values = _thread_attributes(self)
         if hasattr(getattr(type(self), name, None), "__set__"):  # a property or a slot
             object.__setattr__(self, name, value)
         else:
@@ -329,19 +344,23 @@ class local:  # noqa: N801
 
     def __delattr__(self, name: str) -> None:
         try:
-            del _values_of(self)[name]
+            del _thread_attributes(self)[name]
         except KeyError:
             object.__delattr__(self, name)
 
 
-def _values_of(holder: local) -> dict[str, Any]:
-    """Return the attributes that a `local` object has in the running thread."""
-    values: dict[int, dict[str, Any]] = object.__getattribute__(holder, "__values")
-    own = values.get(get_ident())
-    if own is None:
-        own = values[get_ident()] = {}
-        object.__getattribute__(holder, "__begin")()
-    return own
+def _thread_attributes(instance: local) -> dict[str, Any]:
+    """Return the attributes that a `local` object has in the running thread.
+
+    On a thread's first access, this calls the object's ``__init__`` again.
+    """
+    by_thread: dict[int, dict[str, Any]] = object.__getattribute__(instance, "__values")
+    attributes = by_thread.get(get_ident())
+    if attributes is None:
+        attributes = {}
+        by_thread[get_ident()] = attributes
+        object.__getattribute__(instance, "__begin")()
+    return attributes
 
 
 Timer = copy_threading_class(real_threading.Timer, Event=Event, Thread=Thread)
@@ -351,7 +370,7 @@ def threading_replacements() -> dict[str, Any]:
     """Return the functions and classes that replace those of ``threading``."""
     classes = (Lock, RLock, Condition, Event, Semaphore, BoundedSemaphore, Barrier, Thread, Timer)
     return {
-        **{made.__name__: made for made in classes},
+        **{cls.__name__: cls for cls in classes},
         "local": local,
         "current_thread": current_thread,
         "currentThread": current_thread,

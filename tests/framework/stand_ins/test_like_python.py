@@ -24,7 +24,7 @@ from tests.framework.stand_ins.within import program
 
 MODULES = [
     *(
-        *stand_ins._REPLACED,
+        *stand_ins._REPLACEMENT_FACTORIES,
         *REFUSED_BY_MODULE,
         "importlib",
         "queue",
