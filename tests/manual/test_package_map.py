@@ -1,20 +1,13 @@
 """The map of the packages in the architecture chapter is true of the code."""
 
-from pathlib import Path
-
 from docs.tools import package_map
 from tests.windows_lacks import need_rust
 
-PACKAGE = Path(__file__).resolve().parents[2] / "emulators"
 ROW_OF = {name: row for row, group in enumerate(package_map.GROUPS) for name in group.packages}
 
 
 def test_the_picture_is_up_to_date():
     assert package_map.FILE.read_text("utf-8") == package_map.draw_map()
-
-
-def test_the_map_has_every_package():
-    assert set(ROW_OF) == {file.parent.name for file in PACKAGE.glob("*/__init__.py")}
 
 
 def test_no_package_imports_from_a_group_above_it():

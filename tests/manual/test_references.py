@@ -97,9 +97,10 @@ def test_everything_that_a_device_can_call_is_in_the_reference():
 
 
 def test_the_architecture_names_every_folder():
-    page = text_of("docs/design/architecture.md")
+    assert "(../pictures/package-map.svg)" in text_of("docs/design/architecture.md")
+    picture = text_of("docs/pictures/package-map.svg")
     folders = [path.parent.name for path in ROOT.glob("emulators/*/__init__.py")]
-    assert [name for name in folders if f"`emulators/{name}/`" not in page] == []
+    assert [name for name in folders if f">{name}<" not in picture] == []
 
 
 def test_every_limit_is_listed_with_its_number():
