@@ -32,5 +32,6 @@ class AsyncEmulator(Simulation):
         def default_timing(run: Simulation) -> EventTiming:
             return EventTiming(run, latency)
 
+        # Deadlock detection is off under another timing, such as a schedule or a real clock.
         self.detects_deadlock = timing is None
         super().__init__(number_of_devices, kind, timing=timing or default_timing, **options)

@@ -83,6 +83,7 @@ class Device:
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         self._id = index
         self._number_of_devices = number_of_devices
+        # A class in the legacy syntax writes `self.medium()`, so its medium must be callable.
         self._medium = callable_medium(medium) if self._calls else medium
         self._finished = False
         if type(self).time_unit == "seconds":

@@ -40,7 +40,7 @@ class Timer:
         # Something that is not callable is passed on as it is, so that the emulator reports it.
         function: Any = self._function
         callback = self._ring if callable(function) else function
-        medium._emulator.set_timer(medium._id, medium._of_network(delay), callback)
+        medium._emulator.set_timer(medium._id, medium._to_network_unit(delay), callback)
         self.is_running = True
 
     def cancel(self) -> None:
@@ -147,7 +147,7 @@ class Medium:
             return seconds if self._clock is None else self._clock.at(seconds)
         return now
 
-    def _of_network(self, duration: float) -> float:
+    def _to_network_unit(self, duration: float) -> float:
         """Convert a duration from the device's unit to the network's.
 
         They differ only if the device counts in seconds and the network in rounds.
@@ -200,7 +200,7 @@ class Medium:
         virtual seconds (async).
         """
         if self._in_seconds and timeout is not None:
-            timeout = self._of_network(timeout)
+            timeout = self._to_network_unit(timeout)
         return self._emulator.await_message(self._id, timeout)
 
     def cut(self, snapshot: int) -> None:

@@ -100,7 +100,7 @@ class MessageStub(_Addressed):
 
         @destination.setter
         def destination(self, destination):
-            self.__dict__["_destination"] = destination
+            self.__dict__["_destination"] = destination  # works in a frozen dataclass, too
 
     def __str__(self) -> str:
         """Return a text such as ``Vote 1 -> 0: candidate='Ada'``."""

@@ -1,7 +1,7 @@
 """Exercise Runner, a framework for teaching distributed algorithms.
 
 A run is a program plus a schedule, so the same program with the same schedule always gives the
-same run. The packages form nine groups, and each imports only from those below it:
+same run. The packages form nine groups. Imports go downward; pyproject.toml has the exact order.
 
 public API       api, compat
 user interfaces  cli, window, website
@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 
 
 def _record_for_notebook(run: "EmulatorStub") -> None:
+    """Record a run for display in a notebook. The imports are lazy, to keep the start fast."""
     from emulators.export.notebook_cell import record_for_notebook
     from emulators.simulation.simulation import Simulation
 
@@ -42,6 +43,7 @@ def _record_for_notebook(run: "EmulatorStub") -> None:
 
 
 def _notebook_html(run: "EmulatorStub") -> str:
+    """Return the HTML that shows a run in a notebook. The imports are lazy, for a fast start."""
     from emulators.export.notebook_cell import notebook_html
     from emulators.simulation.simulation import Simulation
 

@@ -16,7 +16,7 @@ _INFORMATION_FLAGS = {"--list", "--help", "-h", "--version"}
 
 def main(arguments=None):  # type: (list[str] | None) -> int
     """Run the command that was typed, or the one in `arguments`, and return its exit status."""
-    # A caller that passes arguments keeps its process: no restart, and its path and signals stay.
+    # If a caller passes arguments, leave its import path, hashes and signal handlers alone.
     owns_process = arguments is None
     words = sys.argv[1:] if arguments is None else arguments
     if owns_process:
@@ -43,7 +43,7 @@ def run_file(path):  # type: (str) -> int
     from emulators.cli.options.suggestions import suggestion
 
     fix_hashes()
-    options = suggestion(path, ()).split()
+    options = suggestion(path, known=()).split()  # the options that run this file
     if not options:
         sys.stderr.write("This file contains no devices to run\n")
         return 2

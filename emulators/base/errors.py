@@ -25,9 +25,7 @@ from emulators.base.source_locations import (
     never_provided,
 )
 from emulators.base.usage_error import UsageError as UsageError  # noqa: PLC0414  (a published name)
-from emulators.bootstrap.file_locations import (
-    IN_BROWSER,
-)
+from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
 
 _PORT_METHOD_PREFIX = re.compile(r"\b\w*Port\.(?=(send|receive|wait_for_next_round)\()")

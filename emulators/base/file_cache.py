@@ -17,6 +17,8 @@ _Result = TypeVar("_Result")
 
 
 class _ThreadCache(threading.local):
+    """The cached results, of which each thread has its own."""
+
     results: dict[tuple[object, ...], Any] | None = None
     """The results by function and arguments, or None while caching is off."""
 

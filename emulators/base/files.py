@@ -122,6 +122,7 @@ def _start_cleaner(folder: Path) -> subprocess.Popen[bytes]:
     import subprocess
 
     # On Windows, the Python of a virtual environment starts another, which would open a console.
+    # vars() hides the private attribute from the type checker.
     python = vars(sys)["_base_executable"] if os.name == "nt" else sys.executable
     return subprocess.Popen(
         [python, "-I", "-S", "-c", _CLEANER_CODE, folder],

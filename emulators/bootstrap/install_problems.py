@@ -32,6 +32,7 @@ def is_index_unreachable(output: str) -> bool:
     """Return whether pip's output shows a failure that would hit every other package too."""
     if _BAD_CERTIFICATE.search(output) or _NO_CONNECTION.search(output):
         return True
+    # pip lists no versions at all, and does not put that down to this particular package.
     return "from versions: none" in output and not _NO_VERSION.search(output)
 
 

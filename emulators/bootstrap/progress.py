@@ -31,7 +31,7 @@ class Progress:
         total: int | None = None,
         unit: str = "",
         *,
-        details: Callable[[], str] = str,
+        details: Callable[[], str] = str,  # `str()` is the empty string
         budget: float | None = None,
     ) -> None:
         self.title = title

@@ -35,7 +35,10 @@ ON_REQUEST_PACKAGES = {
     "matplotlib": ("matplotlib>=3.9.2", 25, "figures"),
     "PIL": ("pillow>=11.0", 7, "animations"),
 }
-"""Packages that an import must not install, because other packages probe whether they exist."""
+"""Packages that an import must not install, because other packages probe whether they exist.
+
+The entries have the same form as in `AUTO_INSTALLED_PACKAGES`.
+"""
 ALL_PACKAGES = {**AUTO_INSTALLED_PACKAGES, **ON_REQUEST_PACKAGES}
 PACKAGE_GROUPS = {
     "run": ["greenlet", "msgspec", "tomli"],
@@ -89,6 +92,7 @@ def find_installed_spec(module: str):  # type: ignore[no-untyped-def]
     spec = PathFinder.find_spec(module)
     if spec is None or spec.origin is None:  # a leftover folder has no origin
         return None
+    # This file lists the requirements whose installation has started but not finished.
     try:
         with open(os.path.join(sys.prefix, UNFINISHED_INSTALL_FILE), encoding="utf-8") as file:
             unfinished_requirements = file.read().splitlines()

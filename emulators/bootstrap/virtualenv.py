@@ -137,6 +137,7 @@ def _is_venv_usable() -> bool:
             return False
         if VENV_PYTHON.is_symlink() or os.name == "nt":
             return True
+        # The interpreter is a copy, which may come from another system, so try to start it.
         trial = subprocess.run([VENV_PYTHON, "-c", ""], capture_output=True, check=False)
     except OSError:
         return False
@@ -155,7 +156,7 @@ def _read_venv_config() -> dict[str, str]:
 def _is_too_old(version: str) -> bool:
     """Return whether a Python version such as "3.9.2" is unsupported. An unknown one is not."""
     major_and_minor = tuple(int(number) for number in re.findall(r"\d+", version)[:2])
-    is_known = major_and_minor > (0,)
+    is_known = major_and_minor > (0,)  # false for the empty tuple of a text without numbers
     return is_known and major_and_minor < MIN_PYTHON_VERSION
 
 

@@ -149,6 +149,7 @@ def path(text: object) -> Path:
 
 def output_path(text: object) -> Path:
     """Return the path of something that a command writes."""
+    # The parser recognizes options for output files by this converter, so it is not just `path`.
     return path(text)
 
 
@@ -213,7 +214,7 @@ def format_option_value(value: object, is_interval: bool = False) -> str:
     """
     if isinstance(value, Path):
         return SCRIPT_BY_TEMP_FILE.get(str(value), str(value))
-    if isinstance(value, range):
+    if isinstance(value, range):  # typed as FIRST:LAST, including both ends
         return f"{value[0]}:{value[-1]}" if len(value) > 1 else str(value[0])
     if isinstance(value, (tuple, list)):
         separator = ":" if is_interval else ","

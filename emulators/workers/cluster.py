@@ -34,6 +34,7 @@ _WORKER_POLL_SECONDS = 1.0
 _MAX_JOBS = 2048
 """The limit on simultaneous jobs. For each of them, a thread of this process is waiting."""
 _JOBS_PER_THREAD = 2
+"""How many unfinished jobs to submit for each thread of the cluster."""
 
 _Result = TypeVar("_Result")
 
@@ -263,8 +264,10 @@ def _run_job(
 
 
 def _stop_jobs(pool_id: str, numbers: list[int]) -> None:
+    """Make the pool's jobs with these numbers stop, if they are on this machine."""
     _supervisor_of(pool_id).stop(numbers)
 
 
 def _close_supervisor(pool_id: str) -> None:
+    """End the pool's worker processes on this machine."""
     _supervisor_of(pool_id).close()

@@ -57,7 +57,9 @@ class FileBundle:
     directory: Path | None = None
     """The working directory, or None if the lecture generates its data there."""
     nearby_paths: frozenset[str] = frozenset()
-    """The paths around the program, which get placeholders. Folders end with a separator."""
+    """The paths around the program. They get placeholders, because a program may test whether they
+    exist. Folders end with a separator.
+    """
     added_paths: frozenset[Path] = frozenset()
     """The paths that were added because a worker lacked them."""
 

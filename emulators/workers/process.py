@@ -109,8 +109,9 @@ class ForkedProcess:
     def wait(self) -> int:
         """Wait for the process to end, and return its exit status."""
         with self._wait_lock:
-            self._reap(0)
-        return self._status or 0
+            self._reap(options=0)  # without WNOHANG, this blocks
+        assert self._status is not None
+        return self._status
 
     def _reap(self, options: int) -> None:
         """Store the exit status if the process has ended. `options` are those of `os.waitpid`."""

@@ -201,7 +201,9 @@ class PoolWorker:
         if sys.platform == "win32":
             _thread.interrupt_main()
         else:  # unlike `interrupt_main`, a real signal also ends a sleep
-            signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
+            main_thread_id = threading.main_thread().ident
+            assert main_thread_id is not None
+            signal.pthread_kill(main_thread_id, signal.SIGINT)
         time.sleep(SHUTDOWN_GRACE_SECONDS)
         os._exit(0)
 
