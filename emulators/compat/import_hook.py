@@ -65,7 +65,7 @@ class FormerNames:
             sys.modules[module.__name__] = _import(successors[0])
 
     def _extend_loader(self, spec: ModuleSpec) -> None:
-        """Make the loader of a module of today add the former names."""
+        """Make the loader of an existing module add former names to the module and its classes."""
         loader = spec.loader
         assert loader is not None
         execute = loader.exec_module
@@ -87,7 +87,11 @@ class _NameLookup:
         self._folders = spec.submodule_search_locations or []
 
     def find(self, name: str) -> object:
-        """Return the object that has this name today, or that used to have it."""
+        """Return the object that has this name today, or that used to have it.
+
+        The name may have changed again in each module that it moved to. It may also have become a
+        member of a class, which the table writes as ``Class.member``.
+        """
         if name == "__all__":  # for `import *`
             return self._public_names()
         if not self._is_found_by_python(name):
@@ -105,10 +109,12 @@ class _NameLookup:
         return name.startswith("__") or PathFinder.find_spec(name, self._folders) is not None
 
     def _public_names(self) -> list[str]:
+        """Return the current and former public names of the module and its successors."""
         names: list[str] = []
         for module, namespace in self._namespaces():
-            names += namespace
-            names += RENAMED.get(module, ())
+            names.extend(namespace.keys())
+            names.extend(RENAMED.get(module, {}).keys())
+        # A name with a dot is a former member of a class.
         return [name for name in names if not name.startswith("_") and "." not in name]
 
     def _namespaces(self) -> "Iterator[tuple[str, dict[str, object]]]":
@@ -117,14 +123,18 @@ class _NameLookup:
         for module in modules:  # the list grows during the loop
             if module == self._short_name:
                 yield module, self._namespace
-            elif module not in FORMER:
+            elif module not in FORMER:  # a former module has only successors, and no contents
                 yield module, vars(_import(module))
             successors = FORMER.get(module) or MOVED.get(module, "")
             modules += [successor for successor in successors.split() if successor not in modules]
 
 
 class _FormerMember:
-    """A method or property under its former name. It respects overrides of the current name."""
+    """A descriptor that makes a method or property readable under its former name.
+
+    It respects overrides of the current name. It works in one direction only: overriding or
+    assigning to the former name does not change the current one.
+    """
 
     def __init__(self, current_name: str) -> None:
         self._current_name = current_name
@@ -134,13 +144,16 @@ class _FormerMember:
 
 
 def _add_former_members(module: ModuleType) -> None:
-    for former_name, current_name in RENAMED.get(module.__name__.removeprefix(_PREFIX), {}).items():
+    """Give the classes of a module the former names of their renamed methods and properties."""
+    renames = RENAMED.get(module.__name__.removeprefix(_PREFIX), {})
+    for former_name, current_name in renames.items():
         class_name, _, member = former_name.partition(".")
-        if member:
+        if member:  # the other rows are names of the module itself
             setattr(vars(module)[class_name], member, _FormerMember(current_name))
 
 
 def _import(name: str) -> ModuleType:
+    """Import a module by its name in the tables, which leave out the prefix ``emulators.``."""
     return import_module(name if name.startswith("lectures.") else _PREFIX + name)
 
 

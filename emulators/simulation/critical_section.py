@@ -50,7 +50,7 @@ class CriticalSection:
         """
         self.has_drawn_work = True
         if not self.is_low_load:
-            return draw(2) == 1
+            return draw(2) == 1  # half of the time
         if self.inside or (self.requests is not None and self.requests.has_waiters):
             return False
         # The chance is small, or else the work would mostly go to the first device that looks.

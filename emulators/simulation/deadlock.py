@@ -115,7 +115,7 @@ class DeadlockDetector:
         return bool(self._run.diagnostics.todos or self._run.critical_section.inside)
 
     def is_stuck_at_limit(self) -> bool:
-        """Return whether the run reached its limit while devices wait in vain to enter.
+        """Return whether the run hit its limit while devices wait in vain for the critical section.
 
         Devices that count rounds never repeat their state, and could still act. But after a
         `QUIET_PERIOD` without any event of the mutual exclusion, nobody expects them to.

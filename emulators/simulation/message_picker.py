@@ -18,9 +18,9 @@ from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.round_timing import RoundTiming
 
 _MAX_HOLDS = 10_000
-"""How often devices are held back for one pick."""
+"""How often devices may be held back for one pick, before it is given up."""
 _MAX_HOLD_TIME = 20 * ROUND
-"""For how many ticks devices are held back for one pick."""
+"""For how many ticks devices may be held back for one pick, before it is given up."""
 _BEFORE_ALL_ARRIVALS = -1
 """A time of arrival that puts a message first in an inbox."""
 
@@ -58,7 +58,8 @@ class MessagePicker:
             self.put_first_in_inbox()
             self._wake_early(port)
         self._run_receiver_first()
-        if run.timing.is_scheduled:  # only in recordings of earlier releases: the schedule goes on
+        # Only recordings of earlier releases get here under a schedule, which then decides again.
+        if run.timing.is_scheduled:
             self.forget(serial)
 
     def pick_under_schedule(self, serial: int) -> None:
@@ -68,6 +69,7 @@ class MessagePicker:
         self._remember(serial, port)
 
     def _remember(self, serial: int, port: Port) -> None:
+        """Store a new pick, and the time at which it is given up."""
         self._run.picked_serial = serial
         self.port = port
         self._deadline = self._scheduler.now + _MAX_HOLD_TIME
@@ -94,14 +96,15 @@ class MessagePicker:
         inbox = self.port.inbox
         for position, envelope in enumerate(inbox):
             if as_envelope(envelope).serial == self._run.picked_serial:
-                inbox[position] = (_BEFORE_ALL_ARRIVALS, *envelope[1:])  # all but `arrives` stays
+                # Replace the first field, the time of arrival, by which the heap is ordered.
+                inbox[position] = (_BEFORE_ALL_ARRIVALS, *envelope[1:])
         heapify(inbox)
 
     def _wake_early(self, port: Port) -> None:
         """Wake a device at once if it only waits for time to pass, or for a message."""
         scheduler = self._scheduler
         task = port.main_task
-        if task is not None and not task.wait_reason:
+        if task is not None and not task.wait_reason:  # a task that waits for a lock has a reason
             for time, serial, item in list(scheduler.timers):
                 if item is task:
                     scheduler.timers.remove((time, serial, item))
@@ -128,7 +131,7 @@ class MessagePicker:
         return self.port
 
     def must_wait(self, port: Port) -> bool:
-        """Return whether a device that asks for a message has to go without, because of the pick.
+        """Return whether a device must find its inbox empty until the picked message is received.
 
         In a synchronous run, the device first yields to the receiver if that is ready to run.
         """

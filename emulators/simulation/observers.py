@@ -60,7 +60,7 @@ def _group_of(listener: Listener) -> _NamedEventGroup | None:
 
 
 def _listeners_of(observer: object) -> list[tuple[str, Listener]]:
-    """Return the methods with which an observer listens, each after the kind of event it gets."""
+    """Return the listeners of an observer, as pairs of a kind of event and a method."""
     listeners = []
     on_event = getattr(observer, "on_event", None)
     if on_event is not None:

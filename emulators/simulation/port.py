@@ -10,7 +10,7 @@ A message takes the same path in every run:
 
 This is the hot path, which explains three oddities. The methods of a port are assigned directly to
 the medium of its device. Envelopes and events are plain tuples. And a function that is stored in an
-attribute is loaded into a variable before it is called, because Python calls it much faster so.
+attribute is loaded into a variable before it is called, which makes the call much faster.
 """
 
 from __future__ import annotations
@@ -180,7 +180,7 @@ class Port:
 
     def send(self, message: MessageStub) -> None:
         """Send a message of this device: copy its fields, count it and pass it to its channel."""
-        # This is the hot path. It is one function, because each call would cost every message time.
+        # This is the hot path. It is one function, because extra calls would slow every message.
         transport = self.transport
         is_on_run_thread = self.is_on_run_thread
         draw_latency = self.latency
@@ -209,6 +209,7 @@ class Port:
         destination = fields.get("_destination")
         now = self.scheduler.now
         arrives = now + draw_latency()
+        # The fields of an `Envelope`, as a plain tuple.
         envelope = (arrives, serial, self.index, destination, cls, fields, is_plain, now)
         try:
             target = self.reachable[destination]

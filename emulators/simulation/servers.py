@@ -142,6 +142,7 @@ class ServerMonitor(Observer):
         if not in_transit or self._run.third_release:
             return self._declared_linger
         since_heartbeat = self._run.scheduler.now - self._last_heartbeat
+        # Heartbeats count if the latest one is at most half of the declared time ago.
         has_heartbeats = 2 * since_heartbeat <= self._declared_linger
         factor = 1 if has_heartbeats else _LINGER_FACTOR_WITHOUT_HEARTBEATS
         return self._declared_linger * factor * self._max_latency // ROUND

@@ -85,7 +85,8 @@ class Simulation(EmulatorStub):
 
     Most methods only forward to a part. They cannot move there, because this one object is the
     published `EmulatorStub` that media and scripts call, the `RunView` that properties read, and
-    the class that other emulators extend. Messages do not take that detour: see `Port`.
+    the class that other emulators extend. The parts call each other directly, so overriding a
+    forwarding method does not change what they do. In particular, messages go from `Port` to port.
 
     `kind(index, number_of_devices, medium)` creates a device, and `timing(simulation)` creates the
     timing model. `SyncEmulator` describes the published options. The others are:
@@ -166,6 +167,7 @@ class Simulation(EmulatorStub):
         self.fifo = fifo_mode(fifo, network)
         self.first_release = first_release
         self.second_release = second_release
+        # Replaying an older release also needs the rules that were dropped after the third.
         self.third_release = third_release or first_release or second_release
         self.before_close: list[Callable[[], None]] = []
         self._ids = list(range(number_of_devices))
@@ -328,7 +330,7 @@ class Simulation(EmulatorStub):
             name = type(self).__name__
             print(f"This run is over; for another run, create a new {name}(…)", file=sys.stderr)
             return
-        if "ipykernel" in sys.modules:
+        if "ipykernel" in sys.modules:  # in a notebook
             notebook_hook.record(self)
         started_at = time.perf_counter()
         self._set_deadline()
@@ -369,6 +371,7 @@ class Simulation(EmulatorStub):
         if is_stuck and self.standing:
             self.deadlock_detector.report()
 
+    @runs_program
     def _begin(self) -> None:
         """Schedule the faults of the scenario, and start the timing model."""
         if self.fault_injector is not None:
@@ -380,6 +383,7 @@ class Simulation(EmulatorStub):
         self.timing.begin()
         self.server_monitor.start_watching()
 
+    @runs_program
     def _close(self) -> None:
         """Call the `before_close` hooks, the newest first, and then end all tasks."""
         while self.before_close:
@@ -419,10 +423,16 @@ class Simulation(EmulatorStub):
     # -- hooks for a run in steps
 
     def count_step(self, receiver: Port | None) -> None:
-        """Count a step of a run in steps. `receiver` is the port, if the step is a receipt."""
+        """Do nothing. `SteppingEmulator` overrides this to count a step.
+
+        `receiver` is the port of the device, if the step is the receipt of a message.
+        """
 
     def must_wait_for_pick(self, port: Port) -> bool:
-        """Return whether a device has to wait until another one has the picked message."""
+        """Return whether a device has to wait until another one has the picked message.
+
+        Only in a `SteppingEmulator` can the user pick the message that is received next.
+        """
         return False
 
     def leave_round(self, port: Port) -> None:
@@ -430,7 +440,10 @@ class Simulation(EmulatorStub):
         self.timing.leave_round(port)
 
     def open_requests(self) -> list[tuple[int, str]]:
-        """Return the user's unfinished requests, each as its device and its description."""
+        """Return the user's unfinished requests, each as its device and its description.
+
+        Only in a `SteppingEmulator` can the user make requests.
+        """
         return []
 
     def workload(self) -> Workload:
@@ -640,7 +653,7 @@ class Simulation(EmulatorStub):
         """Record an event of a device: an operation that begins or ends, or a snapshot."""
         self.check_thread()
         if kind == "invoke" and not self.operation_steps:
-            subject = subject.within_step()
+            subject = subject.within_step()  # mark the invocation as no step of its own
         self.observers.emit(kind, index, subject)
 
     def report_call(self, name: str, value: Any) -> None:
@@ -667,7 +680,10 @@ class Simulation(EmulatorStub):
         return self.timing.draw(count)
 
     def finds_work(self) -> bool:
-        """Return whether the running device, which is idle, gets work for the critical section."""
+        """Return whether the running device, which is idle, gets work for the critical section.
+
+        Work that the user has given it comes first. Otherwise, a random draw decides.
+        """
         section = self.critical_section
         if section.manual_work and section.take_manual_work(self.scheduler.current_owner()):
             return True
@@ -712,7 +728,7 @@ class Simulation(EmulatorStub):
         string.
         """
         reason = self.scheduler.stop_reason
-        return "" if reason == "ended" else reason
+        return "" if reason == "ended" else reason  # "ended" is the normal end of all devices
 
     @property
     def deadlocked(self) -> bool:

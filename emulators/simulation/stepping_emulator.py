@@ -203,7 +203,10 @@ class SteppingEmulator(Simulation):
                     break
 
     def _skips_idle_step(self, target: float) -> bool:
-        """Return whether a live run that is idle goes on, toward `target` or a planned action."""
+        """Return whether `advance` should continue past a step at which a live run is idle.
+
+        It does if it has a later step to reach, either `target` or that of a planned action.
+        """
         has_later_step = target < inf or bool(self._planned)
         return self.is_idle and has_later_step and self.stop_condition is None
 
@@ -418,11 +421,11 @@ class SteppingEmulator(Simulation):
             port.timeout = None
 
     def _has_timed_out_early(self, port: Port) -> bool:
-        """Return whether a wait ended before its time because the device's clock is fast.
+        """Return whether a wait that ended early, without a message, counts as timed out.
 
-        That is the reason unless a message has arrived, which the device was kept from receiving.
-        Such a wait lasts until the next round in a synchronous run, and in recordings of the first
-        three releases.
+        A device with a fast clock times out early. But if a message has arrived, the device was
+        only held back for a pick, and must go on waiting. Waits never time out this way in a
+        synchronous run, or in a recording of the first three releases.
         """
         if self.in_rounds or self.third_release:
             return False
