@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from emulators.pytest_entry import register
     from emulators.requests import uses_request
     from emulators.simulation.faults.adversary import Adversary
-    from emulators.simulation.timing.untimed import Bounds
+    from emulators.simulation.timing.schedule_options import Bounds
 else:
     __getattr__, __dir__ = lazy_exports()
 

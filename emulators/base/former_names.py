@@ -660,6 +660,7 @@ MOVED = {
     "simulation.stepping_emulator": "scenarios.actions",
     "simulation.timing": "simulation.timing.interface",
     "simulation.timing.event_timing": "kernel.time_units",
+    "simulation.timing.untimed": "simulation.timing.schedule_options",
     "stand_ins": "stand_ins.from_source",
     "stand_ins.loader": "stand_ins.built_ins stand_ins.output_capture",
     "stand_ins.threads": "stand_ins.synchronization",
@@ -2262,22 +2263,24 @@ RENAMED = {
     "simulation.timing.round_timing": {
         "MOST_POLLS": "MAX_POLLS_PER_ROUND",
     },
-    "simulation.timing.untimed": {
+    "simulation.timing.schedule_options": {
         "Bounds.work_drawn": "draw_work",
         "Channel": "ChannelEnds",
         "FaultScope.may": "allows_on_channel",
-        "MOMENT": "TICKS_PER_MOVE",
         "OF_LENGTH": "WORK_LENGTH_CHOICES",
         "OF_WORK": "HAS_WORK_CHOICES",
         "Plan": "ScheduleOptions",
-        "STOPS": "FAULTS_AT_SEND",
         "ScheduleOptions.plain": "to_json",
+        "representative": "representative_draw",
+    },
+    "simulation.timing.untimed": {
+        "MOMENT": "TICKS_PER_MOVE",
+        "STOPS": "FAULTS_AT_SEND",
         "ScheduleTiming": "UntimedTiming",
         "UntimedScheduler.pass_time": "advance_local_time",
         "UntimedScheduler.query": "wait_until_chosen",
         "UntimedTiming.present": "surviving_devices",
         "UntimedTiming.timeouts": "enabled_timeouts",
-        "representative": "representative_draw",
         "scheduled_emulator": "create_untimed_emulator",
     },
     "simulation.watchdog": {

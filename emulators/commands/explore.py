@@ -48,7 +48,7 @@ from emulators.runs.stuck_code import (
 )
 from emulators.runs.validation import validate_config
 from emulators.simulation.memory import install_psutil
-from emulators.simulation.timing.untimed import Bounds
+from emulators.simulation.timing.schedule_options import Bounds
 
 _OF_A_SEARCH = ("budget", "strategy", "depth", "states")
 """The options that mean nothing for a single schedule."""

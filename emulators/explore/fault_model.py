@@ -30,7 +30,7 @@ from emulators.scenarios.network import (
     without_timing,
 )
 from emulators.scenarios.topology import TopologyGraph
-from emulators.simulation.timing.untimed import (
+from emulators.simulation.timing.schedule_options import (
     ANYWHERE,
     Bounds,
     ChannelEnds,

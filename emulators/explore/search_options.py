@@ -21,7 +21,7 @@ from emulators.properties.factories import PropertyFactory, make_properties
 from emulators.properties.property import Property
 from emulators.properties.textbook.deadlock_and_termination import Deadlock, Termination
 from emulators.runs.config import RunConfig
-from emulators.simulation.timing.untimed import Bounds
+from emulators.simulation.timing.schedule_options import Bounds
 
 STRATEGIES = ("auto", "bfs", "dfs", "random", "pct")
 QUIESCENT_CHECKS = {

@@ -47,7 +47,7 @@ if TYPE_CHECKING:
     from emulators.scenarios.actions import Action
     from emulators.scenarios.attack import Attack
     from emulators.scenarios.workload import Workload
-    from emulators.simulation.timing.untimed import ScheduleOptions
+    from emulators.simulation.timing.schedule_options import ScheduleOptions
 
 REAL_PROCESS_TYPES = ("process", "zeromq")
 """Types of networks whose devices are real processes."""

@@ -37,13 +37,12 @@ from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.prepared_run import prepared
 from emulators.runs.untolerated_faults import describe_untolerated_faults
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
-from emulators.simulation.timing.untimed import (
-    FAULTS_AT_SEND,
+from emulators.simulation.timing.schedule_options import (
     HAS_WORK_CHOICES,
-    EnabledAction,
     ScheduleOptions,
     representative_draw,
 )
+from emulators.simulation.timing.untimed import FAULTS_AT_SEND, EnabledAction
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 

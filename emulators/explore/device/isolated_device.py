@@ -82,7 +82,7 @@ from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.device_lifecycle import stable_attributes
 from emulators.simulation.port import check_message, run_device
-from emulators.simulation.timing.untimed import (
+from emulators.simulation.timing.schedule_options import (
     HAS_WORK_CHOICES,
     WORK_LENGTH_CHOICES,
     representative_draw,

@@ -11,7 +11,7 @@ from emulators.explore.transition import Abstraction
 from emulators.Medium import Medium
 from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.topology import TopologyGraph
-from emulators.simulation.timing.untimed import Bounds, FaultScope
+from emulators.simulation.timing.schedule_options import Bounds, FaultScope
 
 
 class ProgramModel(NamedTuple):

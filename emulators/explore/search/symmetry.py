@@ -32,7 +32,7 @@ from emulators.explore.transition import (
     Transition,
     Unsupported,
 )
-from emulators.simulation.timing.untimed import ANYWHERE
+from emulators.simulation.timing.schedule_options import ANYWHERE
 
 
 class DevicePermutation:

@@ -1,17 +1,18 @@
-"""Interface of a timing model: when a message can be received, and how long a wait lasts.
+"""`Timing`: the base class of timing models, which decide when messages arrive and waits end.
 
-A simulation has one timing model at a time: rounds, events in continuous time, a schedule that
-decides, or the real clock. It can be exchanged while devices wait and messages are in transit.
+A port hands each message to `put`, and asks `take` for the next one. A device that waits ends up in
+`wait_for_round`, `await_message` or `await_from`. The model keeps the messages at the port of their
+destination, in `inbox` and `arriving`, so that another model can take over in the middle of a run:
+the old one gets `hand_over`, and then the new one gets `take_over`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from heapq import heapify
-from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
@@ -27,39 +28,54 @@ if TYPE_CHECKING:
         in_steps: bool
 
 
-class Timing:
-    """Timing model of a simulation.
+def zero_latency() -> int:
+    """Return a latency of 0, for a run in which something else decides when messages arrive."""
+    return 0
 
-    `latency` returns how many ticks the next message is on its way.
+
+def with_arrival_time(envelope: RawEnvelope, time: int) -> RawEnvelope:
+    """Return a copy of an envelope, as a plain tuple, that arrives at `time`."""
+    return (time, *envelope[1:])  # the time of arrival is the first field
+
+
+class Timing:
+    """The base class of timing models. A simulation has one of them at a time.
+
+    Every model overrides the methods that raise `NotImplementedError`. The empty methods are hooks
+    that only some models need.
     """
 
     in_rounds = False
+    """Whether the network is synchronous."""
     controls_devices = False
-    """Whether `before_send` has to be called."""
+    """Whether the ports have to call `before_send`."""
     is_scheduled = False
-    """Whether decisions of a schedule say what happens next, and no clock."""
+    """Whether the decisions of a schedule, rather than a clock, say what happens next."""
     has_own_clocks = False
-    """Whether each device has a clock of its own, and steps say what happens next."""
+    """Whether each device has its own clock, and a list of steps says what happens next."""
     latency: Callable[[], int]
+    """Returns the number of ticks that the next message takes."""
 
     def __init__(self, simulation: _TimedRun) -> None:
         self.simulation = simulation
         self.scheduler = simulation.scheduler
         self.rounds_timeouts_down = simulation.first_release and simulation.in_steps
-        """Whether a timeout is rounded down, and the inbox not looked into when it is over."""
+        """Whether timeouts work as in a stepped run of the first release: they are rounded down to
+        whole rounds, and the inbox is not checked again when they expire.
+        """
 
     @property
     def has_common_clock(self) -> bool:
-        """Whether all devices run here, by one virtual clock."""
+        """Whether all devices run in this process, on one virtual clock."""
         return not (self.is_scheduled or self.has_own_clocks)
 
     # -- messages
 
     def before_send(self, port: Port) -> None:
-        """Stop a device that is about to send, if it shall not get that far."""
+        """Called before a device sends, so that the model can stop the device at that point."""
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
-        """Accept a message that is on its way to a port."""
+        """Accept a message that is on its way to `port`."""
         raise NotImplementedError
 
     def take(self, port: Port) -> RawEnvelope | None:
@@ -69,25 +85,38 @@ class Timing:
     def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None:
         """Remove and return the first message that has arrived from one of `sources`, or None."""
         now = self.scheduler.now
-        found = [one for one in port.inbox if one[2] in sources and one[0] <= now]
-        if not found:
+        candidates = []
+        for envelope in port.inbox:
+            arrives, _, sender, _, _, _, _, _ = envelope  # hot path: a plain tuple
+            if sender in sources and arrives <= now:
+                candidates.append(envelope)
+        if not candidates:
             self.record_empty_poll(port)
             return None
-        envelope = min(found, key=itemgetter(0, 1))
-        port.inbox.remove(envelope)
+        earliest = min(candidates)  # envelopes sort by arrival, and then by their unique serial
+        port.inbox.remove(earliest)
         heapify(port.inbox)
-        return envelope
+        return earliest
 
     def record_empty_poll(self, port: Port) -> None:
-        """Note that a device has asked for a message in vain, which it might do for ever."""
+        """Called when a device has polled in vain, so that the model can handle a busy loop."""
 
     def withdraw(self, port: Port, arrived: bool = False) -> list[RawEnvelope]:
-        """Remove and return the messages in transit to a device; with `arrived` also its inbox."""
-        now = self.scheduler.now
-        taken = [one for one in port.inbox if arrived or one[0] > now] + port.arriving
-        port.inbox[:] = [] if arrived else [one for one in port.inbox if one[0] <= now]
+        """Remove and return the messages that are still on their way to a device.
+
+        With `arrived`, also remove those that have arrived but were not received yet.
+        """
+        withdrawn = []
+        remaining = []
+        for envelope in port.inbox:
+            if arrived or as_envelope(envelope).arrives > self.scheduler.now:
+                withdrawn.append(envelope)
+            else:
+                remaining.append(envelope)
+        withdrawn += port.arriving
+        port.inbox[:] = remaining
         port.arriving.clear()
-        return taken
+        return withdrawn
 
     # -- the run and its devices
 
@@ -96,38 +125,38 @@ class Timing:
         return True
 
     def begin(self) -> None:
-        """Prepare for the devices, which have been constructed and have not begun to run."""
+        """Prepare for the run. The devices are constructed, but have not started yet."""
 
     def take_over(self) -> None:
-        """Continue a run in which another timing model held until now."""
+        """Continue a run that has used another timing model until now."""
         raise NotImplementedError
 
     def hand_over(self) -> None:
-        """Let all devices continue that wait, because another timing model takes over."""
+        """Wake the tasks that wait on this model, because another model is taking over."""
         raise NotImplementedError
 
     def handle_device_end(self, port: Port) -> None:
-        """Note that `run` of a device has returned or failed."""
+        """Called when `run` of a device has returned or failed."""
 
     def finish_run(self) -> None:
         """Stop the run, because all its devices have ended."""
         self.scheduler.stop("ended")
 
     def handle_user_action(self, step: int) -> None:
-        """Note that a person has changed the run, for example dropped a message."""
+        """Called when the user changes the run at a step, for example by dropping a message."""
 
     def leave_round(self, port: Port) -> None:
-        """Expect nothing more in this round from a device that crashes."""
+        """Called when a device crashes, so that the current round does not wait for it."""
 
     def join_round(self, port: Port) -> None:
-        """Expect a device in this round that was restarted."""
+        """Called when a device restarts, so that the current round waits for it again."""
 
     def ticks_to_next_round(self, port: Port) -> int | None:
-        """Return the ticks for which a device still waits for a synchronous round, if it does."""
+        """Return the ticks until a device's next synchronous round, or None if it awaits none."""
         return None
 
     def advance_device_time(self, port: Port, duration: int) -> None:
-        """Let time pass for one device alone, which then looks whether its wait is over."""
+        """Let `duration` ticks pass for one device only, and wake it to check its timeout."""
         port.ticks_ahead += duration
         if port.timeout is not None:
             port.wake()
@@ -139,7 +168,7 @@ class Timing:
         raise NotImplementedError
 
     def draw(self, count: int) -> int:
-        """Return a random integer below `count`, which says when a worker has work or how long."""
+        """Return a random integer below `count`. Workers draw their work and its length so."""
         return self.scheduler.choices.below(count)
 
     def timeout_clock(self) -> int:
@@ -147,7 +176,7 @@ class Timing:
         return self.scheduler.now
 
     def timeout_in_ticks(self, timeout: float) -> int:
-        """Return how many ticks a timeout lasts that a device has given, in rounds or seconds."""
+        """Convert a timeout from the model's unit, rounds or virtual seconds, to ticks."""
         raise NotImplementedError
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
@@ -167,5 +196,5 @@ class Timing:
         raise NotImplementedError
 
     def describe_time(self) -> str:
-        """Return the present time of the run in words."""
+        """Return the current time as a phrase for a report."""
         return f"at {seconds(self.scheduler.now):.6g} virtual seconds"

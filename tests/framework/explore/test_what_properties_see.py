@@ -12,7 +12,8 @@ from emulators.explore.fault_model import Faults, fault_model_of
 from emulators.explore.run_search import explore
 from emulators.kernel.scheduler import Scheduler
 from emulators.runs.run import RunConfig, prepared
-from emulators.simulation.timing.untimed import Bounds, UntimedScheduler, create_untimed_emulator
+from emulators.simulation.timing.schedule_options import Bounds
+from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.explore.exhaustive_runs import NONE, TooMany, schedules
 from tests.framework.explore.random_programs import STEPS, WEAVER, planned, program

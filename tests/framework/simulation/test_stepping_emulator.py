@@ -13,11 +13,8 @@ from emulators.events.model import Trace
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.time_units import Limits
 from emulators.runs.run import RunConfig, prepared
-from emulators.simulation.timing.untimed import (
-    ScheduleOptions,
-    UntimedScheduler,
-    create_untimed_emulator,
-)
+from emulators.simulation.timing.schedule_options import ScheduleOptions
+from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, device, run
 from tests.framework.walking import LIMITS, Talker, accounts, stepper
