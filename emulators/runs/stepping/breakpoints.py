@@ -71,7 +71,7 @@ _SHORTHANDS = (
     (re.compile(r"time\s+(\d+(?:\.\d+)?)"), "time >= {}"),
     (re.compile(r"step\s+(\d+)"), "step >= {}"),
     (re.compile(r"device\s+(\d+)"), "event.device == {}"),
-    (re.compile(r"failures?()"), "failures > 0"),
+    (re.compile(r"failures?()"), "failures > 0"),  # Every pattern needs a group, even if empty.
     (re.compile(r"violated\s+([a-z_]+)"), "{!r} in violated"),
     (re.compile(r"([A-Z]\w*)"), "message.type == {!r}"),
 )
@@ -100,6 +100,15 @@ def parse_mark_name(text: str) -> str:
     return text.lower() if _BARE_WORDS.fullmatch(text) else ""
 
 
+def _resolve_name(name: str, emulator: SteppingEmulator, event: Event | None) -> Any:
+    """Return the value that a name in a condition has at an event.
+
+    The name is looked up only here, during the evaluation, so that the `KeyError` for one that is
+    not in `CONDITION_NAMES` is caught like any other error in a condition.
+    """
+    return CONDITION_NAMES[name](emulator, event)
+
+
 class BreakCondition:
     """A condition that is evaluated after each event.
 
@@ -124,7 +133,7 @@ class BreakCondition:
         if self.is_broken:
             return True
         resolvers = {
-            name: partial(CONDITION_NAMES[name], emulator, event) for name in self._expression.names
+            name: partial(_resolve_name, name, emulator, event) for name in self._expression.names
         }
         evaluation = Evaluation(resolvers)
         try:
@@ -227,7 +236,11 @@ def _device_attribute_names(emulator: SteppingEmulator) -> list[str]:
 def parse_condition(
     text: str, names: Mapping[str, NameResolver] = CONDITION_NAMES
 ) -> BreakCondition:
-    """Parse a typed condition that may use `names`. Raises `UsageError` if it is invalid."""
+    """Parse a typed condition. Raises `UsageError` if it is invalid.
+
+    The keys of `names` are the names that it may use. Their values always come from
+    `CONDITION_NAMES`, so evaluating any other name is an error, which `describe_error` reports.
+    """
     text = text.strip()
     if not text:
         raise UsageError(f"a condition is missing, {CONDITION_EXAMPLES}")

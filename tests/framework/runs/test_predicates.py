@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from emulators.base.errors import UsageError
 from emulators.Device import WorkerDevice
-from emulators.runs.stepping.breakpoints import parse_condition
+from emulators.runs.stepping.breakpoints import CONDITION_NAMES, parse_condition
 from tests.framework.making import Note
 from tests.framework.walking import picture, stepper
 
@@ -250,3 +250,18 @@ def test_a_field_of_events_is_no_slip_of_a_students_attribute():
     condition = parse_condition("device 1")
     condition.validate(walked.emulator)
     assert condition.depends_on_event
+
+
+def test_a_custom_name_is_an_evaluation_error_and_does_not_raise(walked):
+    names = {**CONDITION_NAMES, "custom": lambda emulator, event: 1}
+    condition = parse_condition("custom == 1", names)
+    assert not condition(walked.emulator, walked.last)
+    assert not condition.is_broken
+    assert "KeyError" in condition.describe_error(walked.emulator)
+
+
+def test_a_name_that_is_not_reached_is_not_looked_up(walked):
+    names = {**CONDITION_NAMES, "custom": lambda emulator, event: 1}
+    condition = parse_condition("round >= 0 or custom", names)
+    assert condition(walked.emulator, walked.last)
+    assert condition.describe_error(walked.emulator) == ""
