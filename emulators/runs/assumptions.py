@@ -176,6 +176,7 @@ def _affects_non_victim(action: Action, victims: set[int], device_count: int) ->
     # An action without groups cuts a single link, whose two ends are encoded in its subject.
     link_ends = [[device] for device in divmod(action.subject, LINK_BASE)]
     sides = partition_sides(action.groups or link_ends, range(device_count))
+    # Separating victims from the rest is allowed, but separating two other devices is not.
     sides_with_non_victims = [side for side in sides if not victims.issuperset(side)]
     return len(sides_with_non_victims) > 1
 

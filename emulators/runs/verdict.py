@@ -69,6 +69,7 @@ class RunVerdict:
     def __str__(self) -> str:
         if not self.notes:
             return self.headline
+        # A colon introduces the notes, unless the headline is a problem or has a colon already.
         separator = "; " if self.tone == BAD or ": " in self.headline else ": "
         return f"{self.headline}{separator}{'; '.join(self.notes)}"
 

@@ -150,9 +150,9 @@ def open_recording(
 ) -> tuple[RunConfig, Stepper]:
     """Replay a recording. Return its configuration, and a stepper at its end with its bookmarks.
 
-    `exercises` is the folder of the program, and `checks` names the properties to check. The other
-    options are those of `in_steps`. Raises `OtherProgram` if the program does not reproduce the
-    recorded run, and `UsageError` if the recording cannot be used.
+    `exercises` is the program's file or folder, and `checks` names the properties to check. The
+    other options are those of `in_steps`. Raises `OtherProgram` if the program does not reproduce
+    the recorded run, and `UsageError` if the recording cannot be used.
     """
     from emulators.runs.stepping.bookmark_file import read_bookmarks
     from emulators.runs.stepping.bookmarks import Bookmarks
