@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from emulators.api.namespaces import byzantine
     from emulators.explore.fault_model import Faults
     from emulators.grading.background_work import WorkBeside
-    from emulators.grading.graded_run import Answer, GradedRun, Judgement, graded_run, result_in
+    from emulators.grading.graded_run import Answer, GradedRun, Judgement, result_in
     from emulators.grading.outcome import (
         CouldNotRun,
         Failed,
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
         NotPassed,
         NotYetImplemented,
     )
+    from emulators.grading.run_execution import graded_run
     from emulators.grading.runs import Runs
     from emulators.grading.stories.stage import Stage
     from emulators.grading.submission import Submission

@@ -26,8 +26,9 @@ from emulators.explanation.executions import (
     Thread,
     add_inner,
 )
+from emulators.explanation.expression_hooks import TRACER
 from emulators.explanation.history import Happening, History
-from emulators.explanation.instrumentation import TRACER, instrumented
+from emulators.explanation.instrumentation import instrumented
 from emulators.explanation.scope_functions import SCOPE_FUNCTIONS
 from emulators.explanation.snapshots import part_of, snapshot
 from emulators.explanation.watched_values import Change

@@ -18,8 +18,9 @@ from emulators.course.catalog import default_exercises_folder
 from emulators.events.recording_reader import Recorded
 from emulators.explanation.answer import Why
 from emulators.grading.coverage import in_words
-from emulators.grading.graded_run import FAILS, GradedRun, Judgement, Repair, graded_run
+from emulators.grading.graded_run import FAILS, GradedRun, Judgement
 from emulators.grading.outcome import Evidence
+from emulators.grading.run_execution import Repair, graded_run
 from emulators.properties import subjects
 from emulators.properties.property import Property
 from emulators.properties.violation import Violation

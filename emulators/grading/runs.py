@@ -22,16 +22,11 @@ from emulators.grading.classes.reached_code import reached_lines
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import described, evidence, tracing
-from emulators.grading.graded_run import (
-    FAILS,
-    GradedRun,
-    Judgement,
-    Repair,
-    graded_run,
-)
+from emulators.grading.graded_run import FAILS, GradedRun, Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
 from emulators.grading.resource_limits import REASONABLE_EFFORT, too_slow
+from emulators.grading.run_execution import Repair, graded_run
 from emulators.grading.short_runs import Shrink, prospect, shortened
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner

@@ -15,8 +15,9 @@ from emulators.explore.search_options import SearchOptions
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import replay_of
-from emulators.grading.graded_run import FAILS, graded_run
+from emulators.grading.graded_run import FAILS
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed
+from emulators.grading.run_execution import graded_run
 from emulators.grading.runs import NO_FAILURE, Runs
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.run import RunConfig

@@ -1,4 +1,8 @@
-"""Submission: the exercise files of one student for one lecture."""
+"""`Submission`: one student's exercise file for one lecture, as a test case sees it.
+
+`run_matrix` works out which runs a case gets, and `classes.matching` decides which of the student's
+classes implements which algorithm.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +11,6 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, S
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field, replace
 from functools import partial
-from itertools import cycle, islice, product
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -23,25 +26,30 @@ from emulators.course.unfinished import (
     is_unchanged_class,
     open_parts,
 )
+from emulators.grading.classes.matching import (
+    is_missing,
+    match_best_classes,
+    unnamed_student_classes,
+)
 from emulators.grading.classes.stand_ins import with_stand_ins
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
-from emulators.grading.graded_run import GradedRun, Judgement, graded_run
+from emulators.grading.graded_run import GradedRun, Judgement
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
+from emulators.grading.run_execution import graded_run
+from emulators.grading.run_matrix import Hostile, combinations, network_for, with_drawn_mixes
 from emulators.grading.runs import Runs, missing_class, template_of
 from emulators.grading.stories.stage import Stage
 from emulators.grading.stories.story_runner import LONGEST_STORY, StoryRunner
 from emulators.grading.stress_case import Stress
-from emulators.inspection.class_source import defines_class, source_with_dependencies
+from emulators.inspection.class_source import source_with_dependencies
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import exercise_file
-from emulators.runs.edge_cases import eligible_edge_cases, resolve_mix, with_mix
+from emulators.runs.edge_cases import resolve_mix
 from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.program import constant_of
 from emulators.runs.run import RunConfig, validate_config
 from emulators.runs.validation import validate_options
-from emulators.scenarios.corners import draw_mix
-from emulators.scenarios.network import Network
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.model import models_of
 
@@ -50,8 +58,6 @@ if TYPE_CHECKING:  # few suites need the model checker, which takes a while to i
 
 BOTH = ("sync", "async")
 _BRIEF: dict[str, Any] = {"max_time": 10, "max_messages": 1_000}
-Hostile = Mapping[str, Any] | Callable[[int, int], Mapping[str, Any]]
-"""What a scenario says, or a function of the number of devices and the seed that returns it."""
 
 
 @dataclass(frozen=True)
@@ -120,16 +126,11 @@ class Submission:
     def missing(self, published: Iterable[str]) -> list[str]:
         """Return the published algorithms for which the file has no finished class."""
         there = self.algorithms()
-        return [name for name in published if self._is_missing(name, there)]
+        return [name for name in published if is_missing(self, name, there)]
 
     def own_classes(self) -> list[str]:
         """Return the device classes that the student has written and given names of their own."""
-        named = dict(self.names).values()
-        return [
-            name
-            for name in self._own(self.algorithms())
-            if name not in named and self._is_work(name)
-        ]
+        return unnamed_student_classes(self)
 
     def with_best_fits(
         self, published: Iterable[str], tried: Callable[[str], dict[str, int]]
@@ -138,22 +139,7 @@ class Submission:
 
         `tried` returns the marks of a class. Among equals, the one whose name fits is taken.
         """
-        try:
-            there = self.algorithms()
-        except CouldNotRun:
-            return self
-        missing = [name for name in published if self._is_missing(name, there)]
-        if not missing or self.names:
-            return self
-        marks = {one: tried(one) for one in there if not has_unfinished_parts(self.file, one)}
-        found = dict(self.found)
-        for name in missing:
-            ranks = {one: (marks[one].get(name, 0), one == found.get(name)) for one in marks}
-            best = max(ranks, key=ranks.__getitem__, default="")
-            if best and ranks[best][0]:
-                found[name] = best
-        own = (*self.others, *dict(self.found).values())
-        return self.with_found(found, [one for one in own if one not in found.values()])
+        return match_best_classes(self, published, tried)
 
     def with_found(self, found: Mapping[str, str], others: Sequence[str]) -> Submission:
         """Return the submission with classes that stand for published ones, and those left over."""
@@ -169,7 +155,7 @@ class Submission:
         try:
             there = self.algorithms()
             own = self.name_of(given)
-            if not self._is_missing(self.algorithm, there) or self.algorithm in dict(self.found):
+            if not is_missing(self, self.algorithm, there) or self.algorithm in dict(self.found):
                 return self
             if own not in there or self.is_as_given(given):
                 return self
@@ -246,17 +232,6 @@ class Submission:
         left = [f"not graded: {', '.join(self.others)}"] if self.others and not self.names else []
         return "; ".join(taken + left)
 
-    def _is_work(self, name: str) -> bool:
-        """Return whether the student has written a class: it is not imported, nor a given one."""
-        return defines_class(self.file, name) and not find_duplicated_class(
-            self.file, name, self.template
-        )
-
-    def _is_missing(self, name: str, there: list[str]) -> bool:
-        if name in dict(self.names):
-            return False
-        return name not in there or has_unfinished_parts(self.file, name)
-
     def judged_by(self, case: CurrentCase) -> Submission:
         """Return a copy of the submission for one case."""
         coverage = Coverage(self.on_run and partial(self.on_run, case))
@@ -317,6 +292,7 @@ class Submission:
                 raise ValueError("a run has a story or an adversary, not both")
             adversary = partial(StoryRunner, story, Stage)
             options = options if "max_rounds" in options else {"max_time": LONGEST_STORY, **options}
+        seed_range = range(self.first, self.first + (self.seeds or seeds))
         configs = [
             RunConfig(
                 self.lecture,
@@ -325,13 +301,13 @@ class Submission:
                 size,
                 seed,
                 self.folder,
-                network=_network(network, size, seed),
+                network=network_for(network, size, seed),
                 decisions=tuple(decisions(size, seed)) if decisions else (),
                 stands_for=self._stands_for(algorithm),
                 template=template,
                 **{**options, **self.run_options},
             )
-            for size, seed, kind in self._matrix(sizes, seeds, types)
+            for size, seed, kind in combinations(sizes, seed_range, types, self.in_turns)
         ]
         if not configs:
             raise ValueError("there is no run: devices, seeds or types is empty")
@@ -341,7 +317,7 @@ class Submission:
         if mix:
             configs = [resolve_mix(replace(config, mix=tuple(mix))) for config in configs]
         elif mix is None and story is None and decisions is None:
-            configs = self._mixed(configs)
+            configs = with_drawn_mixes(configs, self.case.name if self.case else "")
         runs = Runs(configs, self._recording(), self.case, self.evidence, judged_apart)
         attacker = None if adversary is None else lambda config: adversary()
         runs = replace(runs, pages=self.pages, evidence_of=self.evidence_of)
@@ -353,15 +329,6 @@ class Submission:
         settings = {**asked.get("settings", {}), **form.get("settings", {})}
         usual = replace(self, seeds=None, first=1, in_turns=False)
         return usual.runs(algorithm, **{**asked, "mix": (), **form, "settings": settings})
-
-    def _mixed(self, configs: Sequence[RunConfig]) -> list[RunConfig]:
-        """Return runs of which each has drawn its mix, but for the first, which stays plain."""
-        corners, case = eligible_edge_cases(configs[0]), self.case.name if self.case else ""
-        mixes = (draw_mix(corners, (case, run.type, run.devices, run.seed)) for run in configs)
-        return [
-            with_mix(config, mix, corners) if config is not configs[0] else config
-            for config, mix in zip(configs, mixes, strict=True)
-        ]
 
     def stress(
         self,
@@ -389,7 +356,7 @@ class Submission:
         plain = self.runs(
             algorithm, devices=(2,), seeds=1, settings=settings, mix=(), smaller=smaller
         )
-        config = replace(plain.configs[0], network=_network(network, 0, 0))
+        config = replace(plain.configs[0], network=network_for(network, 0, 0))
         try:
             models = models_of(config, **bounds)
         except UnknownAlgorithm:  # a star import could have brought it
@@ -445,18 +412,6 @@ class Submission:
         """Return the published name of a class that the student has called differently."""
         published = algorithm or self.algorithm
         return "" if self.name_of(published) == published else published
-
-    def _matrix(
-        self, sizes: Sequence[int], seeds: int, types: Sequence[str]
-    ) -> list[tuple[int, int, str]]:
-        """Return size, seed and network type of all runs to do, the smallest first."""
-        numbers = range(self.first, self.first + (self.seeds or seeds))
-        if not self.in_turns:
-            return [(size, seed, kind) for size in sizes for seed in numbers for kind in types]
-        turns = islice(cycle(product(sizes, types)), self.first - 1, None)
-        return sorted(
-            (size, seed, kind) for seed, (size, kind) in zip(numbers, turns, strict=False)
-        )
 
     def has(self, algorithm: str) -> bool:
         """Return whether the exercise file has a class for an algorithm."""
@@ -526,12 +481,6 @@ class Submission:
         if base := find_duplicated_class(self.file, name, self.template):
             raise NotYetImplemented(f"{name} adds nothing to {base}, which is given")
 
-    def _own(self, known: list[str]) -> list[str]:
-        """Return the classes that the student has added to the template."""
-        template = self.template
-        given = find_algorithms(template) if template.is_file() else []
-        return [name for name in known if name not in given]
-
     def _recording(self) -> Path | None:
         if self.out is None or self.case is None:
             return None
@@ -572,9 +521,3 @@ class Submission:
                 f"{self.file.name} has no class {self.algorithm}; "
                 f"with {given} in its place, {failed.happened}"
             ) from None
-
-
-def _network(given: Hostile | None, devices: int, seed: int) -> Network | None:
-    if given is None:
-        return None
-    return Network.parse(given(devices, seed) if callable(given) else given, "a case of the suite")

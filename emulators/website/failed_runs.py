@@ -17,8 +17,9 @@ from emulators.explanation.reporting import has_chain
 from emulators.export.repeated_run import replayed
 from emulators.export.run_data import MOST_SEEN, RunRecorder
 from emulators.grading.evidence import MOST_PLAYED, described, is_costly
-from emulators.grading.graded_run import GradedRun, graded_run
+from emulators.grading.graded_run import GradedRun
 from emulators.grading.outcome import Evidence
+from emulators.grading.run_execution import graded_run
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.website.handles import handle_of

@@ -7,9 +7,9 @@ import pytest
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.export.captioned_run import captioned_run
 from emulators.grading import Submission
-from emulators.grading.graded_run import graded_run
 from emulators.grading.grader import judged
 from emulators.grading.mutants import Mutant, mutants
+from emulators.grading.run_execution import graded_run
 from emulators.grading.suites import suite
 from emulators.runs.run import RunConfig
 from emulators.scenarios.network import Network

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Collection, Generator, Iterator, Sequence
 from concurrent.futures import Future
 
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Judging
 from emulators.grading.outcome import Outcome
-from emulators.grading.parallel.case_order import next_case
 from emulators.grading.parallel.case_worker import (
     Initializer,
     pickled,
@@ -97,3 +96,19 @@ def _verdict_of_loss(case: Case, loss: WorkerLost) -> Verdict:
     if loss.location is not None:
         return Verdict(case, Outcome.FAILED, str(loss), case.sentence, ENDLESS_LOOP_HINT)
     return Verdict(case, Outcome.COULD_NOT_RUN, str(loss))
+
+
+def next_case(judging: Judging, asked: Sequence[Case], at_work: Collection[str]) -> Case | None:
+    """Return the case to begin now, or None if all that are left wait for those `at_work`.
+
+    The first one of the suite goes first, so that its line is not held up. Beside it goes the head
+    of the longest chain of cases; among equals the last one, as suites go from simple to hard.
+    """
+    ready = [judging.first_step(case) for case in asked if case.name not in judging.known]
+    free = [case for case in ready if case.name not in at_work]
+    if not free or free[0] is ready[0]:
+        return next(iter(free), None)
+    chains = dict.fromkeys(judging.cases, 1)
+    for case in reversed(judging.cases.values()):  # what a case needs stands above it
+        chains |= {need: max(chains[need], chains[case.name] + 1) for need in case.needs}
+    return max(reversed(free), key=lambda case: chains[case.name])

@@ -9,9 +9,9 @@ from emulators.api.lectures import about
 from emulators.course.declaration import NO_LECTURE
 from emulators.events.recording_reader import Recorded
 from emulators.grading import case
-from emulators.grading.graded_run import graded_run
 from emulators.grading.grader import judged
 from emulators.grading.outcome import Outcome
+from emulators.grading.run_execution import graded_run
 from emulators.grading.submission import Submission
 from emulators.grading.suites import cases_of
 from emulators.runs.run import RunConfig, config_of, prepared
