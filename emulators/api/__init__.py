@@ -2,5 +2,5 @@
 
 These modules define nothing themselves, and import each name when it is first used. The API
 reference is generated from their docstrings, in the order of `__all__`; the comments in that list
-become its captions.
+become its captions. Start with `students`, the smallest; `lazy_exports` does the importing.
 """

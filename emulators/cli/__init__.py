@@ -1,1 +1,6 @@
-"""The command line: one file for each command, the options, and stepping in the terminal."""
+"""The command line: parses the arguments, runs a command, and prints its result.
+
+Start with `main`, which finds the command's module in `handlers`. `options` has the parser,
+`terminal` the output that all commands share, and `stepping` the interactive stepper. `host` lets
+the web site and the start window run the same commands.
+"""

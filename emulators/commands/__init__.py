@@ -1,4 +1,6 @@
-"""The commands, each a function from a request to a result.
+"""The commands, each as a function from a request to a result.
 
-Terminal, site, window, notebook and scripts make a request, and present its result.
+The terminal, the web site, the start window, notebooks and scripts all build a request and present
+its result. Start with the base classes in `request` and `result`, and then read `run_request` and
+`run`. `script_functions` wraps the commands for use from Python.
 """

@@ -173,8 +173,8 @@ def _replayed_config(recorded: Recorded, given: dict[str, Any]) -> RunConfig:
             raise UsageError(f"{recorded.path} was recorded {how}: leave out {flag}")
     if recorded.is_truncated:
         words = (
-            f"{recorded.path} was cut off after {recorded.event_count} events: it is replayed up to "
-            "that point"
+            f"{recorded.path} was cut off after {recorded.event_count} events: "
+            "it is replayed up to that point"
         )
         print(words, file=sys.stderr)
     if program_digest(config) != recorded.header.program:

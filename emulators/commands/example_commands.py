@@ -1,4 +1,4 @@
-"""Command lines for hints: runs that work in this course, and how to search for longer."""
+"""Example command lines for hints: runs that work in this course, and longer searches."""
 
 from __future__ import annotations
 

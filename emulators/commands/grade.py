@@ -22,7 +22,7 @@ from emulators.course.catalog import BUILTIN_COURSE, current_course, using_cours
 from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel.judging import ParallelJudging
-from emulators.grading.reports import text_and_json as words
+from emulators.grading.reports import text_and_json
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.submission import Submission
@@ -55,9 +55,11 @@ class GradeResult(CommandResult):
         """
         rows = [_row(verdict, program) for verdict in graded.verdicts]
         table = Table(("Case", "Result", "Points", "What happened"), rows)
-        super().__init__(words.summary(graded), _tone(graded), status=graded.status, table=table)
-        self._lines = [*(words.line(verdict, io.StringIO()) for verdict in graded.verdicts)]
-        self._lines += [note] * bool(note) + [*words.rest(graded, io.StringIO())]
+        super().__init__(
+            text_and_json.summary(graded), _tone(graded), status=graded.status, table=table
+        )
+        self._lines = [*(text_and_json.line(verdict, io.StringIO()) for verdict in graded.verdicts)]
+        self._lines += [note] * bool(note) + [*text_and_json.rest(graded, io.StringIO())]
         failed = (verdict for verdict in graded.verdicts if _TONES.get(verdict.outcome) == BAD)
         if first := next(failed, None):
             self.hint, self.place = first.hint, first.place
@@ -73,7 +75,7 @@ class GradeResult(CommandResult):
 
     def as_dict(self) -> dict[str, Any]:
         """Return what the command writes with ``--json``."""
-        return words.as_dict(self.graded)
+        return text_and_json.as_dict(self.graded)
 
     def save(self, file: Path | str, form: str) -> None:
         """Write the result to a file. `form` is `"json"`, `"junit"`, `"gradescope"`, `"classroom"`,

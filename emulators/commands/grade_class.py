@@ -156,9 +156,8 @@ class _Grading:
     def _graded(self, left: Sequence[HandIn]) -> dict[str, Record]:
         """Grade submissions; return the results that could not be kept, by their names."""
         options, size = self._options, len(self._hand_ins)
-        count = min(
-            options.jobs or available_cores(), available_cores(), len(left)
-        )  # more would only wait in turn
+        # More processes than cores would only wait for their turn.
+        count = min(options.jobs or available_cores(), available_cores(), len(left))
         where = f"the cluster at {options.cluster}" if options.cluster else f"{count} at a time"
         parts = (
             f"Grading lecture {options.lecture}, {size} submission{'s' * (size != 1)}",

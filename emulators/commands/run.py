@@ -117,9 +117,8 @@ def _explained(
 
 def _again(request: RunRequest, seed: int) -> str:
     """Return the command that repeats a run, or an empty text if there is none."""
-    if (
-        request.properties or request.adversary or str(request.program) in SCRIPT_BY_TEMP_FILE
-    ):  # of a script
+    # Only a script can pass these, so no command line repeats the run.
+    if request.properties or request.adversary or str(request.program) in SCRIPT_BY_TEMP_FILE:
         return ""
     plain = request.without("record", "log")
     if request.replay:

@@ -1,4 +1,4 @@
-"""The commands as a script calls them: a program and options, in place of a request."""
+"""Converts the arguments of a script's call, a program and options, into a command's request."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Classes that a script gives to a command: the file and the lecture by which a request names them.
+"""Finds the file and the lecture of a class that a script passes to a command.
 
 Each run executes that file anew, so a class gets the same answer as on the command line.
 """

@@ -27,8 +27,7 @@ from emulators.runs.replay_hint import replay_hint_lines
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals, suspend_process
 from emulators.runs.stuck_code import on_stuck_code
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
-from emulators.stress import report as words
-from emulators.stress import search
+from emulators.stress import report, search
 from emulators.stress.counterexamples import (
     StressCounterexample,
     record_to_file,
@@ -42,7 +41,7 @@ from emulators.stress.search import StressOutcome
 from emulators.stress.series_runner import SeriesRunner
 
 _SHRINKING = "Shrinking the counterexample"
-_STATUSES = {words.NOT_BROKEN: 0, words.BROKEN: 1, words.UNKNOWN: 3}
+_STATUSES = {report.NOT_BROKEN: 0, report.BROKEN: 1, report.UNKNOWN: 3}
 _NOT_DETERMINISTIC = (
     "look for a dependence on the order of a set of objects, id(), os.urandom, a real clock, or a "
     "file"
@@ -82,7 +81,7 @@ class StressResult(CommandResult):
         """Return the run that was found, and what to do next; in brief, only what is violated."""
         find, story = self.counterexample, None if is_brief else self.story
         found = (
-            words.describe_counterexample(find, story, in_full, None if is_brief else self.why)
+            report.describe_counterexample(find, story, in_full, None if is_brief else self.why)
             if find
             else ()
         )
@@ -94,13 +93,13 @@ class StressResult(CommandResult):
         if self.counterexample and self.story:
             recording = str(self.recording) if self.recording else None
             find = {
-                **words.counterexample_to_json(self.counterexample, self.story),
+                **report.counterexample_to_json(self.counterexample, self.story),
                 "recording": recording,
             }
             find["why"] = (self.why or Why()).as_dict()
         return {
             "verdict": self.verdict,
-            **(words.outcome_to_json(self.answer) if self.answer else {}),
+            **(report.outcome_to_json(self.answer) if self.answer else {}),
             "find": find,
             "interrupted": self.is_interrupted,
             "text": self.summary,
@@ -134,7 +133,7 @@ class _Stress:
 
     def give_up(self, place: SourceLocation) -> None:
         """Tell the listener of code that catches even what ends an endless loop."""
-        self._listener.give_up(StressResult(words.BROKEN, words.format_endless_loop(place), BAD))
+        self._listener.give_up(StressResult(report.BROKEN, report.format_endless_loop(place), BAD))
 
     def search(self) -> StressResult:
         """Search for a failing run, and shrink it."""
@@ -145,7 +144,7 @@ class _Stress:
         if self.is_interrupted and not answer.tally.runs:
             raise KeyboardInterrupt
         result = StressResult(
-            words.verdict_of(answer), words.format_summary(answer), words.severity_of(answer)
+            report.verdict_of(answer), report.format_summary(answer), report.severity_of(answer)
         )
         result.answer, result.scope = answer, _scope(models)
         runs = answer.found.run_number if answer.found else answer.tally.runs
@@ -158,7 +157,7 @@ class _Stress:
             result.hint, result.advice = _NOT_DETERMINISTIC, [f"  try: {_NOT_DETERMINISTIC}"]
         elif not (answer.tally.todos or answer.lost_worker):
             same = ["To repeat these runs:", f"  {again}"] if runs else []
-            result.advice = [*words.describe_coverage(answer), *same]
+            result.advice = [*report.describe_coverage(answer), *same]
             if request.seconds is not None and runs != request.runs:
                 result.hint = used_up(request.seconds)
         if self.is_interrupted and answer.found is None:
@@ -180,7 +179,7 @@ class _Stress:
             )
         if answer.found is not None:
             self._listener.found(
-                StressResult(words.BROKEN, words.format_unshrunk_failure(answer.found), BAD)
+                StressResult(report.BROKEN, report.format_unshrunk_failure(answer.found), BAD)
             )
             with self._counting(_SHRINKING) as go_on:
                 find = shrink_failure(answer.found, SeriesRunner(models), go_on=go_on)
@@ -199,8 +198,8 @@ class _Stress:
             text = "That run does not fail, so there is nothing to shrink."
             if not config.checks:
                 text += " Use --check to name a property that the algorithm does not promise."
-            return StressResult(words.NOT_BROKEN, text, OPEN)
-        result = StressResult(words.BROKEN, words.summarize_counterexample(find), BAD)
+            return StressResult(report.NOT_BROKEN, text, OPEN)
+        result = StressResult(report.BROKEN, report.summarize_counterexample(find), BAD)
         self._show(result, find, self._request.without("record").command_line())
         return result
 
@@ -286,7 +285,7 @@ def _heading(models: Sequence[FailureModel], request: StressRequest) -> Iterator
 def _scope(models: Sequence[FailureModel]) -> str:
     """Return in words how many devices are tried, and against which faults."""
     config, allowed = models[0].config, models[0].faults
-    sizes = words.format_range(model.config.devices for model in models)
+    sizes = report.format_range(model.config.devices for model in models)
     rounds = " in rounds" * (config.type == "sync")
     faults = ", ".join(fault for fault in MODEL_FAULTS if fault in allowed)
     against = f"against {faults}" if faults else "without faults"

@@ -73,8 +73,8 @@ class StressRequest(ProgramRequest):
     )
     faults: Sequence[str] | None = option(
         None,
-        f"the faults that may happen: {', '.join(MODEL_FAULTS)}, or none (default: the faults that the "
-        "algorithm must tolerate)",
+        f"the faults that may happen: {', '.join(MODEL_FAULTS)}, or none "
+        "(default: the faults that the algorithm must tolerate)",
         _faults,
         "NAME,NAME…",
     )

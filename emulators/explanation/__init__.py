@@ -1,6 +1,7 @@
-"""Why: traces a replay of a run, and follows a failure or a value back to the program's lines.
+"""Explains a failure or a value by tracing it back to the lines of the program that caused it.
 
-The entry point is `questions`. `instrumentation` compiles the program with hooks, `tracer` records
-a replay, `leads` finds the starting points for each subject, `dependences` and `slicing` follow
-them to the nearest lines, and `chain` turns those into a `Why`.
+The technique is dynamic slicing of a replay. Start with `queries`. `instrumentation` compiles the
+program with hooks, and `tracer` records the replay. `slicing_criteria` finds the starting points
+for each subject, `dependences` and `slicing` follow them to the nearest lines, and `chain` turns
+those into a `Why`.
 """

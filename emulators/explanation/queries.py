@@ -1,4 +1,4 @@
-"""Questions about a run, which are answered by tracing a replay of it."""
+"""Queries about a run, which are answered by tracing a replay of it."""
 
 from __future__ import annotations
 

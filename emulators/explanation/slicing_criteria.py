@@ -1,4 +1,4 @@
-"""Leads: for each kind of subject, the executions at which its chain begins, and their steps."""
+"""Slicing criteria: the executions and steps at which the slice for each kind of subject starts."""
 
 from __future__ import annotations
 

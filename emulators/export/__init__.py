@@ -1,1 +1,6 @@
-"""Pages of runs: one HTML file that plays a run, and the same run in the formats of others."""
+"""Exports a run as an HTML page that plays it, as a diagram, or in the formats of other tools.
+
+Start with `formats`, which chooses the format by the file's suffix. `repeated_run` repeats the run
+to collect its `run_data`, from which `html_page`, `svg_diagram` and `text_formats` write the
+output. The folder site/ holds the built page and scripts of the web site.
+"""

@@ -1,4 +1,4 @@
-"""Export of a run to a file; the ending of its name selects the format, such as .html or .csv."""
+"""Exports a run to a file, in the format that its suffix selects, such as .html or .csv."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Observer of the threads of a device while it is in the critical section."""
+"""Detects whether a device keeps working in the background during its critical section."""
 
 from __future__ import annotations
 

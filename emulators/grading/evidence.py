@@ -90,9 +90,8 @@ def _recorded(
         from emulators.export.run_data import RunRecorder  # a right solution needs no page
 
         recorder = RunRecorder(max(0, length - MOST_PLAYED), min(length, MOST_PLAYED))
-        recorder.show_only(
-            exercise_file(run.config).parent, default_exercises_folder()
-        )  # not the suite
+        # The page must not show the code of the suite.
+        recorder.show_only(exercise_file(run.config).parent, default_exercises_folder())
     try:
         if file is not None:
             file.parent.mkdir(parents=True, exist_ok=True)

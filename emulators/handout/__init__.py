@@ -1,18 +1,20 @@
-"""Handout: the students' copy of a course, for a folder or a web site.
+"""Builds the students' copy of a course, as a folder or as a web site.
 
-student_files     which files go out; everything else stays
-hidden_cases      a suite without its hidden cases
-leaks             what other files would give away of the hidden cases
-markdown          the links, anchors and code of a text
-links             texts whose links all lead somewhere
-front_pages       the files that are written for a handout, such as its README
-template_points   whether a template is a solution, of its lecture or of another
-missing_files     files that a lecture uses, and that would stay behind
-task_texts        the tasks in the text of a lecture
-template_lines    where in a template the work on a task begins
-site_tasks        tasks with their cases, for a web site and the start window
-site_content      what a web site shows of them
-site_python       Python for browsers, packed with the course
-site_edition      the files of a web site as one edition, and their folder
+Start with `student_files`.
+
+student_files     selects the files that are handed out; everything else stays private
+hidden_cases      removes the hidden cases from a suite
+leaks             finds code of hidden cases that other files would reveal
+markdown          finds the links, anchors and code in a text
+links             resolves the links in the texts, and finds dead ones
+front_pages       generates files for the handout, such as its README
+template_points   checks whether a template is a solution, of its lecture or of another
+missing_files     finds files that a lecture uses but students would not get
+task_texts        extracts the tasks from the text of a lecture
+template_lines    finds the line of a template at which the work on a task begins
+site_tasks        pairs tasks with their cases, for a web site and the start window
+site_content      collects what a web site shows of the lectures
+site_python       packs Python for browsers together with the course
+site_edition      versions the files of a web site, and writes their folder
 folder            writes the files over those of an earlier handout
 """

@@ -77,9 +77,8 @@ def _commands(course: Course, numbers: Sequence[int]) -> Iterator[tuple[str, str
     program = f"python3 {RUNNER_SCRIPT}"
     for number in numbers:
         name = first_algorithm(course, number)
-        if (
-            name and name not in course[number].fixed_size_algorithms
-        ):  # those need a number of devices
+        # An algorithm of fixed size would need a number of devices.
+        if name and name not in course[number].fixed_size_algorithms:
             yield f"{program} --lecture {number} --algorithm {name}", "run an algorithm"
             break
     for number in numbers:

@@ -38,8 +38,8 @@ def leaks(
         for imported in imports_of(name, whole, file, homes):
             if imported.name in sources and not (imported.is_parent_package or imported in left):
                 yield (
-                    f"students get all of {imported.name}, including {imported.imported_name}, which a "
-                    "hidden case imports"
+                    f"students get all of {imported.name}, including {imported.imported_name}, "
+                    "which a hidden case imports"
                 )
 
 

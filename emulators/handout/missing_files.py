@@ -57,8 +57,8 @@ def missing_files(numbers: Sequence[int], given: Mapping[str, bytes]) -> Iterato
                 known.add(file)
                 if is_lacking and not _is_of_the_course(file):
                     yield (
-                        f"{course[number]} uses {display_path(str(file))}, which is not handed out; "
-                        "name it in `data` of the lecture's declaration"
+                        f"{course[number]} uses {display_path(str(file))}, "
+                        "which is not handed out; name it in `data` of the lecture's declaration"
                     )
 
 

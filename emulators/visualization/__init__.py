@@ -1,4 +1,6 @@
-"""The picture of a run: one description of each step, which window, page and SVG paint.
+"""Describes and lays out each step of a run, for the window, the HTML page and SVG to paint.
 
-A `Narrator` observes a run and describes its steps. Nothing here knows Qt or a browser.
+Start with `description`, the data of one step, which the `Narrator` in `narration` produces while
+it observes a run. `network` and `diagram` lay out the two views as a `drawing`, `failure` works out
+what to highlight, and `story` holds all steps of a run. Nothing here depends on Qt or a browser.
 """

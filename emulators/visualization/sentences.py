@@ -100,11 +100,14 @@ def shown(text: str) -> str:
 
 def names_of(devices: Iterable[DeviceView]) -> dict[int, str]:
     """Return what devices are called in a sentence, where that is not just their number."""
-    return {
-        view.index: f"{view.name or f'device {view.index}'}{f' {BYZANTINE_LABEL}' * ('liar' in view.flags)}"
-        for view in devices
-        if view.name or "liar" in view.flags
-    }
+    names = {}
+    for view in devices:
+        if "liar" in view.flags:
+            name = view.name or f"device {view.index}"
+            names[view.index] = f"{name} {BYZANTINE_LABEL}"
+        elif view.name:
+            names[view.index] = view.name
+    return names
 
 
 def named(device: int | None, names: Names) -> Part:

@@ -1,4 +1,4 @@
-"""Playing the network: the same run again, in which a student does something at one step.
+"""Interactive runs on the site: repeats a run, with an action of the student at one step.
 
 A stepper carries out the action, as in the terminal and the window. Besides its actions there are
 ``undo``, and ``show``, which only asks for the page that has a step.

@@ -1,4 +1,4 @@
-"""Leftovers of a program: one Python does many jobs, and no program may notice the one before.
+"""Cleans up after a job: one Python runs many programs, and none may notice the one before.
 
 Its files are put back. What it has changed in Python itself cannot all be undone, so that is only
 noticed, and the page gives the next program a new Python.

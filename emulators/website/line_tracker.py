@@ -1,4 +1,4 @@
-"""The line that a program has run last, which the page needs if Python stops answering."""
+"""Tracks the last line that a program ran, which the page needs if Python stops answering."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Questions of a student who clicks in the player. player/src/questions.ts writes them."""
+"""Answers the why questions that a student asks in the player (player/src/questions.ts)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Windows to start a run and to step through it. Only this package uses PyQt6.
+"""The desktop windows for starting a run and stepping through it. Only this package uses PyQt6.
 
-The run lives in a thread of its own and tells the window what happened as immutable values.
+Start with `app`, which opens either `main_window` or the start window in `start`. The run has a
+thread of its own and sends immutable snapshots to the main window. `model` holds that state,
+`views` displays it, and `widgets` has the parts that the views share.
 """

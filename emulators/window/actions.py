@@ -358,8 +358,9 @@ def action_dialog(session: Session, parent: QWidget) -> QInputDialog:
     """Return the dialog in which any action can be typed, with an example of each."""
     dialog = QInputDialog(parent)
     rows = "".join(
-        f"<tr><td><b>{syntax.keyword} {syntax.usage}</b>&nbsp;&nbsp;</td><td>{_as_html(syntax.description)}"
-        f"&nbsp;&nbsp;</td><td><i>{escape(syntax.example)}</i></td></tr>"
+        f"<tr><td><b>{syntax.keyword} {syntax.usage}</b>&nbsp;&nbsp;</td>"
+        f"<td>{_as_html(syntax.description)}&nbsp;&nbsp;</td>"
+        f"<td><i>{escape(syntax.example)}</i></td></tr>"
         for syntax in ACTION_SYNTAX.values()
     )
     dialog.setWindowTitle("Type an action")

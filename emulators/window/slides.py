@@ -160,9 +160,8 @@ def _document(slide: Slide, story: Story) -> bytes:
 def install_for_animations() -> None:
     """Install the package that writes a GIF, if it is missing. Raises `UsageError`."""
     try:
-        install_group(
-            "animations", restarted=True
-        )  # to start the command again would close the window
+        # Starting the command again would close the window.
+        install_group("animations", restarted=True)
     except SetupError as error:
         raise UsageError(str(error)) from None
 

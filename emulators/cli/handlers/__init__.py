@@ -1,1 +1,5 @@
-"""The commands in a terminal: each reads its options, and prints a result."""
+"""The terminal's handler for each command: it reads the options and prints the result.
+
+Start with `command_table`, which lists the commands, and then with `stress` as a short example. The
+work of `run`, `stress`, `explore`, `sweep` and `grade` is done in `emulators.commands`.
+"""

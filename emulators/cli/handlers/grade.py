@@ -17,7 +17,7 @@ from emulators.commands.grade_request import BACK, CLASS, LIMITS, OWN, ClassRequ
 from emulators.commands.result import CommandResult
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.grading.grader import Judging
-from emulators.grading.reports import text_and_json as words
+from emulators.grading.reports import text_and_json
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
@@ -133,7 +133,9 @@ def _one(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
             sys.exit(f"{trouble}; no file was written: run the command again")
         if result.note:
             print(f"\n{result.note}")
-        for text in () if options.json else words.rest(result.graded, sys.stdout, options.show_all):
+        for text in (
+            () if options.json else text_and_json.rest(result.graded, sys.stdout, options.show_all)
+        ):
             print(text)
     if options.json:
         print(FORMS["json"](result.graded).rstrip())
@@ -160,7 +162,7 @@ class _Printer(Printer, GradeListener):
         if template == ORIGINAL or (template and not self.options.quiet):
             other = CURRENT_TEMPLATE if template == ORIGINAL else ORIGINAL
             advice = "" if self.options.template else f" (if not: --template {other})"
-            print(f"{words.about_template(template)}{advice}")
+            print(f"{text_and_json.about_template(template)}{advice}")
         if remark := judging.submission.remark:
             print(remark)
 
@@ -173,4 +175,4 @@ class _Printer(Printer, GradeListener):
             self._print(self._judging.known[self._unprinted.pop(0)])
 
     def _print(self, verdict: Verdict) -> None:
-        self.announce(words.line(verdict, sys.stdout, self.options.show_all))
+        self.announce(text_and_json.line(verdict, sys.stdout, self.options.show_all))

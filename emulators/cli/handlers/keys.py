@@ -35,7 +35,8 @@ def main(arguments: list[str]) -> int:
     )
     confirm(
         options,
-        f"Secret keys, each for its own machine only: {secret_key_file(options.folder, 0)} … {last}",
+        "Secret keys, each for its own machine only: "
+        f"{secret_key_file(options.folder, 0)} … {last}",
     )
     if sys.platform == "win32":
         print(

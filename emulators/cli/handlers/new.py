@@ -101,7 +101,8 @@ def _remember(
             write_atomically(folder.path / MANIFEST_NAME, encode_manifest(given))
         except OSError as error:
             warn(
-                f"cannot write {folder.path / MANIFEST_NAME}, which --update needs: {error.strerror}"
+                f"cannot write {folder.path / MANIFEST_NAME}, which --update needs: "
+                f"{error.strerror}"
             )
     return given
 

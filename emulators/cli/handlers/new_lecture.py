@@ -44,7 +44,8 @@ def write_lecture(options: argparse.Namespace, title: str) -> int:
         confirm(options, f"It replaces {replaced}, {replaced.title}.")
     if number not in Course(str(folder), PROVIDED_COURSE_DIR):
         warn(
-            f"add {number} to the lectures in {folder / COURSE_SETTINGS_FILE}: until then it is left out"
+            f"add {number} to the lectures in {folder / COURSE_SETTINGS_FILE}: "
+            "until then it is left out"
         )
     solutions = display_path(str(folder / "tests" / "solutions"))
     confirm(

@@ -93,9 +93,8 @@ def _update_command(options: argparse.Namespace) -> str:
     typed = command("new", "--update", *source, *_typed_folder(options))
     if IS_INSTALLED or Path.cwd() == Path(PROVIDED_COURSE_DIR).resolve():
         return typed
-    running = format_command_line(
-        [os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)]
-    )  # not that of the student's folder
+    # Name the script that is running, not the one in the student's folder.
+    running = format_command_line([os.path.join(PROVIDED_COURSE_DIR, RUNNER_SCRIPT)])
     return typed.replace(f" {RUNNER_SCRIPT} new ", f" {running} new ", 1)
 
 

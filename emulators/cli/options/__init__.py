@@ -1,1 +1,5 @@
-"""The parser of command lines, and the options that it takes."""
+"""Parses command lines, and defines the options that several commands share.
+
+Start with `parser`. `run_options` adds the flags of the commands that perform runs, and
+`suggestions` finds what a mistyped word probably means.
+"""

@@ -1,4 +1,4 @@
-"""Walk through a run in the terminal: step, back, goto, act, inspect, and what they print.
+"""Carries out the commands of the stepping terminal, such as step, back, goto, act and inspect.
 
 A method raises `UsageError` if it cannot be carried out. The run prints messages, rounds and
 actions itself, as they happen.

@@ -1,4 +1,4 @@
-"""Teller of the stepping terminal: prints steps and states as the window describes them."""
+"""Prints steps and device states in the stepping terminal, as the window describes them."""
 
 from __future__ import annotations
 

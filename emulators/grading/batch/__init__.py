@@ -1,1 +1,6 @@
-"""Grading of many submissions, each isolated in a process of its own."""
+"""Grades many submissions, each isolated in a process of its own.
+
+Start with `isolated_process`, which starts a `worker` for each submission and gets back a `record`.
+`supervision` enforces the time limit. `sandbox`, `access_rules`, `os_isolation` and
+`tamper_detection` protect the machine and the grader from student code.
+"""

@@ -159,9 +159,8 @@ def _write_files(own: Path, job: Job, course: Course) -> None:
         (own / name).mkdir()
     job.entry.write(own / "submission")
     lecture = course.lecture(job.lecture)
-    for name, file in course.data_files(
-        job.lecture
-    ).items():  # copies: a program may write beside them
+    # The data files are copied, because a program may write beside them.
+    for name, file in course.data_files(job.lecture).items():
         (own / "work" / name).parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(file, own / "work" / name)
     try:

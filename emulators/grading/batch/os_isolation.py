@@ -1,4 +1,4 @@
-"""Walls that the system builds around a grading process: namespaces, with or without bubblewrap."""
+"""Isolates a grading process with the system's namespaces, with or without bubblewrap."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A chain from the process of a submission, or from a stored result: checked, and bounded."""
+"""Validates and bounds an explanation that comes from a worker or from a stored result."""
 
 from __future__ import annotations
 

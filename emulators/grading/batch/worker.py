@@ -36,8 +36,7 @@ from emulators.course.property_registry import available_properties
 from emulators.course.used_files import FileUseTracker
 from emulators.course.workloads import load_workload
 from emulators.explanation.answer import Why
-from emulators.grading.batch import diagnosis, suite_time_file
-from emulators.grading.batch import tamper_detection as integrity
+from emulators.grading.batch import diagnosis, suite_time_file, tamper_detection
 from emulators.grading.batch.sandbox import Confinement, Limits, close
 from emulators.grading.error_verdicts import verdict_of_error
 from emulators.grading.grader import Judging, judged
@@ -107,7 +106,7 @@ def main() -> int:
         suite_time_file.write, suite_time_file.open_in(Path(job["out"]))
     )
     close()
-    guard = integrity.hidden()
+    guard = tamper_detection.hidden()
     before = guard.state()
     restore = guard.restorer()
     gc.freeze()  # nothing of the framework is garbage

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import PurePosixPath
 
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
-from emulators.grading.batch import submitted_files as limits
+from emulators.grading.batch import submitted_files
 from emulators.grading.batch.submitted_files import Unreadable
 from emulators.grading.downloads.contents import Contents
 from emulators.grading.downloads.file_names import REPEATED, earlier_names
@@ -59,11 +59,15 @@ def paths_beside(program: Program, contents: Contents) -> dict[str, PurePosixPat
         names = {place: place.relative_to(above) for place in inside} | names
     sizes = {place: contents.files[places[place]].size for place in names}
     paths: dict[str, PurePosixPath] = {}
-    room = limits.MOST_BYTES
+    room = submitted_files.MOST_BYTES
     for place in sorted(
         names, key=lambda place: (place.suffix != ".py", len(place.parts), sizes[place])
     ):
-        if sizes[place] <= room and len(paths) < limits.MOST_FILES and not is_for_people(place):
+        if (
+            sizes[place] <= room
+            and len(paths) < submitted_files.MOST_FILES
+            and not is_for_people(place)
+        ):
             with contextlib.suppress(Unreadable):  # an obstacle, if it is Python
                 contents.read(places[place])
                 paths[names[place].as_posix()] = places[place]

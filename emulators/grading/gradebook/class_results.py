@@ -30,7 +30,7 @@ from emulators.grading.downloads.download import read_download
 from emulators.grading.downloads.hand_in import HandIn
 from emulators.grading.downloads.work_detection import work_of
 from emulators.grading.grader import Report
-from emulators.grading.reports import html_page as page
+from emulators.grading.reports import html_page
 from emulators.grading.suites import Case, check_imports, files_beside_suites, suite
 
 
@@ -198,7 +198,7 @@ class Class:
         cases = suite(self.lecture)
         for record in records:
             if not record.trouble:
-                text = page.text(self.report(record, cases))
+                text = html_page.text(self.report(record, cases))
                 write_text(self.page(record.name), text)
 
 

@@ -1,1 +1,4 @@
-"""The cases of one submission, tested on several cores."""
+"""Tests the cases of one submission on several cores.
+
+Start with `judging`, which hands out the cases. `case_worker` tests one of them in a worker.
+"""

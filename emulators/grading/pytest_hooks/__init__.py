@@ -1,7 +1,9 @@
-"""Hooks that make the cases of the suites tests of pytest; `pytest_plugin` registers them.
+"""The hooks that let pytest run the cases of a suite as tests.
 
-options      the options of the command line
-collection   which suites and cases become tests
-outcomes     tests a case; its verdict becomes pytest's outcome
-score        one failure for each cause, and the points
+`grading.pytest_plugin` registers them. Read them in the order in which pytest calls them:
+
+options      adds the command-line options
+collection   decides which suites and cases become tests
+outcomes     tests a case, and turns its verdict into pytest's outcome
+score        reports one failure for each cause, and the points
 """

@@ -36,7 +36,7 @@ from xml.etree import ElementTree as ET
 from emulators.base.usage_error import write_text
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome
-from emulators.grading.reports import html_page as page
+from emulators.grading.reports import html_page
 from emulators.grading.reports.text_and_json import (
     about_template,
     as_json,
@@ -262,7 +262,7 @@ FORMS: dict[str, Callable[[Report], str]] = {
     "gradescope": gradescope_text,
     "classroom": classroom_text,
     "classroom50": classroom50_text,
-    "html": page.text,
+    "html": html_page.text,
 }
 """By the name of the option: what makes the text of the file."""
 FOR_OTHERS = ("gradescope", "classroom", "classroom50")

@@ -1,7 +1,8 @@
-"""What goes back to a course system: its sheet with the grades filled in, and feedback.
+"""Fills grades into a course system's grade sheet, and packs feedback for upload.
 
-A file is read as a `table` of texts (`delimited`, `workbook`). Its `layout` says what the columns
-mean (`moodle`, `systems`), `joining` finds the rows of each student, and `filling` writes them.
+Start with `reading`, which loads a file as a `table` of texts (`delimited`, `workbook`). Its
+`layout` says what the columns mean (`moodle`, `systems`), `joining` finds the rows of each student,
+and `filling` writes them.
 """
 
 from emulators.grading.sheets.feedback import check_feedback, write_feedback

@@ -1,4 +1,4 @@
-"""The endings of the files that are written: a file has the format that its ending says."""
+"""The suffixes of the files that are written. The suffix of a file determines its format."""
 
 from __future__ import annotations
 

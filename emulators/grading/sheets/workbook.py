@@ -56,7 +56,8 @@ class Workbook:
             sheet = book.active or book.worksheets[0]
             self._title: str = sheet.title
             self._parts: dict[str, str] = {tab.title: tab._worksheet_path for tab in book}
-            shown = f' (its sheet "{replace_unprintable(sheet.title)}", which was shown when it was saved)'
+            title = replace_unprintable(sheet.title)
+            shown = f' (its sheet "{title}", which was shown when it was saved)'
             self.where = f"{path}{shown if len(book.sheetnames) > 1 else ''}"
             self.rows = [[_text(value) for value in values] for values in self._values(sheet)]
 

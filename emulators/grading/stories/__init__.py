@@ -1,1 +1,5 @@
-"""Stories of a case: what they can do to a run, and the adversary that carries it out."""
+"""Stories: scripts with which a test case directs a run step by step.
+
+Start with `stage`, which has everything that a story can do and expect. `story_runner` is the
+adversary that plays the story beside the devices.
+"""

@@ -1,4 +1,4 @@
-"""Ground of the space-time diagram: times, lanes and their names, and the strip below.
+"""The background of the space-time diagram: times, lanes and their names, and the strip below.
 
 player/src/diagram_ground.ts is its twin.
 """

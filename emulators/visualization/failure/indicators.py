@@ -1,4 +1,4 @@
-"""Lights in one line: those that hold are one, and all others stand by themselves."""
+"""Fits the status indicators into one line, by merging those of the properties that hold."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Retelling of the steps of a batch, so that each message is shown with its own effect."""
+"""Narrates the steps of a batch again, so that each message is shown with its own effect."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Batches of a run: follows the one at hand, and tells its steps anew when it has ended."""
+"""Tracks the current batch of received messages, and has it narrated again when it ends."""
 
 from __future__ import annotations
 

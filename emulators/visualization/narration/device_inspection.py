@@ -1,4 +1,4 @@
-"""Looks at the devices of a run: how each stands, what it shows, and what has changed in it."""
+"""Inspects the devices of a run: the status of each, what it shows, and what has changed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Calls of student code for the picture: they leave the run alone, and none hangs twice."""
+"""Guards calls of student code, so that they leave the run alone and none hangs twice."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Messages in hand: which of the messages that it has received a program is handling, or keeps.
+"""Tracks which of its received messages a program is handling, and which it has stored.
 
 A ``for`` loop directly over `receive_all()` says so itself, by asking for its next message. Of any
 other code only tracing tells: a message is in hand while the variable that has got it is in scope.

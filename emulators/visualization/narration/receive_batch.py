@@ -1,4 +1,4 @@
-"""Batch: the messages that a device receives in a row, and the moments of its work on them."""
+"""A batch of messages that a device receives in a row, and the stages of its work on them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Sightings: the steps of a run at which methods are called, and properties are violated."""
+"""Observes at which steps of a run methods are called and properties are violated."""
 
 from __future__ import annotations
 

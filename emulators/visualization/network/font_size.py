@@ -1,4 +1,4 @@
-"""Size of the letters in the network: large for a hall, but never at the price of a mark."""
+"""Chooses the font size of the network: large enough for a hall, unless a mark would be lost."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Sheet: the pieces of a picture while it is laid out, and the room that they have taken."""
+"""The canvas of a layout in progress: the pieces placed so far, and the space that they take."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Stroke of the mouse across the network, and the groups of devices that it separates."""
+"""The gesture that partitions the network: a mouse stroke, and the groups that it separates."""
 
 from __future__ import annotations
 

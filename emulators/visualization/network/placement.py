@@ -1,4 +1,4 @@
-"""Placing of devices that stand freely in a frame, and of the cards beside them.
+"""Places freely positioned devices in a frame, and the cards beside them.
 
 Both depend only on the stage and the frame, so nothing jumps from step to step.
 """

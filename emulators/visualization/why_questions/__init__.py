@@ -1,1 +1,5 @@
-"""Asking why: from what a person types or clicks to the answer of `emulators.explanation`."""
+"""Turns what the user types or clicks into a question for `emulators.explanation`.
+
+Start with `inquiry`, which asks about a stepper's current position. `question_parser` finds the
+subject of the question.
+"""

@@ -1,6 +1,6 @@
-"""Questions of a person: turns a typed text, a line of a state, a mark or a message into a subject.
+"""Parses the user's question (a typed text, a line of state, a mark or a message) into a subject.
 
-They need only the description of a step and the events up to it. A text is parsed, never evaluated.
+This needs only the description of a step and the events up to it. A text is never evaluated.
 """
 
 from __future__ import annotations

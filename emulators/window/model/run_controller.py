@@ -1,4 +1,4 @@
-"""Walk through a run: besides moving in it, a person can act on it, save it, and open another."""
+"""Controls a window's run: besides navigating, the user can act on it, save it, or open another."""
 
 from __future__ import annotations
 

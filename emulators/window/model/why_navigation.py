@@ -1,4 +1,4 @@
-"""Questions of a window: asks why, goes to the step of the answer, and knows the way back."""
+"""Asks why for a window, jumps to the step of the answer, and remembers the way back."""
 
 from __future__ import annotations
 

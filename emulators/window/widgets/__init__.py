@@ -1,1 +1,5 @@
-"""Small widgets, colors and painting, which all views share."""
+"""Small widgets, colors and painting code that the views share.
+
+Start with `theme` for the colors and `basic` for the widgets. `painting` paints the drawings of
+`emulators.visualization` with Qt.
+"""

@@ -1,5 +1,6 @@
-"""Readers of downloads, one for each course system (docs/reference/course-systems.md).
+"""One reader of downloads for each course system (docs/reference/course-systems.md).
 
-Each has a function ``uploads``. It takes the files and folders at the top of a download, and
-returns an `Upload` for those that are named as its system does it.
+Each module has a function ``uploads``. It takes the files and folders at the top of a download, and
+returns an `Upload` for each one that follows the system's naming scheme. Start with `moodle`, the
+shortest.
 """
