@@ -26,11 +26,7 @@ from emulators.course.unfinished import (
     is_unchanged_class,
     open_parts,
 )
-from emulators.grading.classes.matching import (
-    is_missing,
-    match_best_classes,
-    unnamed_student_classes,
-)
+from emulators.grading.classes.matching import match_best_classes, written_by_student
 from emulators.grading.classes.stand_ins import with_stand_ins
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
@@ -126,11 +122,13 @@ class Submission:
     def missing(self, published: Iterable[str]) -> list[str]:
         """Return the published algorithms for which the file has no finished class."""
         there = self.algorithms()
-        return [name for name in published if is_missing(self, name, there)]
+        return [name for name in published if self._is_missing(name, there)]
 
     def own_classes(self) -> list[str]:
         """Return the device classes that the student has written and given names of their own."""
-        return unnamed_student_classes(self)
+        named = dict(self.names).values()
+        unnamed = [name for name in self.algorithms() if name not in named]
+        return written_by_student(unnamed, self.file, self.template)
 
     def with_best_fits(
         self, published: Iterable[str], tried: Callable[[str], dict[str, int]]
@@ -139,7 +137,20 @@ class Submission:
 
         `tried` returns the marks of a class. Among equals, the one whose name fits is taken.
         """
-        return match_best_classes(self, published, tried)
+        try:
+            classes = self.algorithms()
+        except CouldNotRun:
+            return self
+        missing = [name for name in published if self._is_missing(name, classes)]
+        if not missing or self.names:
+            return self
+        scores = {
+            name: tried(name) for name in classes if not has_unfinished_parts(self.file, name)
+        }
+        matches = match_best_classes(missing, scores, dict(self.found))
+        candidates = (*self.others, *dict(self.found).values())
+        unmatched = [name for name in candidates if name not in matches.values()]
+        return self.with_found(matches, unmatched)
 
     def with_found(self, found: Mapping[str, str], others: Sequence[str]) -> Submission:
         """Return the submission with classes that stand for published ones, and those left over."""
@@ -155,7 +166,7 @@ class Submission:
         try:
             there = self.algorithms()
             own = self.name_of(given)
-            if not is_missing(self, self.algorithm, there) or self.algorithm in dict(self.found):
+            if not self._is_missing(self.algorithm, there) or self.algorithm in dict(self.found):
                 return self
             if own not in there or self.is_as_given(given):
                 return self
@@ -231,6 +242,11 @@ class Submission:
         taken = [f"{own} is graded as {name}" for name, own in self.found]
         left = [f"not graded: {', '.join(self.others)}"] if self.others and not self.names else []
         return "; ".join(taken + left)
+
+    def _is_missing(self, name: str, classes: list[str]) -> bool:
+        if name in dict(self.names):
+            return False
+        return name not in classes or has_unfinished_parts(self.file, name)
 
     def judged_by(self, case: CurrentCase) -> Submission:
         """Return a copy of the submission for one case."""
