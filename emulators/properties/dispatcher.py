@@ -260,7 +260,7 @@ class Dispatcher:
             # A property may have modified its copies, so the next one gets new ones.
             if devices is None or devices.copies:
                 devices = DeviceCopies(self.watcher.indices, self.watcher.snapshot)
-                thread_state.active = (None, None, devices)
+                thread_state.active = (None, None, devices)  # no scheduler and no emulator
             previous_violation = checker.violation
             try:
                 method(event)

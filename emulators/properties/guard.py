@@ -254,6 +254,10 @@ class PropertyGuard(Observer):
         return self
 
     def _subscribe_to_dispatcher(self, run: Simulation) -> None:
+        """Let the run's dispatcher call the handlers that need no wrapper, and report changes.
+
+        A property with a sharing key gets the `SHARED_KINDS` together with others like it.
+        """
         from emulators.properties.dispatcher import SHARED_KINDS, Dispatcher
 
         dispatcher = Dispatcher.for_run(run, self.checker.watches)
@@ -269,6 +273,7 @@ class PropertyGuard(Observer):
             self._watcher = dispatcher.watch_devices(self, self._listeners.get(CHANGE))
 
     def _unsubscribe(self) -> None:
+        """Stop the events that the dispatcher delivers directly to the property."""
         if self._dispatcher is not None:
             self._dispatcher.unsubscribe(self)
 

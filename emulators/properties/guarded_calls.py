@@ -53,7 +53,8 @@ def handlers_by_kind(checker: PropertyInterface) -> dict[str, list[EventListener
     handlers: dict[str, list[EventListener]] = {}
     for kind, names in HANDLER_NAMES.items():
         # Most kinds have no handler. Testing for the specific name first skips them cheaply.
-        if has_catch_all or hasattr(checker, names[-1]):
+        specific_name = names[-1]  # ``on_<kind>``, which may follow `on_event`
+        if has_catch_all or hasattr(checker, specific_name):
             methods = handlers_for(checker, kind)
             if methods:
                 handlers[kind] = methods

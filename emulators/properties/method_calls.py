@@ -125,7 +125,8 @@ def _wrap_method(name: str, member: Any, active_calls: _ActiveCalls) -> Any:
                 first_argument = arguments[0] if arguments else next(iter(keywords.values()))
                 emulator.report_call(name, first_argument)
                 return member(self, *arguments, **keywords)
-            emulator.report_call(name, result := member(self))
+            result = member(self)
+            emulator.report_call(name, result)
             return result
         finally:
             active_calls.discard(call)

@@ -98,7 +98,7 @@ class RunWatcher:
             self._begin()
         scheduler = self._run.scheduler
         if scheduler.stop_reason not in ("", "ended"):
-            return
+            return  # The run is being stopped before its devices have ended.
         if not isinstance(item, Task):
             if self._detects_quiet and item is not None and self._run.attack_injector is not None:
                 self._report_if_quiet()  # The time for recovering from the faults may have passed.
@@ -166,7 +166,8 @@ class RunWatcher:
     def _is_blocked(self, task: Task) -> bool:
         """Return whether a task can continue only through a message, another task or a timeout."""
         scheduler = self._run.scheduler
-        # Only the scheduler that follows a fixed schedule has `wait_reasons`.
+        # Only the scheduler that follows a fixed schedule has `wait_reasons`. A reason that starts
+        # with "listen" means that the task waits for a message.
         scheduled_reason: str = getattr(scheduler, "wait_reasons", {}).get(task, "")
         if scheduled_reason:
             return scheduled_reason.startswith("listen")

@@ -137,6 +137,7 @@ def _first_failing_response(history: list[Operation], fails: _FailureTest) -> in
     """Return the position of the earliest response after which a history has no valid order."""
     ends = sorted(operation.end for operation in history if operation.end is not None)
     # Once a prefix fails, all longer ones do. The whole history is known to fail, and is not tried.
+    # The keys are False up to some point and then True, and `bisect` finds the first True.
     index = bisect(
         ends, False, hi=len(ends) - 1, key=lambda end: fails(history_until(history, end))
     )

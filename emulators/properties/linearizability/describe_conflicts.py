@@ -34,6 +34,7 @@ def explain(
     would explain the conflict if it had taken effect.
     """
     specification = specification or Register()
+    # Pending operations sort first, so the last one has the response that does not fit.
     shown = sorted(conflict, key=lambda operation: operation.end or 0)[-_MAX_SHOWN:]
     last = shown[-1]
 
@@ -140,7 +141,7 @@ def _draw_timeline(operations: Sequence[Operation], in_rounds: bool) -> str:
         position
         for operation in operations
         for position in (operation.start, operation.end)
-        if position
+        if position  # The end of a pending operation is None.
     }
     columns = {position: _COLUMN_WIDTH * rank for rank, position in enumerate(sorted(positions))}
 

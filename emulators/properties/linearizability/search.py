@@ -57,9 +57,11 @@ def _is_decidable_without_search(operations: Sequence[Operation], initial: Hasha
     started to write, because then there is certainly no valid order.
     """
     writes = [operation for operation in operations if operation.name == "write"]
+    # The writes are reversed so that the earliest write of each value wins.
     first_write_starts = {value_key(write.argument): write.start for write in reversed(writes)}
-    first_write_starts[value_key(initial)] = -1
-    if len(first_write_starts) == len(writes) + 1:
+    first_write_starts[value_key(initial)] = -1  # before every operation
+    are_values_unique = len(first_write_starts) == len(writes) + 1  # 1 for the initial value
+    if are_values_unique:
         return True
     for operation in operations:
         if operation.name == "read" and operation.end is not None:
@@ -116,6 +118,7 @@ class _RegisterCheck:
             spans.append((cluster.first_end, cluster.last_start))
             self._schedule.append((cluster.first_end - 0.25, cluster.operations))
         for cluster in instantaneous:
+            # It takes effect after its last invocation, and after any span that covers that.
             earliest = cluster.last_start
             spans_begun = bisect(spans, (cluster.last_start, 0))
             if spans_begun > 0:

@@ -337,4 +337,5 @@ def _are_stored_attributes(cls: type, names: tuple[str, ...]) -> bool:
     for base in cls.__mro__[:-1]:  # all but `object`
         if "__getattr__" in vars(base) or "__getattribute__" in vars(base):
             return False
+    # A class attribute with `__get__` is a descriptor, such as a `property` or a method.
     return not any(hasattr(type(class_attribute(cls, name)), "__get__") for name in names)

@@ -500,7 +500,7 @@ class Decision(Consensus):
         if not undecided:
             return
         device = min(undecided)
-        location = run.standing.get(device)
+        location = run.standing.get(device)  # the line at which it waits, if it is still running
         if not location:
             hint = f"device {device} returned without a decision"
         elif run.stopped_by in Limits._fields and not run.standstill:

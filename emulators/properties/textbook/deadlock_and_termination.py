@@ -98,6 +98,7 @@ class Deadlock(Property):
         if self.waiting and not self.inside and self.in_flight <= 0 and quiet_rounds >= QUIET:
             self._report_stuck_requests(quiet_rounds)
         elif run.deadlocked or run.standstill:
+            # `run.standing` has the devices that have not ended, other than servers.
             self.violated(
                 f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, "
                 "and no message can arrive",
@@ -135,7 +136,8 @@ def _describe_extent(run: RunView, has_requests: bool) -> str:
     """
     if not has_requests and not _may_have_sent(run):
         return ""
-    return "up to the limit of the run" if run.standing else "up to the end of the run"
+    has_running_devices = bool(run.standing)
+    return "up to the limit of the run" if has_running_devices else "up to the end of the run"
 
 
 def _may_have_sent(run: RunView) -> bool:
@@ -187,6 +189,7 @@ class Termination(Property):
                 hint="see the failure report",
                 about=about.device(min(self.failed)),
             )
+        # `run.standing` maps each running device, other than a server, to its line of code.
         running = [device for device in run.standing if device not in self.crashed]
         if not running:
             return

@@ -37,6 +37,7 @@ class Invariant(Property):
     sealed = True
     function: Predicate
     has_begun = False
+    """Whether the initial `change` events, one for each device, have all arrived."""
 
     def _check(self, event: RawEvent, occasion: str) -> None:
         """Call the function on the current devices, and report a violation if it is false.

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Hashable
-from typing import TYPE_CHECKING
 
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import AnyEvent, RawEvent
@@ -11,9 +10,6 @@ from emulators.inspection.tolerant_readers import class_names
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices
 from emulators.properties.property import Property, frozen
-
-if TYPE_CHECKING:
-    pass
 
 
 class OneChosen(Property):

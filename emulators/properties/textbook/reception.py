@@ -62,7 +62,8 @@ class AllReceived(Property):
     def end(self, run: RunView) -> None:
         """Report a device that has ended with unread messages. A running one may yet read them."""
         for device, sender in sorted(self.unread):
-            if device not in self.crashed and device not in run.standing:
+            is_running = device in run.standing
+            if device not in self.crashed and not is_running:
                 send_event = self._latest_sends[device, sender]
                 self.violated(
                     f"device {device} ends without having received a {self._class_name} "
