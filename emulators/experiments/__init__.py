@@ -1,1 +1,17 @@
-"""Experiments: runs with different options, and what they say as a table, a law and a figure."""
+"""Experiments, as `sweep` performs them: many runs, reported as a table, growth rates and a figure.
+
+Start with `plan`, which defines what is run, and `execution`, which runs it. The data then flows
+through these modules:
+
+1. `sampler` performs one run, and reads its `measures` with the help of `meters` and
+   `device_numbers`. `jobs` does that in worker processes, and `journal` saves finished runs so that
+   an interrupted experiment can resume.
+2. `results` groups the samples into rows and curves, and `summary` computes confidence intervals.
+3. `findings` compares each curve with the cost that the lecture declares, and asks `fit` for its
+   growth rate. The statistics are in `noisy_means`, the candidate curves in `growth_curves`, and
+   the fits for noise-free data in `formulas` and `rounded_formulas`.
+4. `experiment` presents the outcome through `report`, `figure` and `data_files`.
+
+Only `fit` and its helpers need numpy and scipy, and only `figure` needs matplotlib. They are
+imported on demand.
+"""

@@ -1,4 +1,4 @@
-"""Results of an experiment as data: flat records for CSV and pandas, and a tree for JSON."""
+"""Exports the results of an experiment: flat records for CSV and pandas, and a tree for JSON."""
 
 from __future__ import annotations
 
@@ -19,73 +19,89 @@ from emulators.experiments.summary import Summary
 
 Record = dict[str, Any]
 _NO_ROUNDS = Summary(0.0, 0.0, 0.0, 0.0, None, None, 0)
-"""Programs that ask for the rounds of an asynchronous network find zeros, from no run."""
-_PARTS = ("low", "high", "sd", "min", "max", "runs")
-_OWN_COLUMNS = ("runs", "failed", "seed", "problem", "command")
-_OWN_KEYS = (
-    *("algorithm", "devices", "settings", "options", "runs", "failed", "bad_runs", "published"),
+"""The rounds of an asynchronous row in JSON: zeros from no runs, since scripts read that key."""
+_SUMMARY_SUFFIXES = ("low", "high", "sd", "min", "max", "runs")
+"""The fields of a `Summary` that get a column next to the mean, as in ``messages_low``."""
+_RESERVED_COLUMNS = ("runs", "failed", "seed", "problem", "command")
+_RESERVED_JSON_KEYS = (
+    "algorithm",
+    "devices",
+    "settings",
+    "options",
+    "runs",
+    "failed",
+    "bad_runs",
+    "published",
     "properties",
 )
 
 
 def point_records(results: ExperimentResults) -> list[Record]:
     """Return a record for each point: its options, and each measure with its interval."""
-    records, columns = [], _columns(results)
+    columns = _name_columns(results)
+    records = []
     for row in results.rows:
-        record = _options(results, row.point) | {
-            "runs": len(row.samples),
-            "failed": row.failed_count,
-        }
+        record = _option_record(results, row.point)
+        record["runs"] = len(row.samples)
+        record["failed"] = row.failed_count
         for measure, column in columns.items():
-            told = row.summary(measure) if row.has_mean(measure) else None
-            record[column] = told and told.mean
-            record |= {f"{column}_{part}": told and getattr(told, part) for part in _PARTS}
-        published = row.point.published_values.items()
-        records.append(
-            record | {f"{columns.get(name, name)}_published": x for name, x in published}
-        )
+            summary = row.summary(measure) if row.has_mean(measure) else None
+            record[column] = None if summary is None else summary.mean
+            for suffix in _SUMMARY_SUFFIXES:
+                record[f"{column}_{suffix}"] = None if summary is None else getattr(summary, suffix)
+        for measure, value in row.point.published_values.items():
+            record[f"{columns.get(measure, measure)}_published"] = value
+        records.append(record)
     return records
 
 
 def run_records(results: ExperimentResults) -> list[Record]:
     """Return a record for each run: its options, its seed, its measures, and its problem."""
-    records, names = [], _columns(results)
+    columns = _name_columns(results)
+    records = []
     for row in results.rows:
-        columns = {name: row.values(measure) for measure, name in names.items()}
-        for place, (seed, sample) in enumerate(row.samples.items()):
-            values = {name: column[place] for name, column in columns.items()}
-            record = _options(results, row.point) | {"seed": seed}
-            records.append(record | values | {"problem": sample.problem})
+        values_by_column = {column: row.values(measure) for measure, column in columns.items()}
+        for index, (seed, sample) in enumerate(row.samples.items()):
+            record = _option_record(results, row.point)
+            record["seed"] = seed
+            for column, values in values_by_column.items():
+                record[column] = values[index]
+            record["problem"] = sample.problem
+            records.append(record)
     return records
 
 
-def _columns(results: ExperimentResults) -> dict[str, str]:
-    """Return the name of the column of each measure and property; no two columns have the same."""
+def _name_columns(results: ExperimentResults) -> dict[str, str]:
+    """Map each measure and property to a column name that no other column has."""
     measures = [*results.measures, *results.properties]
-    parts = (f"{measure}_{part}" for measure in measures for part in (*_PARTS, "published"))
-    taken = {*_OWN_COLUMNS, "algorithm", *option_columns(results), *parts}
-    return {measure: _free(measure, taken, "measure") for measure in measures}
+    taken = {*_RESERVED_COLUMNS, "algorithm", *option_columns(results)}
+    for measure in measures:
+        taken.update(f"{measure}_{suffix}" for suffix in (*_SUMMARY_SUFFIXES, "published"))
+    return {measure: _prefix_if_taken(measure, taken, "measure") for measure in measures}
 
 
-def _free(name: str, taken: Container[str], kind: str) -> str:
-    """Return a name, with its kind in front if it is taken, as in ``measure:failed``."""
-    return f"{kind}:{name}" if name in taken else name
+def _prefix_if_taken(name: str, taken: Container[str], prefix: str) -> str:
+    """Return the name, with a prefix if it is already taken, as in ``measure:failed``."""
+    return f"{prefix}:{name}" if name in taken else name
 
 
 def format_csv(results: ExperimentResults) -> str:
-    """Return a line for each point, and after them one for each bad run."""
-    bad_runs = [_options(results, run.point) | _bad_run(run) for run in results.bad_runs]
-    records = [*point_records(results), *bad_runs]
-    names = [*dict.fromkeys(name for record in records for name in record)]
+    """Return the results as CSV: a header, a line for each point, and a line for each bad run."""
+    records = point_records(results)
+    for run in results.bad_runs:
+        records.append(_option_record(results, run.point) | _bad_run_record(run))
+    columns = list(dict.fromkeys(column for record in records for column in record))
+
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
-    writer.writerow(map(escape_formula, names))
-    writer.writerows([_cell(record.get(name)) for name in names] for record in records)
+    writer.writerow(map(escape_formula, columns))
+    for record in records:
+        writer.writerow(_format_cell(record.get(column)) for column in columns)
     return text.getvalue()
 
 
 def results_to_json(results: ExperimentResults, findings: Sequence[GrowthFinding]) -> Record:
-    """Return all results as values for JSON. At the top stand the options of the first point."""
+    """Return the results as JSON data. The top-level options are those of the first point."""
     plan = results.plan
     config = plan.points[0].config
     return {
@@ -96,77 +112,90 @@ def results_to_json(results: ExperimentResults, findings: Sequence[GrowthFinding
         "seeds": len(plan.seeds),
         "complete": results.is_complete,
         "by": plan.axis,
-        "rows": [_row(results, row) for row in results.rows],
-        "laws": [_law(results, finding) for finding in findings],
+        "rows": [_row_to_json(results, row) for row in results.rows],
+        "laws": [_finding_to_json(results, finding) for finding in findings],
     }
 
 
-def _row(results: ExperimentResults, row: PointResults) -> Record:
-    config, tallies = row.point.config, row.tallies
-    summaries = {name: row.summary(name) for name in results.measures}
-    is_expected = ROUNDS in results.plan.measures or TIME in results.plan.measures
-    if is_expected and config.type == "async":  # the key of a synchronous row, which scripts read
+def _row_to_json(results: ExperimentResults, row: PointResults) -> Record:
+    """Return one entry of ``rows``: a point's options, and the summary of each measure."""
+    config = row.point.config
+    summaries = {measure: row.summary(measure) for measure in results.measures}
+    measures_duration = ROUNDS in results.plan.measures or TIME in results.plan.measures
+    if measures_duration and config.type == "async":
         summaries[ROUNDS] = _NO_ROUNDS
-    verdicts = [asdict(tallies[name]) | {"share": _tree(row.summary(name))} for name in tallies]
-    return {
+
+    record: Record = {
         "algorithm": config.algorithm,
         "devices": config.devices,
-        "settings": {name: _plain(value) for name, value in config.settings.items()},
-        "options": {name: _plain(value) for name, value in row.point.values.items()},
+        "settings": {name: _option_to_json(value) for name, value in config.settings.items()},
+        "options": {name: _option_to_json(value) for name, value in row.point.values.items()},
         "runs": len(row.samples),
         "failed": row.failed_count,
-        "bad_runs": [*map(_bad_run, row.bad_runs)],
-        **{_free(name, _OWN_KEYS, "measure"): _tree(told) for name, told in summaries.items()},
-        "published": dict(row.point.published_values),
-        **({"properties": verdicts} if verdicts else {}),
+        "bad_runs": [_bad_run_record(run) for run in row.bad_runs],
     }
+    for measure, summary in summaries.items():
+        key = _prefix_if_taken(measure, _RESERVED_JSON_KEYS, "measure")
+        record[key] = _summary_to_json(summary)
+    record["published"] = dict(row.point.published_values)
+    if row.tallies:
+        record["properties"] = [
+            asdict(tally) | {"share": _summary_to_json(row.summary(name))}
+            for name, tally in row.tallies.items()
+        ]
+    return record
 
 
-def _law(results: ExperimentResults, finding: GrowthFinding) -> Record:
-    curve, *_ = finding
-    options = _options(results, curve.rows[0].point)
+def _finding_to_json(results: ExperimentResults, finding: GrowthFinding) -> Record:
+    """Return one entry of ``laws``. Empty strings become null."""
+    curve = finding.curve
+    options = _option_record(results, curve.rows[0].point)
+    declared = curve.declared_growth
     return {
         "options": {name: value for name, value in options.items() if name != curve.axis},
         "measure": curve.measure,
         "formula": finding.formula or None,
         "growth": finding.growth or None,
         "doubt": finding.doubt or None,
-        "declared": curve.declared_growth and curve.declared_growth.text,
+        "declared": None if declared is None else declared.text,
         "agrees": finding.agrees,
         "caveat": finding.caveat or None,
     }
 
 
-def _bad_run(run: BadRun) -> Record:
+def _bad_run_record(run: BadRun) -> Record:
     return {"seed": run.seed, "problem": run.problem, "command": run.command}
 
 
-def _options(results: ExperimentResults, point: SweepPoint) -> Record:
-    names = dict.fromkeys(["algorithm", *option_columns(results)])
-    values = ((_free(name, _OWN_COLUMNS, "option"), point.values[name]) for name in names)
-    return {
-        name: value if is_number(value) else format_option_value(value) for name, value in values
-    }
+def _option_record(results: ExperimentResults, point: SweepPoint) -> Record:
+    """Return a point's algorithm and options by column name, as numbers or strings."""
+    record = {}
+    for name in ("algorithm", *option_columns(results)):
+        value = point.values[name]
+        column = _prefix_if_taken(name, _RESERVED_COLUMNS, "option")
+        record[column] = value if is_number(value) else format_option_value(value)
+    return record
 
 
-def _tree(told: Summary | None) -> Record | None:
-    return None if told is None else told._asdict()
+def _summary_to_json(summary: Summary | None) -> Record | None:
+    return None if summary is None else summary._asdict()
 
 
-def _plain(value: Any) -> Any:
-    """Return the value of an option as JSON can hold it."""
+def _option_to_json(value: Any) -> Any:
+    """Convert the value of an option to JSON data. Values of other types become strings."""
     if isinstance(value, (tuple, list)):
-        return [*map(_plain, value)]
+        return [_option_to_json(item) for item in value]
     if isinstance(value, dict):
-        return {str(key): _plain(inner) for key, inner in value.items()}
-    return value if value is None or isinstance(value, (int, float, str)) else str(value)
+        return {str(key): _option_to_json(item) for key, item in value.items()}
+    if value is None or isinstance(value, (int, float, str)):
+        return value
+    return str(value)
 
 
-def _cell(value: object) -> str:
-    return (
-        ""
-        if value is None
-        else escape_formula(value)
-        if isinstance(value, str)
-        else format_option_value(value)
-    )
+def _format_cell(value: object) -> str:
+    """Format a CSV cell so that a spreadsheet does not evaluate a string as a formula."""
+    if value is None:
+        return ""
+    if isinstance(value, str):
+        return escape_formula(value)
+    return format_option_value(value)

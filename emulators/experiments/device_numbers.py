@@ -1,4 +1,4 @@
-"""The numbers that a device shows: in its attributes, and as marks in the picture."""
+"""Reads numbers from a device after a run: its attributes, and its annotations in the picture."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from emulators.visualization.narration.guarded_calls import only_reading
 
 
 def as_number(value: object) -> float | None:
-    """Return a value as a float, which may be infinite; None if it is no number."""
+    """Convert a value to a float, which may be infinite. Return None if it is not a number."""
     if not isinstance(value, (Real, Decimal)):
         return None
     try:
@@ -29,49 +29,61 @@ def as_number(value: object) -> float | None:
 
 
 def as_finite_number(value: object) -> float | None:
-    """Return a value as a number that can be averaged; None if it is no such number."""
+    """Convert a value to a float. Return None if it is not a finite number."""
     number = as_number(value)
     return number if number is not None and math.isfinite(number) else None
 
 
 def read_public_number(device: object, name: str) -> float | None:
-    """Return a public attribute or property of a device, if it is a number."""
-    if not name.startswith("_") and has_attribute(device, name):
-        with _reading(device):
+    """Return a public attribute or property of a device, or None if it is not a readable number."""
+    if not name.startswith("_") and has_static_attribute(device, name):
+        with _guarded_read(device):
             return as_number(getattr(device, name))
     return None
 
 
-def has_attribute(device: object, name: str) -> bool:
-    """Return whether a device has an attribute or a property, without evaluating it."""
-    return has_static_attribute(device, name)
-
-
 def read_device_numbers(device: Any, picture: Picture) -> dict[str, float]:
-    """Return the numbers of a device by their names, without a leading underscore."""
-    found: dict[str, object] = {}
-    for appearance in filter(None, (picture.marks, type(device).appearance)):
-        with _reading(device):
-            found |= _in_marks(appearance(device) or {})
-    for name, value in sorted(OwnAttributes(type(device)).of(device).items()):
+    """Return the numbers in a device's annotations and attributes, by measure name.
+
+    Attribute names lose their leading underscores, and spaces become underscores. An attribute
+    takes precedence over an annotation of the same name.
+    """
+    values: dict[str, object] = {}
+    for get_appearance in (picture.marks, type(device).appearance):
+        if get_appearance:
+            with _guarded_read(device):
+                values |= _annotation_values(get_appearance(device) or {})
+    attributes = OwnAttributes(type(device)).of(device)
+    for name, value in sorted(attributes.items()):
         if as_number(value) is not None:
-            found[name.lstrip("_")] = value
-    numbers = ((name.replace(" ", "_"), as_number(value)) for name, value in found.items())
-    return {name: number for name, number in numbers if number is not None}
+            values[name.lstrip("_")] = value
+
+    numbers = {}
+    for name, value in values.items():
+        number = as_number(value)
+        if number is not None:
+            numbers[name.replace(" ", "_")] = number
+    return numbers
 
 
-def _in_marks(appearance: Any) -> dict[str, object]:
-    """Return the values in an appearance, and how many pips and dots it has of each kind."""
-    found = {str(name): value for name, value in (appearance.get("values") or {}).items()}
+def _annotation_values(appearance: Any) -> dict[str, object]:
+    """Return the ``values`` of a device's appearance, and the counts of its pips and dots."""
+    declared_values = appearance.get("values") or {}
+    values = {str(name): value for name, value in declared_values.items()}
     for mark in marks_of(appearance):
-        if mark.kind in ("pips", "dots"):
-            found[mark.name] = mark.numbers[0] if mark.kind == "pips" else len(mark.numbers)
-    return found
+        if mark.kind == "pips":
+            values[mark.name] = mark.numbers[0]
+        elif mark.kind == "dots":
+            values[mark.name] = len(mark.numbers)
+    return values
 
 
 @contextlib.contextmanager
-def _reading(device: object) -> Iterator[None]:
-    """Context manager: leave out what a device cannot tell; a run of it shows why."""
+def _guarded_read(device: object) -> Iterator[None]:
+    """Run student code that reads a device, and skip the rest of the block if it fails or hangs.
+
+    The error is not reported here, because an ordinary run of the program shows it.
+    """
     with (
         contextlib.suppress(Exception, Unresponsive, SystemExit),
         interrupt_endless_loop(),

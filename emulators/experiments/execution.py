@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.bootstrap.progress import Progress
-from emulators.experiments.jobs import SampleJob, collect_samples
+from emulators.experiments.jobs import CompletedSample, SampleJob, collect_samples
 from emulators.experiments.journal import ExperimentJournal
 from emulators.experiments.measures import BUILTIN_MEASURES, MESSAGES_BY_CLASS
 from emulators.experiments.plan import DEVICES, ExperimentPlan, SweepPoint, first_point_per_program
@@ -20,13 +20,18 @@ from emulators.workers.cluster import ClusterPool
 from emulators.workers.local import LocalPool
 from emulators.workers.pool import ClusterErrorText, InlinePool, Pool
 
-_PURPOSE = ClusterErrorText("measure", "docs/how-to/cluster.md", "the same command resumes")
+_CLUSTER_ERROR_TEXT = ClusterErrorText(
+    "measure", "docs/how-to/cluster.md", "the same command resumes"
+)
 
 
 class ExecutionOptions(NamedTuple):
-    """What an experiment works with: so many `processes`, or a `cluster`, or only this process.
+    """Where and how the runs of an experiment are performed.
 
-    By default it has a process for each core. With `start_over` it forgets runs that were interrupted.
+    - `processes`: The number of local worker processes. The default is one per core.
+    - `cluster`: The cluster to use instead of local processes, if any.
+    - `in_process`: Whether to perform all runs in this process, without a journal.
+    - `start_over`: Whether to discard the runs of an earlier, interrupted attempt.
     """
 
     processes: int | None = None
@@ -36,109 +41,137 @@ class ExecutionOptions(NamedTuple):
 
 
 def run_experiment(plan: ExperimentPlan, means: ExecutionOptions) -> ExperimentResults:
-    """Do all runs of a plan; after Ctrl-C, return the rows that are finished.
+    """Perform all runs of a plan. After Ctrl-C, return only the rows that are finished.
 
-    Raises `UsageError` for a measure that no program has.
+    `means` says where the runs are performed. Raises `UsageError` for a measure that no program
+    has.
     """
     journal = None if means.in_process else ExperimentJournal(plan)
-    experiment = _Experiment(plan, journal)
+    collector = _SampleCollector(plan, journal)
     try:
         with contextlib.suppress(KeyboardInterrupt):
             if journal is not None:
-                experiment.resume(journal.begin(means.start_over))
-            with _pool(plan, means) as pool:
-                experiment.run(pool)
+                collector.resume(journal.begin(means.start_over))
+            with _create_pool(plan, means) as pool:
+                collector.run(pool)
     finally:
-        rows = experiment.rows()
+        rows = collector.finished_rows()
         if journal is not None:
             journal.end(is_needed=len(rows) < len(plan.points))
-    return ExperimentResults(plan, rows, journal is not None and journal.is_saved)
+    return ExperimentResults(plan, rows, is_resumable=journal is not None and journal.is_saved)
 
 
-def _pool(plan: ExperimentPlan, means: ExecutionOptions) -> Pool:
-    if means.in_process:
+def _create_pool(plan: ExperimentPlan, options: ExecutionOptions) -> Pool:
+    """Create the worker pool. Runs that write to the same files get a single worker."""
+    if options.in_process:
         return InlinePool()
-    in_turn = any(
+    shares_files = any(
         point.declared.assumes.shares_files for point in plan.points if point.declared.assumes
     )
-    if means.cluster:
-        return ClusterPool(means.cluster, _PURPOSE, lambda job: job.config, 1 if in_turn else None)
-    return LocalPool(1 if in_turn else min(means.processes or available_cores(), plan.run_count))
+    if options.cluster:
+        max_workers = 1 if shares_files else None
+        return ClusterPool(
+            options.cluster, _CLUSTER_ERROR_TEXT, lambda job: job.config, max_workers
+        )
+    if shares_files:
+        return LocalPool(1)
+    return LocalPool(min(options.processes or available_cores(), plan.run_count))
 
 
-class _Experiment:
-    """The samples of a plan so far, by the number of the point and by seed."""
+class _SampleCollector:
+    """Performs the runs of a plan that are still missing, and holds their samples."""
 
     def __init__(self, plan: ExperimentPlan, journal: ExperimentJournal | None) -> None:
-        self._plan, self._journal = plan, journal
-        self._samples: list[dict[int, Sample]] = [{} for _ in plan.points]
+        self._plan = plan
+        self._journal = journal
+        self._samples: list[dict[int, Sample]] = [{} for _ in plan.points]  # by point, then seed
         self._progress = Progress("Measuring", plan.run_count, "runs")
 
-    def resume(self, finished: Iterable[tuple[int, int, Sample]]) -> None:
-        for point, seed, sample in finished:
-            if 0 <= point < len(self._samples) and seed in self._plan.seeds:
-                self._samples[point][seed] = sample
-        if count := sum(map(len, self._samples)):
-            words = (
-                f"Resuming after {count:,} of {self._plan.run_count:,} runs; --again starts over"
+    def resume(self, finished: Iterable[CompletedSample]) -> None:
+        """Adopt the runs of an interrupted attempt, so that they are not repeated."""
+        for index, seed, sample in finished:
+            if 0 <= index < len(self._samples) and seed in self._plan.seeds:
+                self._samples[index][seed] = sample
+        count = sum(len(samples) for samples in self._samples)
+        if count:
+            total = self._plan.run_count
+            print(
+                f"Resuming after {count:,} of {total:,} runs; --again starts over", file=sys.stderr
             )
-            print(words, file=sys.stderr)
-            self._progress.total = self._plan.run_count - count
+            self._progress.total = total - count
 
     def run(self, pool: Pool) -> None:
+        """Perform all missing runs. A few go first, so that a misspelled measure fails early."""
+        builtin_names = {*BUILTIN_MEASURES, MESSAGES_BY_CLASS}
         with self._progress:
-            if any(
-                name not in (*BUILTIN_MEASURES, MESSAGES_BY_CLASS) for name in self._plan.measures
-            ):
-                self._try_measures(pool)
-            self._do(pool, range(len(self._samples)), self._plan.seeds)
+            if not builtin_names.issuperset(self._plan.measures):
+                self._check_measures_exist(pool)
+            self._collect(pool, range(len(self._samples)), self._plan.seeds)
 
-    def rows(self) -> list[PointResults]:
+    def finished_rows(self) -> list[PointResults]:
+        """Return a row for each point that has a sample for every seed."""
         seeds = self._plan.seeds
-        return [
-            PointResults(point, {seed: samples[seed] for seed in seeds}, self._options_of(point))
-            for point, samples in zip(self._plan.points, self._samples, strict=True)
-            if len(samples) == len(seeds)
-        ]
+        rows = []
+        for point, samples in zip(self._plan.points, self._samples, strict=True):
+            if len(samples) == len(seeds):
+                in_seed_order = {seed: samples[seed] for seed in seeds}
+                rows.append(PointResults(point, in_seed_order, self._distinguishing_options(point)))
+        return rows
 
-    def _try_measures(self, pool: Pool) -> None:
+    def _check_measures_exist(self, pool: Pool) -> None:
         """Raise `UsageError` for a measure that no program has in its first or its last row."""
-        points, seeds = self._plan.points, self._plan.seeds[:1]
-        tried = [*first_point_per_program(points)]
-        self._do(pool, tried, seeds)
-        if all(self._samples[point][seeds[0]].unknown for point in tried):
-            tried += [len(points) - 1 - place for place in first_point_per_program(points[::-1])]
-            self._do(pool, tried, seeds)
-        samples = [self._samples[point][seeds[0]] for point in tried]
+        samples = self._run_probes(pool)
+        if any(sample.failure or sample.todos for sample in samples):
+            return  # Such a run may have ended before it set the measure.
         for name in samples[0].unknown:
-            if all(name in run.unknown and not run.failure and not run.todos for run in samples):
+            if all(name in sample.unknown for sample in samples):
                 if self._journal is not None:
                     self._journal.end(is_needed=False)
-                offers = [*dict.fromkeys(offer for run in samples for offer in run.offers)]
-                hint = closest_match(name.rpartition(":")[2], offers)
-                raise UsageError(
-                    f"there is no measure {name!r}; choose from {', '.join(offers)}"
-                    + (f"; did you mean {hint}?" if hint else "")
-                )
+                raise _unknown_measure_error(name, samples)
 
-    def _do(self, pool: Pool, points: Iterable[int], seeds: Sequence[int]) -> None:
-        for done in collect_samples(pool, self._jobs(points, seeds)):
-            point, seed, sample = done
-            self._samples[point][seed] = sample
+    def _run_probes(self, pool: Pool) -> list[Sample]:
+        """Run each program's first point once, and its last too if all of them lack a measure."""
+        points = self._plan.points
+        seed = self._plan.seeds[0]
+        indices = list(first_point_per_program(points))
+        self._collect(pool, indices, [seed])
+        if all(self._samples[index][seed].unknown for index in indices):
+            offsets_from_end = first_point_per_program(points[::-1])
+            indices += [len(points) - 1 - offset for offset in offsets_from_end]
+            self._collect(pool, indices, [seed])
+        return [self._samples[index][seed] for index in indices]
+
+    def _collect(self, pool: Pool, point_indices: Iterable[int], seeds: Sequence[int]) -> None:
+        """Run these points with these seeds, and store and journal the samples."""
+        for completed in collect_samples(pool, self._missing_jobs(point_indices, seeds)):
+            index, seed, sample = completed
+            self._samples[index][seed] = sample
             if self._journal is not None:
-                self._journal.add(done)
-            sample.uses = []
+                self._journal.add(completed)
+            sample.uses = []  # Only the journal needs the list of used files.
             self._progress.update()
 
-    def _jobs(self, points: Iterable[int], seeds: Sequence[int]) -> Iterator[SampleJob]:
-        for point in points:
+    def _missing_jobs(
+        self, point_indices: Iterable[int], seeds: Sequence[int]
+    ) -> Iterator[SampleJob]:
+        """Yield a job for each combination of point and seed that has no sample yet."""
+        for index in point_indices:
             for seed in seeds:
-                if seed not in self._samples[point]:
-                    yield SampleJob(
-                        point, self._plan.points[point].with_seed(seed), self._plan.measures
-                    )
+                if seed not in self._samples[index]:
+                    config = self._plan.points[index].with_seed(seed)
+                    yield SampleJob(index, config, self._plan.measures)
 
-    def _options_of(self, point: SweepPoint) -> list[str]:
-        """Return the options that set the runs of a point apart from the others."""
+    def _distinguishing_options(self, point: SweepPoint) -> list[str]:
+        """Return the command-line arguments that set a point apart from the others."""
         names = dict.fromkeys([*self._plan.varied_options, DEVICES, *self._plan.constants])
-        return [word for name in names for word in point.options.get(name, ())]
+        return [argument for name in names for argument in point.options.get(name, ())]
+
+
+def _unknown_measure_error(name: str, samples: Iterable[Sample]) -> UsageError:
+    """Return an error that lists the measures that the sampled runs do have."""
+    available = list(dict.fromkeys(measure for sample in samples for measure in sample.offers))
+    message = f"there is no measure {name!r}; choose from {', '.join(available)}"
+    without_aggregate = name.rpartition(":")[2]  # "max:term" becomes "term"
+    if suggestion := closest_match(without_aggregate, available):
+        message += f"; did you mean {suggestion}?"
+    return UsageError(message)

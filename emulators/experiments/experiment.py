@@ -1,4 +1,4 @@
-"""A finished experiment, in all the forms in which it answers: words, figure, data and files."""
+"""A finished experiment, which presents its results as text, a figure, data frames or files."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import html
 import json
 import os
 import sys
+from collections.abc import Iterable
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -26,17 +27,19 @@ from emulators.visualization.missing_glyphs import glyph_warning
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
-_BACKEND = "MPLBACKEND"
+_BACKEND_VARIABLE = "MPLBACKEND"
+_CSS_PIXELS_PER_INCH = 96
 
 
 class Experiment:
-    """The `results` of a sweep, and what they say. Laws are fitted only if it `fits`.
+    """The `results` of a sweep and their analysis. Growth rates are fitted only if `fits` is true.
 
-    As a text it is the table with its laws. A notebook shows the figure, the laws and the table.
+    Printing it shows the table and the growth rates. A notebook also shows the figure.
     """
 
     def __init__(self, results: ExperimentResults, fits: bool) -> None:
-        self.results, self._fits = results, fits
+        self.results = results
+        self._fits = fits
 
     @cached_property
     def laws(self) -> list[GrowthFinding]:
@@ -44,9 +47,11 @@ class Experiment:
         else a `doubt`. `agrees` says whether it matches the cost that the lecture expects, and is
         None if the comparison is inconclusive.
         """
-        results = self.results
-        is_by_program = results.plan.axis in PROGRAM_OPTIONS  # each has a law of its own
-        curves = results.curves_along(DEVICES) if is_by_program else results.curves
+        if self.results.plan.axis in PROGRAM_OPTIONS:
+            # The figure compares programs, but each program has its own growth rate.
+            curves = self.results.curves_along(DEVICES)
+        else:
+            curves = self.results.curves
         return [analyze_curve(curve, self._fits) for curve in curves if not curve.is_proportion]
 
     @cached_property
@@ -57,8 +62,10 @@ class Experiment:
         curves = self.results.curves
         if not curves:
             raise UsageError("there is no figure, because no run produced a value")
-        measures = len({curve.measure for curve in curves})
-        input_limits.check_limit(measures, input_limits.MAX_FIGURE_PANELS, "measures for a figure")
+        measures = {curve.measure for curve in curves}
+        input_limits.check_limit(
+            len(measures), input_limits.MAX_FIGURE_PANELS, "measures for a figure"
+        )
         ensure_matplotlib()
         from emulators.experiments.figure import draw_figure
 
@@ -69,14 +76,14 @@ class Experiment:
         """A row for each combination of options: a DataFrame if pandas is installed, and otherwise
         a list of dictionaries.
         """
-        return _frame(data_files.point_records(self.results))
+        return _to_data_frame(data_files.point_records(self.results))
 
     @property
     def runs(self) -> Any:
         """A row for each run: a DataFrame if pandas is installed, and otherwise a list of
         dictionaries.
         """
-        return _frame(data_files.run_records(self.results))
+        return _to_data_frame(data_files.run_records(self.results))
 
     def as_dict(self) -> dict[str, Any]:
         """Return what ``--json`` writes."""
@@ -92,76 +99,103 @@ class Experiment:
         elif kind == "json":
             write_text(path, json.dumps(self.as_dict(), indent=2) + "\n")
         elif kind in ("svg", "png", "pdf"):
-            content, missing = self._picture(kind)
-            try:
-                path.parent.mkdir(parents=True, exist_ok=True)
-                write_atomically(path, content)
-            except OSError as error:
-                raise UsageError(f"cannot write {path}: {error.strerror}") from None
-            if missing:
-                warn(glyph_warning(path.name, missing, "save the figure as .svg to keep them"))
+            self._save_figure(path, kind)
         else:
             raise UsageError(f"{path} must end in .svg, .png, .pdf, .csv or .json")
 
     def text(self, is_short: bool = False) -> str:
-        """Return the table, the bad runs and the laws; if it `is_short`, no heading and no laws."""
+        """Return the table, the bad runs and the growth rates.
+
+        With `is_short`, the heading and the growth rates are left out.
+        """
         results = self.results
-        table = [report.format_heading(results)] * (not is_short)
+        table = [] if is_short else [report.format_heading(results)]
         table += report.align_columns(report.table_cells(results))
         table += report.verdict_lines(results)
-        laws = [] if is_short else [*report.growth_rate_lines(results, self.laws)]
-        parts = (table, [*report.bad_run_lines(results)], laws)
-        return "\n\n".join("\n".join(lines) for lines in parts if lines)
+        sections = [table, list(report.bad_run_lines(results))]
+        if not is_short:
+            sections.append(list(report.growth_rate_lines(results, self.laws)))
+        return "\n\n".join("\n".join(lines) for lines in sections if lines)
 
     def __repr__(self) -> str:
         return self.text()
 
     def _repr_html_(self) -> str:
-        results = self.results
-        words = [
-            *report.growth_rate_lines(results, self.laws),
-            *report.verdict_lines(results),
-            *report.bad_run_lines(results),
+        """Return what a notebook shows: the figure, the findings and the table."""
+        lines = [
+            *report.growth_rate_lines(self.results, self.laws),
+            *report.verdict_lines(self.results),
+            *report.bad_run_lines(self.results),
         ]
         try:
-            picture = base64.b64encode(self._picture("png")[0]).decode()
-            about, width = html.escape(results.heading), round(96 * self.figure.get_figwidth())
-            figure = f'<img alt="{about}" width="{width}" src="data:image/png;base64,{picture}">'
+            figure = self._figure_html()
         except UsageError as error:
-            figure, words = "", [*words, str(error)]
-        points = self.points
-        table = (
-            "<pre>{}</pre>".format(
-                html.escape("\n".join(report.align_columns(report.table_cells(results))))
-            )
-            if isinstance(points, list)
-            else points._repr_html_()
-        )
-        return "{}<pre>{}</pre>{}".format(figure, html.escape("\n".join(words)), table)
+            figure = ""
+            lines.append(str(error))
+        return figure + _preformatted(lines) + self._table_html()
 
-    def _picture(self, kind: str) -> tuple[bytes, list[str]]:
-        figure = self.figure
+    def _figure_html(self) -> str:
+        """Return the figure as an inline image. Raises `UsageError` if there is no figure."""
+        png, _ = self._render_figure("png")
+        encoded = base64.b64encode(png).decode()
+        alt = html.escape(self.results.heading)
+        width = round(_CSS_PIXELS_PER_INCH * self.figure.get_figwidth())
+        return f'<img alt="{alt}" width="{width}" src="data:image/png;base64,{encoded}">'
+
+    def _table_html(self) -> str:
+        points = self.points
+        if isinstance(points, list):  # pandas is not installed
+            return _preformatted(report.align_columns(report.table_cells(self.results)))
+        return str(points._repr_html_())
+
+    def _save_figure(self, path: Path, file_format: str) -> None:
+        """Write the figure to a file, and warn about characters that its font lacks."""
+        content, missing_glyphs = self._render_figure(file_format)
+        try:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            write_atomically(path, content)
+        except OSError as error:
+            raise UsageError(f"cannot write {path}: {error.strerror}") from None
+        if missing_glyphs:
+            warn(glyph_warning(path.name, missing_glyphs, "save the figure as .svg to keep them"))
+
+    def _render_figure(self, file_format: str) -> tuple[bytes, list[str]]:
+        """Return the figure as the content of a file, and the characters that its font lacks."""
+        figure = self.figure  # This installs matplotlib, so it must come before the import.
         from emulators.experiments.figure import render_figure
 
-        return render_figure(figure, kind)
+        return render_figure(figure, file_format)
 
 
 def ensure_matplotlib() -> None:
-    """Make matplotlib ready, and install it if need be. Raises `UsageError` if that fails."""
+    """Make matplotlib importable, installing it if necessary. Raises `UsageError` if that fails."""
     try:
         install_group("figures")
     except SetupError as error:
         raise UsageError(f"a figure needs matplotlib: {error}") from None
-    if "matplotlib" not in sys.modules and (backend := os.environ.pop(_BACKEND, "")):
-        try:
-            import matplotlib as mpl  # would raise for a backend that this Python does not have
-        finally:
-            os.environ[_BACKEND] = backend
-        with contextlib.suppress(ValueError):  # a file needs none; pyplot of the caller does
-            mpl.rcParams["backend"] = backend
+    if "matplotlib" in sys.modules:
+        return
+
+    # The import raises an error if MPLBACKEND names a backend that this Python lacks, so the
+    # variable is hidden meanwhile. Writing a file needs no backend, but the caller's pyplot does.
+    backend = os.environ.pop(_BACKEND_VARIABLE, "")
+    if not backend:
+        return
+    try:
+        import matplotlib as mpl
+    finally:
+        os.environ[_BACKEND_VARIABLE] = backend
+    with contextlib.suppress(ValueError):
+        mpl.rcParams["backend"] = backend
 
 
-def _frame(records: list[data_files.Record]) -> Any:
+def _preformatted(lines: Iterable[str]) -> str:
+    text = html.escape("\n".join(lines))
+    return f"<pre>{text}</pre>"
+
+
+def _to_data_frame(records: list[data_files.Record]) -> Any:
+    """Return the records as a DataFrame, or unchanged if pandas is not installed."""
     try:
         import pandas as pd
     except ImportError:

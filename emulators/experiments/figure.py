@@ -1,6 +1,7 @@
-"""Figure of an experiment: a panel for each measure, with its curves and their theory.
+"""Draws the figure of an experiment: a panel for each measure, with measured and expected curves.
 
-Curves differ in colour, in marker and in dashes, so that any of the three tells them apart.
+Curves differ in color, marker and dash pattern, so any one of the three is enough to tell them
+apart.
 """
 
 from __future__ import annotations
@@ -24,15 +25,21 @@ from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFo
 from matplotlib.transforms import ScaledTranslation
 
 from emulators.base.phrases import replace_unprintable
+from emulators.course.laws import CostLaw
 from emulators.experiments.findings import GrowthFinding
 from emulators.experiments.labels import shorten_labels
-from emulators.experiments.measures import MESSAGE_CLASS_PREFIX, NOT_FINITE_WARNING, measure_label
+from emulators.experiments.measures import (
+    MESSAGE_CLASS_PREFIX,
+    NOT_FINITE_WARNING,
+    counts_message_class,
+    measure_label,
+)
 from emulators.experiments.plan import DEVICES, format_option_value
 from emulators.experiments.results import ExperimentResults, MeasuredCurve, PointResults
 from emulators.properties.property_verdict import describe_holds
 
 _COLORS = ("#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#555555")
-"""After Okabe and Ito, for the colour-blind; without their yellow, which is pale in print."""
+"""Based on Okabe and Ito's colorblind-safe palette, without the yellow, which is pale in print."""
 _MARKERS = "os^DvPX<>ph"
 _DASHES = ("-", (0, (5, 2)), (0, (1, 1.2)), (0, (6, 1.5, 1, 1.5)), (0, (2.5, 2.5)))
 _STYLE: dict[Any, Any] = {
@@ -49,57 +56,92 @@ _STYLE: dict[Any, Any] = {
     "svg.hashsalt": "sweep",
     "pdf.fonttype": 42,
 }
-_UNDATED: dict[str, dict[str, Any]] = {"svg": {"Date": None}, "pdf": {"CreationDate": None}}
-_MOST_TICKS = 12
-_TICK_LETTERS = 30
-_WIDE_RANGE = 100
-"""Values that differ by this factor get a logarithmic scale."""
-_THEORY_POINTS = 200
+_METADATA_WITHOUT_DATE: dict[str, dict[str, Any]] = {
+    "svg": {"Date": None},
+    "pdf": {"CreationDate": None},
+}
 _MISSING_GLYPH = re.compile(r"Glyph (\d+) .*missing from")
+_NUMBER_FORMATTER = FuncFormatter(lambda value, _: f"{value:,.10g}")
+_CSS_PIXELS_PER_INCH = 96
+
+# Dimensions in inches.
+_MIN_FIGURE_WIDTH = 7.0
+_TITLE_HEIGHT = 0.7
+_PANEL_WIDTH = 4.4
+_PANEL_HEIGHT = 3.3
+_LEGEND_LINE_HEIGHT = 0.21
+_LEGEND_OFFSET = 0.55
+_ROTATED_CHARACTER_HEIGHT = 0.033
+
+# Widths of text in characters.
+_TITLE_CHARACTERS_PER_INCH = 11.5
+_WIDE_LEGEND_WIDTH = 80
+_NARROW_LEGEND_WIDTH = 46
+_Y_LABEL_WIDTH = 38
+_MAX_TICK_WIDTH = 30
+_MAX_UNROTATED_TICKS_WIDTH = 60
+
+_MAX_TICKS = 12
+_MAX_FULL_SIZE_MARKERS = 12
+_LOG_SCALE_RATIO = 100
+"""Values that differ by this factor may get a logarithmic scale."""
+_THEORY_SEGMENTS = 200
+"""The number of straight segments that approximate the curve of a declared formula."""
 
 
 class _Figure(Figure):
-    """A figure that a notebook shows without pyplot."""
+    """A figure that a notebook can display without pyplot."""
 
     def _repr_png_(self) -> tuple[bytes, dict[str, int]]:
-        return figure_to_bytes(self, "png"), {"width": round(96 * self.get_figwidth())}
+        png = figure_to_bytes(self, "png")
+        return png, {"width": round(_CSS_PIXELS_PER_INCH * self.get_figwidth())}
 
 
 def draw_figure(results: ExperimentResults, findings: Sequence[GrowthFinding]) -> Figure:
-    """Return the figure of some results, which must have a curve."""
-    growths = {(found.curve.name, found.curve.measure): found.growth for found in findings}
-    panels = _panels(results)
-    columns = min(len(panels), 2 if len(panels) in (2, 4) else 3)
-    lines = math.ceil(len(panels) / columns)
+    """Draw a grid of panels for the results, which must have at least one curve."""
+    growths = {(finding.curve.name, finding.curve.measure): finding.growth for finding in findings}
+    panels = _group_into_panels(results)
+    # A curve has the same style in every panel.
     names = dict.fromkeys(name for curves in panels.values() for name in curves)
-    styles = {name: _style(number) for number, name in enumerate(names)}
-    legend = 0.21 * (max(map(len, panels.values())) + 1)
-    with _styled():
-        size = max(7.0, 4.4 * columns), (3.3 + legend) * lines + 0.7
-        figure = _Figure(figsize=size, layout="constrained", facecolor="white")
-        figure.suptitle(_title(results, round(size[0] * 11.5)), fontsize=10.5)
+    styles = {name: _curve_style(index) for index, name in enumerate(names)}
+
+    columns = 2 if len(panels) == 4 else min(len(panels), 3)
+    rows = math.ceil(len(panels) / columns)
+    legend_width = _WIDE_LEGEND_WIDTH if columns == 1 else _NARROW_LEGEND_WIDTH
+    legend_lines = max(len(curves) for curves in panels.values()) + 1
+    width = max(_MIN_FIGURE_WIDTH, _PANEL_WIDTH * columns)
+    height = (_PANEL_HEIGHT + _LEGEND_LINE_HEIGHT * legend_lines) * rows + _TITLE_HEIGHT
+
+    with _framework_style():
+        figure = _Figure(figsize=(width, height), layout="constrained", facecolor="white")
+        title = _format_title(results, round(width * _TITLE_CHARACTERS_PER_INCH))
+        figure.suptitle(title, fontsize=10.5)
         for number, (label, curves) in enumerate(panels.items(), 1):
-            panel = _Panel(
-                figure.add_subplot(lines, columns, number), results, 80 if columns == 1 else 46
-            )
+            panel = _Panel(figure.add_subplot(rows, columns, number), results, legend_width)
             for name, curve in curves.items():
-                panel.add(curve, name, growths.get((curve.name, curve.measure), ""), styles[name])
-            panel.finish(label, [*curves.values()])
+                growth = growths.get((curve.name, curve.measure), "")
+                panel.add_curve(curve, name, growth, styles[name])
+            panel.finish(label, list(curves.values()))
     return figure
 
 
 def figure_to_bytes(figure: Figure, kind: str) -> bytes:
-    """Return a figure as a file of the kind ``png``, ``svg`` or ``pdf``; each time the same."""
-    return render_figure(figure, kind)[0]
+    """Render a figure as ``png``, ``svg`` or ``pdf``. The bytes are the same every time."""
+    content, _ = render_figure(figure, kind)
+    return content
 
 
 def render_figure(figure: Figure, kind: str) -> tuple[bytes, list[str]]:
-    """Return the content of such a file, and the characters that it shows as boxes."""
+    """Render a figure as ``png``, ``svg`` or ``pdf``.
+
+    Returns the content of the file, and the characters that appear as boxes because the font lacks
+    them.
+    """
     file = io.BytesIO()
-    with _styled(), warnings.catch_warnings(record=True) as caught:
+    with _framework_style(), warnings.catch_warnings(record=True) as caught:
         warnings.simplefilter("always")
-        figure.savefig(file, format=kind, dpi=200, metadata=_UNDATED.get(kind))
-    if kind == "svg":  # it keeps text as text, for the viewer's fonts
+        figure.savefig(file, format=kind, dpi=200, metadata=_METADATA_WITHOUT_DATE.get(kind))
+    if kind == "svg":  # SVG keeps text as text, so the viewer's fonts are used.
         return file.getvalue(), []
     matches = (_MISSING_GLYPH.match(str(warning.message)) for warning in caught)
     missing = dict.fromkeys(chr(int(match[1])) for match in matches if match)
@@ -107,198 +149,285 @@ def render_figure(figure: Figure, kind: str) -> tuple[bytes, list[str]]:
 
 
 @contextlib.contextmanager
-def _styled() -> Iterator[None]:
-    """Context manager: draw in our style, not the user's, and without matplotlib's warnings."""
+def _framework_style() -> Iterator[None]:
+    """Replace the user's matplotlib style with the framework's, and silence its warnings."""
     logging.getLogger("matplotlib").setLevel(logging.ERROR)
     with style_context(["default", _STYLE]), warnings.catch_warnings():
         warnings.simplefilter("ignore")
         yield
 
 
-def _panels(results: ExperimentResults) -> dict[str, dict[str, MeasuredCurve]]:
-    """Return the curves by the label of their panel and their name in it."""
+def _group_into_panels(results: ExperimentResults) -> dict[str, dict[str, MeasuredCurve]]:
+    """Return the curves by the label of their panel, and then by their name in its legend."""
     panels: dict[str, dict[str, MeasuredCurve]] = {}
     for curve in results.curves:
-        label, name = measure_label(curve.measure, results.plan.lecture_measures), curve.name
-        if curve.measure in results.properties:
-            holds = describe_holds(curve.measure)
-            label, name = (
-                (f"fraction of runs: {holds}", name) if name else ("fraction of runs", holds)
-            )
-        elif curve.measure.startswith(MESSAGE_CLASS_PREFIX) and "/" not in curve.measure:
-            kind = curve.measure.removeprefix(MESSAGE_CLASS_PREFIX)
-            is_alone = (
-                name
-                or sum(other.startswith(MESSAGE_CLASS_PREFIX) for other in results.measures) == 1
-            )
-            label, name = (f"messages: {kind}", name) if is_alone else ("messages by class", kind)
+        label, name = _choose_panel(results, curve)
         panels.setdefault(label, {})[name] = curve
     return panels
 
 
-def _style(number: int) -> dict[str, Any]:
-    """Return the looks of a curve. Every second one is hollow, so that it hides no other."""
+def _choose_panel(results: ExperimentResults, curve: MeasuredCurve) -> tuple[str, str]:
+    """Return the label of the panel that a curve belongs in, and its name in the legend.
+
+    A curve has no name if it is the only one of its measure. In that case, all properties share a
+    panel, and so do all message classes.
+    """
+    if curve.measure in results.properties:
+        holds = describe_holds(curve.measure)
+        if curve.name:
+            return f"fraction of runs: {holds}", curve.name
+        return "fraction of runs", holds
+    if counts_message_class(curve.measure):
+        class_name = curve.measure.removeprefix(MESSAGE_CLASS_PREFIX)
+        class_count = sum(measure.startswith(MESSAGE_CLASS_PREFIX) for measure in results.measures)
+        if curve.name or class_count == 1:
+            return f"messages: {class_name}", curve.name
+        return "messages by class", class_name
+    return measure_label(curve.measure, results.plan.lecture_measures), curve.name
+
+
+def _curve_style(index: int) -> dict[str, Any]:
+    """Return the style of a curve. Alternate markers are hollow, so that they hide no others."""
+    is_hollow = index % 2 == 1
     return {
-        "markerfacecolor": "none" if number % 2 else None,
-        "markersize": 8 if number % 2 else 5,
-        "color": _COLORS[number % len(_COLORS)],
-        "marker": _MARKERS[number % len(_MARKERS)],
-        "linestyle": _DASHES[number % len(_DASHES)],
+        "markerfacecolor": "none" if is_hollow else None,
+        "markersize": 8 if is_hollow else 5,
+        "color": _COLORS[index % len(_COLORS)],
+        "marker": _MARKERS[index % len(_MARKERS)],
+        "linestyle": _DASHES[index % len(_DASHES)],
     }
 
 
-def _title(results: ExperimentResults, width: int) -> str:
-    runs = len(results.plan.seeds)
-    are_fewer = any(told.runs < runs for curve in results.curves for _, told in curve.measured_rows)
-    mean = f"Mean of {'up to ' * are_fewer}{runs} runs, with its 95 % interval"
-    notes = ["NOT IMPLEMENTED YET"] * bool(results.todos) + [mean if runs > 1 else "One run each"]
+def _format_title(results: ExperimentResults, width: int) -> str:
+    """Return the heading and the notes on how to read the figure, wrapped to `width` characters."""
+    notes = []
+    if results.todos:
+        notes.append("NOT IMPLEMENTED YET")
+    notes.append(_describe_averaging(results))
     notes += results.plan.fixed_conditions
     if failed := sum(row.failed_count for row in results.rows):
-        notes.append(f"{failed:,} of {runs * len(results.rows):,} runs failed")
+        total = len(results.plan.seeds) * len(results.rows)
+        notes.append(f"{failed:,} of {total:,} runs failed")
     if infinite := sum(NOT_FINITE_WARNING in sample.flaws.values() for sample in results.samples):
         notes.append(f"the values of {infinite:,} runs are not finite, and are left out")
     lines = (results.heading, "; ".join(notes))
     return "\n".join(textwrap.fill(replace_unprintable(line), width, max_lines=2) for line in lines)
 
 
+def _describe_averaging(results: ExperimentResults) -> str:
+    """Say how many runs each plotted point is based on."""
+    runs = len(results.plan.seeds)
+    if runs <= 1:
+        return "One run each"
+    summaries = (summary for curve in results.curves for _, summary in curve.measured_rows)
+    if any(summary.runs < runs for summary in summaries):
+        return f"Mean of up to {runs} runs, with its 95 % interval"
+    return f"Mean of {runs} runs, with its 95 % interval"
+
+
 class _Panel:
-    """One pair of axes, with its curves and their legend, whose lines have so many `letters`."""
+    """One pair of axes, with its curves and a legend that is `legend_width` characters wide."""
 
-    def __init__(self, axes: Axes, results: ExperimentResults, letters: int) -> None:
-        self._letters = letters
-        self._axes, self._results, self._axis = axes, results, results.plan.axis
-        values = results.plan.values[self._axis]
-        self._is_scale = results.plan.is_numeric(self._axis)
-        self._is_ordered = results.plan.is_ordered(self._axis)
-        self._values: list[Any] = (
-            sorted(values) if self._is_scale else [*map(format_option_value, values)]
-        )
-        self._legend: dict[str, Any] = {}
-        self._notes: dict[str, Any] = {}
+    def __init__(self, axes: Axes, results: ExperimentResults, legend_width: int) -> None:
+        plan = results.plan
+        self._axes = axes
+        self._legend_width = legend_width
+        self._x_option = plan.axis
+        self._is_numeric = plan.is_numeric(plan.axis)
+        self._is_ordered = plan.is_ordered(plan.axis)
+        self._x_values: list[Any]
+        if self._is_numeric:
+            self._x_values = sorted(plan.values[plan.axis])
+        else:
+            self._x_values = [format_option_value(value) for value in plan.values[plan.axis]]
+        # The legend lists the curves first, and then explains symbols such as "published".
+        self._curve_entries: dict[str, Line2D] = {}
+        self._symbol_entries: dict[str, Line2D] = {}
 
-    def add(self, curve: MeasuredCurve, name: str, growth: str, style: dict[str, Any]) -> None:
-        """Draw a curve with its intervals, its theory and its published figures."""
-        rows, summaries = zip(*curve.measured_rows, strict=True)
-        places, means = [*map(self._place, rows)], [told.mean for told in summaries]
-        below = [told.mean - told.low if told.low is not None else 0 for told in summaries]
-        above = [told.high - told.mean if told.high is not None else 0 for told in summaries]
-        style = style if self._is_ordered else style | {"linestyle": "none"}
-        size, color = style["markersize"] * (0.8 if len(places) > 12 else 1), style["color"]
-        (line,) = self._axes.plot(places, means, linewidth=1.6, **style | {"markersize": size})
-        if any(below) or any(above):
-            self._axes.errorbar(
-                places, means, (below, above), fmt="none", ecolor=color, elinewidth=1, capsize=2.5
-            )
-        laws = f": {growth}" * bool(growth) + self._theory(curve)
-        if name or laws:
-            self._legend[(name or rows[0].point.config.algorithm) + laws] = line
-        cut = [
-            (self._place(row), told.mean)
-            for row, told in curve.measured_rows
+    def add_curve(
+        self, curve: MeasuredCurve, name: str, growth: str, style: dict[str, Any]
+    ) -> None:
+        """Draw a curve with its error bars, its expected cost and its published values."""
+        line = self._draw_means(curve, style)
+        suffix = f": {growth}" if growth else ""
+        if (law := curve.declared_growth) is not None:
+            self._draw_theory(curve, law)
+            suffix += f" (theory: {law.text})"
+        if name or suffix:
+            first_row, _ = curve.measured_rows[0]
+            label = name or first_row.point.config.algorithm
+            self._curve_entries[label + suffix] = line
+
+        truncated = [
+            (self._x_position(row), summary.mean)
+            for row, summary in curve.measured_rows
             if curve.truncating_limit(row)
         ]
-        self._mark(cut, "cut short by a limit", "x", "black")
-        published = ((row, row.point.published_values.get(curve.measure)) for row in curve.rows)
-        figures = [(self._place(row), figure) for row, figure in published if figure is not None]
-        self._mark(figures, "published", "*", color)
+        self._draw_symbols(truncated, "cut short by a limit", marker="x", color="black")
+        published = []
+        for row in curve.rows:
+            value = row.point.published_values.get(curve.measure)
+            if value is not None:
+                published.append((self._x_position(row), value))
+        self._draw_symbols(published, "published", marker="*", color=style["color"])
 
     def finish(self, label: str, curves: Sequence[MeasuredCurve]) -> None:
-        """Give the axes their scales and words, and add the legend."""
-        axes = self._axes
-        axes.set_xlabel("devices (n)" if self._axis == DEVICES else self._axis)
-        axes.set_ylabel(textwrap.fill(replace_unprintable(label), 38))
-        self._scale_places()
-        self._scale_values(curves)
-        if entries := self._legend | self._notes:
-            turned = [
-                len(tick.get_text()) for tick in axes.get_xticklabels() if tick.get_rotation()
-            ]
-            inches = 0.55 + 0.033 * max(turned, default=0)
-            below = ScaledTranslation(0, -inches, axes.figure.dpi_scale_trans)
-            names = shorten_labels([*map(replace_unprintable, entries)], 2 * self._letters)
-            axes.legend(
-                entries.values(),
-                [textwrap.fill(name, self._letters) for name in names],
-                loc="upper left",
-                bbox_to_anchor=(0, 0),
-                bbox_transform=axes.transAxes + below,
-                borderaxespad=0,
-                frameon=False,
-                handlelength=3.5,
-                fontsize=9,
+        """Label and scale the axes, and add the legend. Call this after adding all curves."""
+        self._axes.set_xlabel("devices (n)" if self._x_option == DEVICES else self._x_option)
+        self._axes.set_ylabel(textwrap.fill(replace_unprintable(label), _Y_LABEL_WIDTH))
+        if self._is_numeric:
+            self._set_numeric_x_axis()
+        else:
+            self._set_categorical_x_axis()
+        self._set_y_axis(curves)
+        self._draw_legend()
+
+    def _x_position(self, row: PointResults) -> Any:
+        """Return a row's x coordinate: the option's value, or its index if it is not a number."""
+        value = row.point.values[self._x_option]
+        if self._is_numeric:
+            return value
+        return self._x_values.index(format_option_value(value))
+
+    def _draw_means(self, curve: MeasuredCurve, style: dict[str, Any]) -> Line2D:
+        """Draw the means of a curve with their confidence intervals, and return the line."""
+        xs = [self._x_position(row) for row, _ in curve.measured_rows]
+        summaries = [summary for _, summary in curve.measured_rows]
+        means = [summary.mean for summary in summaries]
+
+        style = dict(style)
+        if not self._is_ordered:
+            style["linestyle"] = "none"
+        if len(xs) > _MAX_FULL_SIZE_MARKERS:
+            style["markersize"] *= 0.8
+        (line,) = self._axes.plot(xs, means, linewidth=1.6, **style)
+
+        below = [0 if summary.low is None else summary.mean - summary.low for summary in summaries]
+        above = [
+            0 if summary.high is None else summary.high - summary.mean for summary in summaries
+        ]
+        if any(below) or any(above):
+            color = style["color"]
+            self._axes.errorbar(
+                xs, means, (below, above), fmt="none", ecolor=color, elinewidth=1, capsize=2.5
             )
+        return line
 
-    def _place(self, row: PointResults) -> Any:
-        value = row.point.values[self._axis]
-        return value if self._is_scale else self._values.index(format_option_value(value))
-
-    def _theory(self, curve: MeasuredCurve) -> str:
-        """Draw the law that the lecture declares, if it has a formula; return it in words."""
-        if (law := curve.declared_growth) is None:
-            return ""
-        points = [(self._place(row), row.point.config.devices) for row, _ in curve.measured_rows]
-        if self._axis == DEVICES:
-            first, last = points[0][0], points[-1][0]
-            ratio = (last / first) ** (1 / _THEORY_POINTS)
-            points = [(first * ratio**step,) * 2 for step in range(_THEORY_POINTS + 1)]
-        known = [(place, value) for place, n in points if (value := law.evaluate(n)) is not None]
-        if known:
-            is_point = known[0][0] == known[-1][0] or not self._is_ordered
-            looks: Any = {"marker": "_", "markersize": 24, "linestyle": "none"} if is_point else {}
-            places, values = zip(*known, strict=True)
-            (line,) = self._axes.plot(
-                places, values, color="black", linewidth=0.6, zorder=3, **looks
-            )
-            self._notes["theory"] = line
-        return f" (theory: {law.text})"
-
-    def _mark(self, points: list[tuple[Any, float]], name: str, marker: str, color: str) -> None:
-        looks: Any = {"marker": marker, "markersize": 12, "linestyle": "none", "mfc": "none"}
-        if points:
-            self._axes.plot(*zip(*points, strict=True), color=color, **looks)
-            self._notes[name] = Line2D([], [], color="black", **looks)
-
-    def _scale_places(self) -> None:
-        axes, values = self._axes, self._values
-        if not self._is_scale:
-            is_long = len(values) * max(map(len, values)) > 60
-            names = shorten_labels([*map(replace_unprintable, values)], _TICK_LETTERS)
-            looks: Any = {"rotation": 25, "ha": "right"} if is_long else {}
-            axes.set_xticks(range(len(values)), names, **looks)
-            axes.set_xlim(-0.5, len(values) - 0.5)
+    def _draw_theory(self, curve: MeasuredCurve, law: CostLaw) -> None:
+        """Draw the cost that the lecture declares as a thin line, wherever it has a value."""
+        xs = []
+        ys = []
+        for x, devices in self._theory_positions(curve):
+            expected = law.evaluate(devices)
+            if expected is not None:
+                xs.append(x)
+                ys.append(expected)
+        if not xs:
             return
-        gaps = [later - earlier for earlier, later in pairwise(values)]
-        is_crowded = bool(gaps) and min(gaps) < (values[-1] - values[0]) / 25
-        if values[0] > 0 and values[-1] >= _WIDE_RANGE * values[0] and gaps[-1] > 10 * gaps[0]:
+        style: dict[str, Any] = {}
+        if xs[0] == xs[-1] or not self._is_ordered:  # There is nothing to join, so draw dashes.
+            style = {"marker": "_", "markersize": 24, "linestyle": "none"}
+        (line,) = self._axes.plot(xs, ys, color="black", linewidth=0.6, zorder=3, **style)
+        self._symbol_entries["theory"] = line
+
+    def _theory_positions(self, curve: MeasuredCurve) -> list[tuple[Any, float]]:
+        """Return where to evaluate a declared cost, as pairs of x and the number of devices."""
+        rows = [row for row, _ in curve.measured_rows]
+        if self._x_option != DEVICES:
+            return [(self._x_position(row), row.point.config.devices) for row in rows]
+        # Geometric spacing looks smooth on both a linear and a logarithmic axis.
+        first = self._x_position(rows[0])
+        last = self._x_position(rows[-1])
+        ratio = (last / first) ** (1 / _THEORY_SEGMENTS)
+        sizes = [first * ratio**step for step in range(_THEORY_SEGMENTS + 1)]
+        return [(size, size) for size in sizes]
+
+    def _draw_symbols(
+        self, points: list[tuple[Any, float]], meaning: str, marker: str, color: str
+    ) -> None:
+        """Draw a hollow marker at each point, and explain its `meaning` in the legend."""
+        if not points:
+            return
+        style: Any = {"marker": marker, "markersize": 12, "linestyle": "none", "mfc": "none"}
+        xs, ys = zip(*points, strict=True)
+        self._axes.plot(xs, ys, color=color, **style)
+        self._symbol_entries[meaning] = Line2D([], [], color="black", **style)
+
+    def _draw_legend(self) -> None:
+        """Put the legend below the axes, far enough down to clear rotated tick labels."""
+        entries = self._curve_entries | self._symbol_entries
+        if not entries:
+            return
+        axes = self._axes
+        rotated = [tick.get_text() for tick in axes.get_xticklabels() if tick.get_rotation()]
+        inches = _LEGEND_OFFSET + _ROTATED_CHARACTER_HEIGHT * max(map(len, rotated), default=0)
+        shift_down = ScaledTranslation(0, -inches, axes.figure.dpi_scale_trans)
+        names = [replace_unprintable(name) for name in entries]
+        labels = shorten_labels(names, 2 * self._legend_width)  # two lines each
+        axes.legend(
+            entries.values(),
+            [textwrap.fill(label, self._legend_width) for label in labels],
+            loc="upper left",
+            bbox_to_anchor=(0, 0),
+            bbox_transform=axes.transAxes + shift_down,
+            borderaxespad=0,
+            frameon=False,
+            handlelength=3.5,
+            fontsize=9,
+        )
+
+    def _set_categorical_x_axis(self) -> None:
+        """Give each value a tick, and rotate the labels if they would not fit side by side."""
+        values = self._x_values
+        labels = shorten_labels([replace_unprintable(value) for value in values], _MAX_TICK_WIDTH)
+        style: dict[str, Any] = {}
+        if len(values) * max(map(len, values)) > _MAX_UNROTATED_TICKS_WIDTH:
+            style = {"rotation": 25, "ha": "right"}
+        self._axes.set_xticks(range(len(values)), labels, **style)
+        self._axes.set_xlim(-0.5, len(values) - 0.5)
+
+    def _set_numeric_x_axis(self) -> None:
+        """Choose a linear or logarithmic scale, with ticks at the measured values if they fit."""
+        axes = self._axes
+        values = self._x_values
+        gaps = [right - left for left, right in pairwise(values)]
+        has_wide_range = values[0] > 0 and values[-1] >= _LOG_SCALE_RATIO * values[0]
+        if has_wide_range and gaps[-1] > 10 * gaps[0]:  # spaced like 1, 10, 100
             axes.set_xscale("log")
             axes.set_xlabel(f"{axes.get_xlabel()}, logarithmic scale")
             axes.xaxis.set_minor_locator(NullLocator())
-            axes.xaxis.set_major_formatter(_PLAIN)
+            axes.xaxis.set_major_formatter(_NUMBER_FORMATTER)
             is_crowded = False
-        elif all(type(value) is int for value in values):
-            axes.xaxis.set_major_locator(MaxNLocator(integer=True, steps=[1, 2, 5, 10]))
-        if len(values) <= _MOST_TICKS and not is_crowded:
-            axes.set_xticks(values, [*map(format_option_value, values)])
+        else:
+            if all(type(value) is int for value in values):
+                axes.xaxis.set_major_locator(MaxNLocator(integer=True, steps=[1, 2, 5, 10]))
+            min_readable_gap = (values[-1] - values[0]) / 25
+            is_crowded = any(gap < min_readable_gap for gap in gaps)
+        if len(values) <= _MAX_TICKS and not is_crowded:
+            axes.set_xticks(values, [format_option_value(value) for value in values])
 
-    def _scale_values(self, curves: Sequence[MeasuredCurve]) -> None:
-        axes, means = self._axes, [told.mean for curve in curves for _, told in curve.measured_rows]
+    def _set_y_axis(self, curves: Sequence[MeasuredCurve]) -> None:
+        """Choose a scale: percent, logarithmic, or linear, from zero unless a mean is negative."""
+        axes = self._axes
         if curves[0].is_proportion:
             axes.set_ylim(-0.04, 1.04)
             axes.yaxis.set_major_formatter(PercentFormatter(1, symbol=" %"))
             return
-        if min(means) > 0 and max(means) >= _WIDE_RANGE * min(means) and self._is_log(curves):
+        means = [summary.mean for curve in curves for _, summary in curve.measured_rows]
+        has_wide_range = min(means) > 0 and max(means) >= _LOG_SCALE_RATIO * min(means)
+        if has_wide_range and self._needs_log_y_axis(curves):
             axes.set_yscale("log")
             axes.set_ylabel(f"{axes.get_ylabel()}\n(logarithmic scale)")
         elif min(means) >= 0:
-            top = max(axes.get_ylim()[1], 1.1 * max(means)) if max(means) else 1
+            _, automatic_top = axes.get_ylim()
+            top = max(automatic_top, 1.1 * max(means)) if max(means) > 0 else 1
             axes.set_ylim(-0.02 * top, top)
             axes.yaxis.set_major_locator(MaxNLocator(7, steps=[1, 2, 5, 10], integer=top > 3))
-        axes.yaxis.set_major_formatter(_PLAIN)
+        axes.yaxis.set_major_formatter(_NUMBER_FORMATTER)
 
-    def _is_log(self, curves: Sequence[MeasuredCurve]) -> bool:
-        """Return whether a linear scale would bend a straight line, or hide a whole curve."""
-        tops = [max(told.mean for _, told in curve.measured_rows) for curve in curves]
-        return self._axes.get_xscale() == "log" or max(tops) >= _WIDE_RANGE * min(tops)
-
-
-_PLAIN = FuncFormatter(lambda value, _: f"{value:,.10g}")
+    def _needs_log_y_axis(self, curves: Sequence[MeasuredCurve]) -> bool:
+        """Return whether a linear y axis would bend a straight line, or hide a whole curve."""
+        if self._axes.get_xscale() == "log":
+            return True
+        peaks = [max(summary.mean for _, summary in curve.measured_rows) for curve in curves]
+        return max(peaks) >= _LOG_SCALE_RATIO * min(peaks)

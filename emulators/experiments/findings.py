@@ -1,4 +1,4 @@
-"""Findings: the law that a curve follows, in one sentence, beside what the lecture declares."""
+"""Analyzes a measured curve: its growth rate, and whether it matches what the lecture declares."""
 
 from __future__ import annotations
 
@@ -14,19 +14,27 @@ if TYPE_CHECKING:
     from emulators.experiments.fit import GrowthFit
 
 MIN_SIZES_TO_FIT = 4
-"""With fewer values on the axis no law is looked for."""
-_LEEWAY = 0.15
-"""By how much a mean may differ from a law that says `ABOUT`."""
-_MARGINS = 2
-"""So many 95 % margins are allowed at a point: one in twenty points is outside of one margin."""
-_Measured = Sequence[tuple[PointResults, Summary]]
+"""With fewer values on the axis, no growth rate is fitted."""
+_ABOUT_TOLERANCE = 0.15
+"""The relative difference that is allowed between a mean and a law that starts with "about"."""
+_FLOAT_TOLERANCE = 1e-9
+"""The relative difference that is allowed for any other law."""
+_ALLOWED_MARGINS = 2
+"""How many margins of error a mean may be from a law. One 95% margin would be too strict, because
+one correct point in twenty lies outside it."""
+_MeasuredRows = Sequence[tuple[PointResults, Summary]]
 
 
 class GrowthFinding(NamedTuple):
-    """What a curve says: a `formula` and its `growth`, or else a `doubt`.
+    """The analysis of one curve. Text fields are empty where they do not apply.
 
-    `theory` compares it with the lecture; `agrees` is None where that is open. `caveat` names the
-    points that were left out.
+    - `curve`: The curve that was analyzed.
+    - `formula`: The fitted formula, such as ``2n - 2``.
+    - `growth`: The growth rate of that formula, such as ``linear``.
+    - `doubt`: Why no growth rate is reported, or what the noise may hide.
+    - `theory`: A phrase that compares the curve with the cost that the lecture declares.
+    - `agrees`: Whether the curve matches that cost, or None if the comparison is inconclusive.
+    - `caveat`: Which points and runs were left out.
     """
 
     curve: MeasuredCurve
@@ -39,102 +47,150 @@ class GrowthFinding(NamedTuple):
 
 
 def has_size_axis(plan: ExperimentPlan) -> bool:
-    """Return whether the axis of a plan has several whole numbers, by which something can grow."""
+    """Return whether the axis of a plan has several values, all of them non-negative integers."""
     values = plan.values[plan.axis]
     are_sizes = all(type(value) is int and value >= 0 for value in values)
     return are_sizes and len(values) > 1 and plan.is_numeric(plan.axis)
 
 
 def needs_fit(plan: ExperimentPlan) -> bool:
-    """Return whether laws are fitted for a plan, which takes numpy and scipy."""
+    """Return whether growth rates are fitted for a plan, which requires numpy and scipy."""
     return has_size_axis(plan) and len(plan.values[plan.axis]) >= MIN_SIZES_TO_FIT
 
 
 def analyze_curve(curve: MeasuredCurve, fits: bool) -> GrowthFinding:
-    """Return what a curve says. Unless a law is to be fitted, only a declared one is compared."""
+    """Compare a curve with its declared cost, if any, and fit its growth rate if `fits` is true."""
     if any(sample.todos for row in curve.rows for sample in row.samples.values()):
-        return GrowthFinding(curve, doubt="cannot tell: the program is not implemented yet" * fits)
-    whole = [(row, told) for row, told in curve.measured_rows if not curve.truncating_limit(row)]
-    if fits and not whole:
-        limit = curve.truncating_limit(curve.measured_rows[0][0])
+        doubt = "cannot tell: the program is not implemented yet" if fits else ""
+        return GrowthFinding(curve, doubt=doubt)
+    usable = [
+        (row, summary) for row, summary in curve.measured_rows if not curve.truncating_limit(row)
+    ]
+    if fits and not usable:
+        first_row, _ = curve.measured_rows[0]
+        limit = curve.truncating_limit(first_row)
         return GrowthFinding(curve, doubt=f"cannot tell: runs are cut short by --max-{limit}")
-    fit = _fit(curve, whole) if fits else None
-    law, caveat = curve.declared_growth, _caveat(curve, len(whole))
-    theory, agrees = _compared(law, curve, whole, fit) if law else ("", None)
-    if fit is None:
-        return GrowthFinding(curve, theory=theory, agrees=agrees, caveat=caveat)
-    is_settled = fit.growth and agrees and law is not None and law.kind != AT_MOST
-    doubt = "" if is_settled else fit.doubt  # the theory rules out what else it might be
-    return GrowthFinding(curve, fit.formula, fit.growth, doubt, theory, agrees, caveat)
+
+    fit = _fit_curve(curve, usable) if fits else None
+    finding = GrowthFinding(curve, caveat=_describe_omissions(curve, len(usable)))
+    if fit is not None:
+        finding = finding._replace(formula=fit.formula, growth=fit.growth, doubt=fit.doubt)
+    law = curve.declared_growth
+    if law is None:
+        return finding
+
+    theory, agrees = _compare_with_law(law, curve, usable, fit)
+    if finding.growth and agrees and law.kind != AT_MOST:
+        # The theory confirms the fit, which rules out whatever else the noise might hide.
+        finding = finding._replace(doubt="")
+    return finding._replace(theory=theory, agrees=agrees)
 
 
-def _fit(curve: MeasuredCurve, measured: _Measured) -> GrowthFit:
+def _fit_curve(curve: MeasuredCurve, measured: _MeasuredRows) -> GrowthFit:
+    """Fit a growth rate to those rows whose value on the axis is at least 1."""
     from emulators.experiments.fit import fit_growth_rate
 
     rows = [row for row, _ in measured if curve.axis_value(row) >= 1]
-    sizes, runs = (
-        [curve.axis_value(row) for row in rows],
-        [row.values(curve.measure) for row in rows],
-    )
-    return fit_growth_rate(sizes, runs, "n" if curve.axis == DEVICES else curve.axis)
+    sizes = [curve.axis_value(row) for row in rows]
+    runs = [row.values(curve.measure) for row in rows]
+    variable = "n" if curve.axis == DEVICES else curve.axis
+    return fit_growth_rate(sizes, runs, variable)
 
 
-def _caveat(curve: MeasuredCurve, whole: int) -> str:
-    """Return in words which points of a curve do not count for its law, and why."""
+def _describe_omissions(curve: MeasuredCurve, usable_count: int) -> str:
+    """Say which points and runs of a curve were left out of the analysis, and why."""
+    reasons = []
+    total = len(curve.rows)
     limits = [limit for row, _ in curve.measured_rows if (limit := curve.truncating_limit(row))]
-    lacking, count = len(curve.rows) - whole - len(limits), len(curve.rows)
-    reasons = [
-        f"{len(limits)} of {count} points cut short by --max-{limit}" for limit in limits[:1]
-    ]
-    reasons += [f"{lacking} of {count} points without a value"] * bool(lacking)
-    failed = sum(row.failed_count for row, _ in curve.measured_rows)
-    reasons += [f"{failed:,} failed run{'s' * (failed > 1)}"] * bool(failed)
-    empty = sum(row.count_missing(curve.measure) for row in curve.rows)
-    reasons += [f"{empty:,} run{'s' * (empty > 1)} without a value"] * bool(empty)
+    if limits:
+        reasons.append(f"{len(limits)} of {total} points cut short by --max-{limits[0]}")
+    if empty_points := total - usable_count - len(limits):
+        reasons.append(f"{empty_points} of {total} points without a value")
+    if failed := sum(row.failed_count for row, _ in curve.measured_rows):
+        noun = "run" if failed == 1 else "runs"
+        reasons.append(f"{failed:,} failed {noun}")
+    if empty_runs := sum(row.count_missing(curve.measure) for row in curve.rows):
+        noun = "run" if empty_runs == 1 else "runs"
+        reasons.append(f"{empty_runs:,} {noun} without a value")
     return f"left out: {', '.join(reasons)}" if reasons else ""
 
 
-def _compared(
-    law: CostLaw, curve: MeasuredCurve, measured: _Measured, fit: GrowthFit | None
+def _compare_with_law(
+    law: CostLaw, curve: MeasuredCurve, measured: _MeasuredRows, fit: GrowthFit | None
 ) -> tuple[str, bool | None]:
-    """Return in words whether some points follow a declared law, and that as a truth value."""
-    agrees, remark = None, ""
+    """Return a phrase that compares the rows with a law, and whether they agree (None if open)."""
     if law.formula is None and fit is not None:
-        agrees = False if law.text not in fit.possible_growths else (True if fit.growth else None)
-    elif known := [(row, told) for row, told in measured if _theory(law, row) is not None]:
-        excesses = [_excess(law, row, told, _MARGINS) for row, told in known]
-        row, told = known[excesses.index(max(excesses))]
-        if max(excesses) > 0:
-            place = (
-                ""
-                if curve.axis == DEVICES
-                else f", {curve.axis} {format_option_value(curve.axis_value(row))}"
-            )
-            where = f"n = {row.point.config.devices}{place}"
-            remark = f" ({told.mean:.4g}, not {_theory(law, row):.4g}, for {where})"
-            agrees = None if told.runs == 1 else False  # one run says nothing about a mean
-        elif 2 * sum(_is_telling(law, *pair) for pair in known) >= len(known):
-            agrees = True
-        else:
-            remark = " (use more seeds to compare)"
-    if agrees and law.kind == AT_MOST:  # a program that does nothing keeps any bound
-        return f"within the lecture's bound: {law.text}", agrees
-    words = {True: "as the", False: "not as the", None: "the"}[agrees]
-    return f"{words} lecture says: {law.text}{remark}", agrees
+        agrees = _has_growth_rate(fit, law.text)
+        detail = ""
+    else:
+        agrees, detail = _compare_with_formula(law, curve, measured)
+
+    if agrees is None:
+        return f"the lecture says: {law.text}{detail}", None
+    if not agrees:
+        return f"not as the lecture says: {law.text}{detail}", False
+    if law.kind == AT_MOST:  # A weaker claim, since a program that does nothing meets any bound.
+        return f"within the lecture's bound: {law.text}", True
+    return f"as the lecture says: {law.text}{detail}", True
 
 
-def _theory(law: CostLaw, row: PointResults) -> float | None:
+def _has_growth_rate(fit: GrowthFit, growth: str) -> bool | None:
+    """Return whether a fit has this growth rate, or None if the fit leaves that open."""
+    if growth not in fit.possible_growths:
+        return False
+    return True if fit.growth else None
+
+
+def _compare_with_formula(
+    law: CostLaw, curve: MeasuredCurve, measured: _MeasuredRows
+) -> tuple[bool | None, str]:
+    """Return whether the means follow a law's formula (None if open), and a note to append.
+
+    They disagree if any mean is too far off. To agree, at least half of them must also be precise
+    enough to confirm the formula.
+    """
+    comparable = [(row, summary) for row, summary in measured if _expected(law, row) is not None]
+    if not comparable:
+        return None, ""
+
+    excesses = [_excess(law, row, summary, _ALLOWED_MARGINS) for row, summary in comparable]
+    if max(excesses) > 0:
+        row, summary = comparable[excesses.index(max(excesses))]
+        where = f"n = {row.point.config.devices}"
+        if curve.axis != DEVICES:
+            where += f", {curve.axis} {format_option_value(curve.axis_value(row))}"
+        agrees = None if summary.runs == 1 else False  # One run says nothing about a mean.
+        return agrees, f" ({summary.mean:.4g}, not {_expected(law, row):.4g}, for {where})"
+
+    confirming = sum(_confirms_law(law, row, summary) for row, summary in comparable)
+    if 2 * confirming >= len(comparable):
+        return True, ""
+    return None, " (use more seeds to compare)"
+
+
+def _expected(law: CostLaw, row: PointResults) -> float | None:
+    """Return the value that a law predicts for a row's number of devices, if any."""
     return law.evaluate(row.point.config.devices)
 
 
-def _excess(law: CostLaw, row: PointResults, told: Summary, margins: float) -> float:
-    """Return how much farther a mean is from a law than its words and so many margins allow."""
-    expected = _theory(law, row) or 0.0
-    difference = told.mean - expected if law.kind == AT_MOST else abs(told.mean - expected)
-    leeway = abs(expected) * (_LEEWAY if law.kind == ABOUT else 1e-9)
-    return difference - leeway - margins * told.margin
+def _excess(law: CostLaw, row: PointResults, summary: Summary, margins: float) -> float:
+    """Return how far a mean deviates from a law beyond what is allowed; positive means too far.
+
+    The allowance is the law's tolerance plus `margins` times the margin of error of the mean.
+    """
+    expected = _expected(law, row) or 0.0
+    deviation = summary.mean - expected
+    if law.kind != AT_MOST:
+        deviation = abs(deviation)
+    tolerance = _ABOUT_TOLERANCE if law.kind == ABOUT else _FLOAT_TOLERANCE
+    return deviation - abs(expected) * tolerance - margins * summary.margin
 
 
-def _is_telling(law: CostLaw, row: PointResults, told: Summary) -> bool:
-    """Return whether the whole interval of a mean is near a law: a wide one agrees with any."""
-    return _excess(law, row, told, -1) <= _LEEWAY * abs(_theory(law, row) or 0.0)
+def _confirms_law(law: CostLaw, row: PointResults, summary: Summary) -> bool:
+    """Return whether the whole confidence interval of a mean is close to a law.
+
+    Merely overlapping is no evidence, because a wide interval overlaps with any law.
+    """
+    expected = _expected(law, row) or 0.0
+    excess_at_far_end = _excess(law, row, summary, margins=-1)
+    return excess_at_far_end <= _ABOUT_TOLERANCE * abs(expected)

@@ -1,4 +1,24 @@
-"""The growth rate of measurements, or why none is named: see docs/design/growth-rates.md."""
+"""Finds the growth rate of measured values, or explains why the data does not determine one.
+
+Over a small range of sizes, neighboring rates such as n and n log n look alike, so the best fit
+alone is often wrong. A rate is therefore reported only if the data also rules out all the others:
+
+1. If the means follow a short formula exactly, its leading term is the answer (`formulas`).
+2. Otherwise each rate is fitted as a family of curves (`growth_curves`) by weighted least squares
+   (`noisy_means`). The rate with the smallest misfit is the favorite.
+3. Each rival rate in turn is the null hypothesis of a one-sided t-test, which asks whether noise
+   could make the rival look this much like the favorite. Every rival must be rejected.
+4. The favorite must also hold up against an added higher term, and against decoys such as n^1.5,
+   which have none of the six rates.
+5. "Constant" cannot be shown by failing to find a trend, since enough noise hides any trend. It
+   takes an equivalence test, which rejects the hypothesis that the values grow by 15% or more.
+6. Noise-free integers get a last chance as a rounded formula (`rounded_formulas`).
+
+If several rates remain, their curves are extrapolated to find the size that would separate them.
+
+A rate is an index into `GROWTH_RATES`. In all texts, ``#`` stands for the variable until
+`fit_growth_rate` substitutes its name. docs/design/growth-rates.md lists the method's limits.
+"""
 
 from __future__ import annotations
 
@@ -35,382 +55,535 @@ from emulators.experiments.noisy_means import EPSILON, FittedCurve, NoisyMeans, 
 from emulators.experiments.rounded_formulas import find_rounded_formula
 
 MIN_SIZES = 5
-"""With fewer, a curve of three parameters fits nearly anything."""
+"""With fewer sizes, a curve with three parameters fits almost anything."""
 MIN_SIZE_RATIO = 3
-"""The least ratio of largest to smallest size: from 17 to 32, ⌈log₂ n⌉ is a constant."""
+"""The minimum ratio of the largest size to the smallest. From 17 to 32, ⌈log₂ n⌉ is constant."""
 MIN_SIZE_RATIO_POLYNOMIAL = 2
-"""The same for an exact line or parabola: n⌈log₂ n⌉ has a step in every such range."""
+"""The minimum ratio for an exact line or parabola. In any such range, n⌈log₂ n⌉ has a step."""
 P_REJECTED = 0.0005
-"""The p-value below which a rival is ruled out."""
+"""The p-value below which a rival growth rate is ruled out."""
 P_SUSPECT = 0.01
-"""The p-value below which a better curve keeps a law from being named."""
+"""The p-value below which a better-fitting curve prevents a growth rate from being reported."""
 P_TREND = 0.025
-"""The p-value below which growth, however small, keeps a constant from being named."""
+"""The p-value below which a trend, however small, prevents the answer "constant"."""
 P_REFUTED = 1e-5
-"""The p-value below which a decoy shows that a law does not fit."""
+"""The p-value below which a decoy shows that a growth rate does not fit."""
 FLATNESS_BOUNDS = (0.01, 0.02, 0.05, 0.1, 0.15)
-"""A constant is named with the first of these shares of its level by which it cannot grow."""
+"""Bounds on hidden growth, as fractions of the level. The tightest that holds is reported."""
 MAX_RIPPLE = 0.25
-"""Residuals beyond the noise may be this share of a law's growth, or of a constant's level."""
+"""The limit for residuals beyond the noise, relative to a curve's growth or a constant's level."""
 MAX_QUADRATIC_POWER = 2.2
-"""Up to this power, a curve may be n² less some lower terms."""
+"""Up to this exponent, a power of n may really be n² minus some lower terms."""
 LINEAR_SHARE = 0.6
-"""A square root is named only if a line cannot make this share of the growth beside a logarithm."""
+"""√n is reported only if the data rules out a·n + b·log n with this share of the growth from n."""
 STEEPER_MISFIT_RATIO = 4
-"""A curve above all laws is named as the rival if its misfit is so many times smaller."""
+"""A decoy steeper than n² is named as the rival if its misfit is this many times smaller."""
 PERFECT_FIT_TOLERANCE = 1e-4
-"""The share of a mean by which a power between the laws may miss it, if it is to refute them."""
+"""The relative error within which a curve between two rates must fit in order to refute both."""
 MAX_ADVICE_FACTOR = 100
-"""Advice goes up to so many times the largest size."""
+"""The advice never suggests a size beyond this multiple of the largest measured size."""
 ADVICE_MARGIN = 1.15
-"""Advice aims at so many times the gap that just rules a rival out, so that it mostly does."""
+"""The advice aims at this multiple of the gap that just rejects a rival, so it usually suffices."""
+
+_GROWING_RATES = RATE_INDICES[1:]
+_MAX_LISTED_RATES = 3
+_EXPONENT_BOUNDS = (-2, 6.1)
+"""The range in which the best-fitting power of the size is searched."""
 
 
 class GrowthFit(NamedTuple):
-    """A law of growth with its formula, or the doubt that keeps one from being named."""
+    """A growth rate with its formula, or the reason why none is reported.
 
-    growth: str  # one of GROWTHS, or ""
-    formula: str  # with a growth: "2n - 2", "about 5.8√n - 2.9"
-    doubt: str  # "cannot tell n from n log n: measure up to 200"; or what else may hide
-    possible_growths: tuple[str, ...]  # the growths that are not ruled out
+    - `growth`: One of `GROWTH_RATES`, or an empty string.
+    - `formula`: The formula if there is a growth rate, such as ``2n - 2`` or ``about 5.8√n - 2.9``.
+    - `doubt`: Why there is no growth rate, such as ``cannot tell n from n log n: measure up to
+      200``. If there is one, this may say what else could hide in the noise.
+    - `possible_growths`: The growth rates that are not ruled out.
+    """
+
+    growth: str
+    formula: str
+    doubt: str
+    possible_growths: tuple[str, ...]
+
+
+class _FittedDecoy(NamedTuple):
+    """A decoy, and the result of fitting it to the means."""
+
+    decoy: Decoy
+    curve: FittedCurve
+
+
+class _Objection(NamedTuple):
+    """A curve that the favorite cannot be told from, and the rates that then remain possible."""
+
+    alternative: str
+    possible_rates: Sequence[int]
 
 
 def fit_growth_rate(
     sizes: Sequence[int], runs: Sequence[Sequence[float | None]], variable: str = "n"
 ) -> GrowthFit:
-    """Name the law of runs[i][s], the value at sizes[i] with seed s, or None if that run failed."""
-    table = np.full((len(sizes), max(map(len, runs), default=0)), np.nan)
+    """Find the growth rate of some measurements.
+
+    `sizes` must be ascending. `runs[i][s]` is the value at `sizes[i]` with seed number `s`, or None
+    if that run failed. `variable` is the name of the size in the returned texts.
+    """
+    seed_count = max(map(len, runs), default=0)
+    table = np.full((len(sizes), seed_count), np.nan)
     for row, values in zip(table, runs, strict=True):
         row[: len(values)] = [np.nan if value is None else value for value in values]
     table[np.isinf(table)] = np.nan
-    kept = np.isfinite(table).any(axis=1)
+    has_value = np.isfinite(table).any(axis=1)
     with np.errstate(all="ignore"):
-        found = _fit(np.array(sizes, dtype=float)[kept], table[kept])
-    formula, doubt = (
-        formulas.substitute_variable(text, variable) for text in (found.formula, found.doubt)
+        fit = _fit_table(np.array(sizes, dtype=float)[has_value], table[has_value])
+    return fit._replace(
+        formula=formulas.substitute_variable(fit.formula, variable),
+        doubt=formulas.substitute_variable(fit.doubt, variable),
     )
-    return found._replace(formula=formula, doubt=doubt)
 
 
-def _fit(sizes: Array, runs: Array) -> GrowthFit:
-    count = f"{len(sizes)} size{'' if len(sizes) == 1 else 's'}"
-    too_few = _open(f"from {count}: measure at least {MIN_SIZES}", RATE_INDICES)
+def _fit_table(sizes: Array, runs: Array) -> GrowthFit:
+    """Fit a table with a row per size and a column per seed, in which NaN marks a failed run."""
     if len(sizes) <= formulas.SPARE_SIZES:
-        return too_few
+        return _too_few_sizes(len(sizes))
     sample = NoisyMeans(sizes, runs)
     formula = formulas.find_exact_formula(sizes, sample.means, sample.granularity)
-    # Means of whole numbers that vary can be on a line by luck, but hardly at many sizes.
-    is_exact = bool(formula) and not (sample.is_noisy and len(sizes) < len(formula) + MIN_SIZES)
+    # Noisy means of integers can lie on a line by chance, but hardly at many sizes.
+    may_be_chance = sample.is_noisy and len(sizes) < len(formula) + MIN_SIZES
+    is_exact = bool(formula) and not may_be_chance
+
     is_polynomial = is_exact and _is_polynomial(formula) and len(sizes) >= MIN_SIZES
-    if sizes[-1] < (MIN_SIZE_RATIO_POLYNOMIAL if is_polynomial else MIN_SIZE_RATIO) * sizes[0]:
-        size = _round_sizes(2 * MIN_SIZE_RATIO * sizes[0])[0]
-        advice = f"{MIN_SIZES} sizes or more, " * (len(sizes) < MIN_SIZES) + f"up to {size}"
-        return _open(f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}", RATE_INDICES)
+    min_ratio = MIN_SIZE_RATIO_POLYNOMIAL if is_polynomial else MIN_SIZE_RATIO
+    if sizes[-1] < min_ratio * sizes[0]:
+        return _too_narrow_range(sizes)
     if is_exact:
-        return _exact_fit(formula, sample)
-    return too_few if len(sizes) < MIN_SIZES else _inexact_fit(sample)
+        return _classify_exact_formula(formula, sample)
+    if len(sizes) < MIN_SIZES:
+        return _too_few_sizes(len(sizes))
+    return _fit_inexact_means(sample)
+
+
+def _too_few_sizes(count: int) -> GrowthFit:
+    noun = "size" if count == 1 else "sizes"
+    return _cannot_tell(f"from {count} {noun}: measure at least {MIN_SIZES}", RATE_INDICES)
+
+
+def _too_narrow_range(sizes: Array) -> GrowthFit:
+    """Return the result for sizes that are too close together, with a range that would do."""
+    target = _round_sizes_from(2 * MIN_SIZE_RATIO * sizes[0])[0]
+    advice = f"up to {target}"
+    if len(sizes) < MIN_SIZES:
+        advice = f"{MIN_SIZES} sizes or more, {advice}"
+    doubt = f"from # = {sizes[0]:.0f} to {sizes[-1]:.0f}: measure {advice}"
+    return _cannot_tell(doubt, RATE_INDICES)
 
 
 def _is_polynomial(formula: formulas.Formula) -> bool:
+    """Return whether a formula is a line or a parabola."""
     powers = (BASIC_TERMS[QUADRATIC], BASIC_TERMS[LINEAR], BASIC_TERMS[CONSTANT])
     return len(formula) > 1 and all(term in powers for _, term in formula)
 
 
-def _inexact_fit(sample: NoisyMeans) -> GrowthFit:
-    """Judge means that have no exact formula: by their noise, and else by their rounding."""
-    if _moves(sample, -1):
+def _classify_exact_formula(formula: formulas.Formula, sample: NoisyMeans) -> GrowthFit:
+    """Report the rate of the formula's leading term, unless it is negative or steeper than n²."""
+    coefficient, leading_term = formula[0]
+    if coefficient < 0 and leading_term.growth_rate != CONSTANT:
+        has_fallen = sample.means[-1] < sample.means.max()
+        return _no_rate_fits("it decreases" if has_fallen else "it levels off")
+    if leading_term.growth_rate > QUADRATIC:
+        return _no_rate_fits(GROWS_FASTER)
+    return _report_formula(formula, sample, exactly=not sample.is_noisy)
+
+
+def _fit_inexact_means(sample: NoisyMeans) -> GrowthFit:
+    """Fit means that have no exact formula: by statistical tests, or else as rounded values."""
+    if _moves_steadily(sample, sign=-1):
         if sample.is_repeated:
-            return _lawless("it decreases")
-        return _open("from one run each, but it seems to decrease: use more seeds", [CONSTANT])
-    found = _noisy_fit(sample)
-    if GROWTH_SYMBOLS[CONSTANT] in found.doubt and _moves(sample, 1):
-        laws = RATE_INDICES[1:] if sample.is_repeated else RATE_INDICES
-        found = _open(f"how fast it grows: {_more(sample)}", laws)
-    if found.growth or sample.is_noisy or not sample.granularity:
-        return found
+            return _no_rate_fits("it decreases")
+        doubt = "from one run each, but it seems to decrease: use more seeds"
+        return _cannot_tell(doubt, [CONSTANT])
+
+    fit = _fit_statistically(sample)
+    if GROWTH_SYMBOLS[CONSTANT] in fit.doubt and _moves_steadily(sample, sign=1):
+        # "Cannot tell a constant from ..." would be misleading for means that plainly rise.
+        rates = _GROWING_RATES if sample.is_repeated else RATE_INDICES
+        fit = _cannot_tell(f"how fast it grows: {_advise_more_data(sample)}", rates)
+    if fit.growth or sample.is_noisy or not sample.granularity:
+        return fit
+
     formula = find_rounded_formula(sample.sizes, sample.means, sample.granularity)
-    is_possible = formula and GROWTH_RATES[formula[0][1].growth_rate] in found.possible_growths
-    return _named(formula, sample, exactly=False) if is_possible else found
+    if formula and GROWTH_RATES[formulas.leading_rate(formula)] in fit.possible_growths:
+        return _report_formula(formula, sample, exactly=False)
+    return fit
 
 
-def _moves(sample: NoisyMeans, sign: int) -> bool:
-    """Say whether the means steadily rise (1) or fall (-1), by more than their noise explains."""
-    errors = np.sqrt(sample.variances) / sample.weights
+def _moves_steadily(sample: NoisyMeans, sign: int) -> bool:
+    """Return whether the means steadily rise (`sign` is 1) or fall (-1), beyond their noise.
+
+    No step may go the other way by more than its standard error, several steps must go the right
+    way, and a t-test must find the total change significant.
+    """
+    standard_errors = np.sqrt(sample.variances) / sample.weights
     steps = sign * np.diff(sample.means)
-    is_steady = (steps >= -np.hypot(errors[1:], errors[:-1]) - EPSILON).all()
-    distance = steps.sum() / (np.hypot(errors[0], errors[-1]) + EPSILON)
-    is_large = (
-        not sample.is_noisy
-        or special.stdtr(max(sample.seeds - 1, 1), -distance) < DISTANT_DECOY_LEVEL
-    )
-    return bool(is_steady and is_large and (steps > EPSILON).sum() >= MIN_SIZES - 2)
+    step_errors = np.hypot(standard_errors[1:], standard_errors[:-1])
+    never_reverses = (steps >= -step_errors - EPSILON).all()
+    has_enough_steps = (steps > EPSILON).sum() >= MIN_SIZES - 2
+    if not (never_reverses and has_enough_steps):
+        return False
+    if not sample.is_noisy:
+        return True
+    t_statistic = steps.sum() / (np.hypot(standard_errors[0], standard_errors[-1]) + EPSILON)
+    p_value = special.stdtr(max(sample.seeds - 1, 1), -t_statistic)
+    return bool(p_value < DISTANT_DECOY_LEVEL)
 
 
-def _exact_fit(formula: formulas.Formula, sample: NoisyMeans) -> GrowthFit:
-    factor, term = formula[0]
-    if factor < 0 and term.growth_rate != CONSTANT:
-        return _lawless(
-            "it decreases" if sample.means[-1] < sample.means.max() else "it levels off"
-        )
-    if term.growth_rate > QUADRATIC:
-        return _lawless(GROWS_FASTER)
-    return _named(formula, sample, exactly=not sample.is_noisy)
-
-
-def _noisy_fit(sample: NoisyMeans) -> GrowthFit:
+def _fit_statistically(sample: NoisyMeans) -> GrowthFit:
+    """Fit every growth rate and decoy, and report the best rate if all the others are ruled out."""
     sizes = sample.sizes
-    curves = [sample.fit(curve_family(law, sizes)) for law in RATE_INDICES]
-    others = [
-        (decoy, sample.fit([decoy.curve])) for decoy in [*decoy_curves(sizes), _power(sample)]
-    ]
-    law = min(RATE_INDICES[1:], key=lambda law: curves[law].misfit)
-    verdict = _refutation(sample, curves[law], others)
-    if verdict:
-        return _lawless(verdict)
-    trend = min(sample.p_value(sample.fit([term.evaluate(sizes)]), []) for term in BASIC_TERMS[1:])
-    decoy, closest_decoy = min(others, key=lambda other: other[1].misfit)
-    if trend > P_TREND and sample.p_value(closest_decoy, []) > P_REFUTED:
-        return _flat_fit(sample, curves[law])
-    best = curves[law]
-    rivals = {other: _rival(other, law, sizes) for other in RATE_INDICES if other != law}
-    chances = {other: sample.p_value(best, rival) for other, rival in rivals.items()}
-    left = [other for other in chances if chances[other] > P_REJECTED]
-    if (
-        left
-        and decoy.rejection_reason == GROWS_FASTER
-        and STEEPER_MISFIT_RATIO * closest_decoy.misfit < best.misfit
-    ):
-        more = (
-            "use more seeds" if sample.is_noisy else "measure more sizes"
-        )  # larger ones cost much
-        return _open(f"{GROWTH_SYMBOLS[law]} from {decoy.symbol}: {more}", [law, *left])
-    if left:
-        possible = {each: curves[each] for each in (law, *left)}
-        return _open(f"{_apart(possible)}: {_advice(sample, possible)}", possible)
-    objection, laws = _objection(sample, law, best, others)
-    if objection:
-        return _open(f"{GROWTH_SYMBOLS[law]} from {objection}: {_further(sample)}", laws)
-    found = _named(_approximation(sample, law, best), sample, exactly=False)
-    return _root_or_sum(sample, best, found) if law == SQUARE_ROOT else found
+    curves = [sample.fit(curve_family(rate, sizes)) for rate in RATE_INDICES]
+    favorite = min(_GROWING_RATES, key=lambda rate: curves[rate].misfit)
+    best = curves[favorite]
+    decoys = _fit_decoys(sample)
+
+    if reason := _find_refutation(sample, best, decoys[0]):
+        return _no_rate_fits(reason)
+    if _shows_no_trend(sample, decoys[0].curve):
+        return _fit_constant(sample, best)
+
+    contenders = {favorite: best}
+    for rate in RATE_INDICES:
+        if rate == favorite:
+            continue
+        if sample.p_value(best, _rival_family(rate, favorite, sizes)) > P_REJECTED:
+            contenders[rate] = curves[rate]
+    if len(contenders) > 1:
+        return _report_contenders(sample, favorite, contenders, decoys[0])
+
+    if objection := _find_objection(sample, favorite, best, decoys):
+        advice = _advise_larger_sizes(sample)
+        doubt = f"{GROWTH_SYMBOLS[favorite]} from {objection.alternative}: {advice}"
+        return _cannot_tell(doubt, objection.possible_rates)
+    fit = _report_formula(_approximate_formula(sample, favorite, best), sample, exactly=False)
+    if favorite == SQUARE_ROOT:
+        return _check_square_root(sample, best, fit)
+    return fit
 
 
-def _apart(laws: Iterable[int]) -> str:
-    """Return in words which laws cannot be told apart: all of them, so that the true one is in."""
-    first, *others = (GROWTH_SYMBOLS[law] for law in sorted(laws))
-    return f"{first} from {' or '.join(others)}" if len(others) < 3 else "which growth rate it is"
+def _fit_decoys(sample: NoisyMeans) -> list[_FittedDecoy]:
+    """Fit each decoy to the means, and return them with the closest fit first."""
+    decoys = [*decoy_curves(sample.sizes), _best_power_decoy(sample)]
+    fitted = [_FittedDecoy(decoy, sample.fit([decoy.curve])) for decoy in decoys]
+    return sorted(fitted, key=lambda candidate: candidate.curve.misfit)
 
 
-def _root_or_sum(sample: NoisyMeans, best: FittedCurve, root: GrowthFit) -> GrowthFit:
-    """Compare a square root with sums of a line and a logarithm, which can look just like it."""
-    line, logarithm = (BASIC_TERMS[law].evaluate(sample.sizes) for law in (LINEAR, LOGARITHMIC))
-    mostly_line = LINEAR_SHARE * line / np.ptp(line) + (1 - LINEAR_SHARE) * logarithm / np.ptp(
-        logarithm
-    )
-    if sample.p_value(best, [line, mostly_line]) > P_SUSPECT:
-        return _open(f"√# from # + log #: {_further(sample)}", [SQUARE_ROOT, LINEAR])
-    smooth = sample.fit(
-        [BASIC_TERMS[SQUARE_ROOT].evaluate(sample.sizes)]
-    )  # steps may only follow the noise
-    if sample.p_value(smooth, [line, logarithm]) > P_SUSPECT and sample.is_noisy:
-        return root._replace(doubt="a line plus a logarithm would look much the same")
-    return root
-
-
-def _objection(
-    sample: NoisyMeans, law: int, best: FittedCurve, others: Sequence[tuple[Decoy, FittedCurve]]
-) -> tuple[str, Sequence[int]]:
-    """Return what else the only law left may be, if anything, and the laws that this allows."""
-    sizes = sample.sizes
-    own = curve_family(law, sizes)
-    lower = [1 / sizes, *(term.evaluate(sizes) for term in BASIC_TERMS[1:law])]
-    amendments = (sample.fit([*own, curve, -curve]) for curve in lower)
-    amended = min(amendments, key=lambda curve: curve.misfit)
-
-    def beats(curves: list[Array]) -> bool:
-        """Say whether curves fit better than the law, and a lower term is not the reason."""
-        curve = sample.fit(curves)
-        better = curve.misfit < best.misfit and sample.p_value(curve, own) < P_SUSPECT
-        return better and sample.p_value(amended, curves) > DISTANT_DECOY_LEVEL
-
-    for term in BASIC_TERMS[law + 1 :] or HIGHER_TERMS:
-        if beats([*own, term.evaluate(sizes)]):
-            return term.text.replace("₂", ""), RATE_INDICES[law:]
-    for decoy, _ in sorted(others, key=lambda other: other[1].misfit):
-        if beats([decoy.curve]):
-            return decoy.symbol, RATE_INDICES[law - 1 : law + 2]
-        if decoy.significance < 1 and sample.p_value(best, [decoy.curve]) > decoy.significance:
-            return decoy.symbol, [law]
-    if _ripples(sample, best, float(np.ptp(best.values / sample.weights)) / 2):
-        return "an irregular curve", RATE_INDICES
-    return "", [law]
-
-
-def _rival(law: int, favourite: int, sizes: Array) -> list[Array]:
-    """Return the family of a rival, with any amount of n unless that is the favourite."""
-    return curve_family(law, sizes) + [sizes] * (law > LINEAR and favourite != LINEAR)
-
-
-def _power(sample: NoisyMeans) -> Decoy:
-    """Return the power of the size that fits best."""
+def _best_power_decoy(sample: NoisyMeans) -> Decoy:
+    """Find the exponent p for which n^p fits the means best, and return that curve as a decoy."""
     sizes = sample.sizes / sample.sizes[-1]
-    power = optimize.minimize_scalar(
-        lambda power: sample.fit([sizes**power / power]).misfit, bounds=(-2, 6.1)
-    ).x
-    if power < 0:
-        return Decoy("a curve that levels off", "it levels off", -(sizes**power))
-    symbol = f"#^{power:.2f}".rstrip("0").rstrip(".")
-    return Decoy(
-        symbol,
-        GROWS_FASTER if power > MAX_QUADRATIC_POWER else f"{GROWS_LIKE} {symbol}",
-        sizes**power,
-    )
+
+    def misfit(exponent: float) -> float:
+        # Dividing by the exponent makes the curve rise for negative exponents too.
+        return sample.fit([sizes**exponent / exponent]).misfit
+
+    exponent = optimize.minimize_scalar(misfit, bounds=_EXPONENT_BOUNDS).x
+    if exponent < 0:
+        return Decoy("a curve that levels off", "it levels off", -(sizes**exponent))
+    symbol = f"#^{exponent:.2f}".rstrip("0").rstrip(".")
+    reason = GROWS_FASTER if exponent > MAX_QUADRATIC_POWER else f"{GROWS_LIKE} {symbol}"
+    return Decoy(symbol, reason, sizes**exponent)
 
 
-def _refutation(
-    sample: NoisyMeans, best: FittedCurve, others: Sequence[tuple[Decoy, FittedCurve]]
-) -> str:
-    """Return what the means do that no law does, if that is beyond doubt."""
+def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDecoy) -> str:
+    """Return why none of the growth rates fits, or an empty string unless that is beyond doubt.
+
+    `best` is the best fit among the growth rates, and `closest` is the best among the decoys.
+    """
     sizes = sample.sizes
-    falls = [sample.fit([curve]) for curve in (1 / sizes, -np.log(sizes), -sizes)]
-    fall = min(falls, key=lambda curve: curve.misfit)
-    if fall.misfit < best.misfit and sample.p_value(fall, []) < P_REFUTED:
+    falling_fits = [sample.fit([curve]) for curve in (1 / sizes, -np.log(sizes), -sizes)]
+    falling = min(falling_fits, key=lambda curve: curve.misfit)
+    if falling.misfit < best.misfit and sample.p_value(falling, rival=[]) < P_REFUTED:
         return "it decreases"
-    decoy, curve = min(others, key=lambda other: other[1].misfit)
-    # A sum of two laws looks like a power between them, so such a power has to fit exactly.
-    perfect = np.allclose(
-        curve.values, sample.weighted_means, rtol=PERFECT_FIT_TOLERANCE, atol=EPSILON
+
+    # A sum of two rates looks like a power between them, so such a decoy has to fit perfectly.
+    reason = closest.decoy.rejection_reason
+    is_perfect = np.allclose(
+        closest.curve.values, sample.weighted_means, rtol=PERFECT_FIT_TOLERANCE, atol=EPSILON
     )
-    if decoy.rejection_reason.startswith(GROWS_LIKE) and not perfect:
+    if reason.startswith(GROWS_LIKE) and not is_perfect:
         return ""
-    chances = (sample.p_value(curve, _rival(law, CONSTANT, sizes)) for law in RATE_INDICES)
-    return decoy.rejection_reason if all(chance < P_REFUTED for chance in chances) else ""
+    families = (_rival_family(rate, CONSTANT, sizes) for rate in RATE_INDICES)
+    if all(sample.p_value(closest.curve, family) < P_REFUTED for family in families):
+        return reason
+    return ""
 
 
-def _flat_fit(sample: NoisyMeans, best: FittedCurve) -> GrowthFit:
-    """Judge means that show no growth."""
+def _shows_no_trend(sample: NoisyMeans, closest_decoy: FittedCurve) -> bool:
+    """Return whether no growing term, and no decoy, fits significantly better than a constant."""
+    trends = [sample.fit([term.evaluate(sample.sizes)]) for term in BASIC_TERMS[1:]]
+    trend_p_value = min(sample.p_value(trend, rival=[]) for trend in trends)
+    return trend_p_value > P_TREND and sample.p_value(closest_decoy, rival=[]) > P_REFUTED
+
+
+def _rival_family(rate: int, favorite: int, sizes: Array) -> list[Array]:
+    """Return the curves that represent `rate` when it is tested against the `favorite` rate.
+
+    A superlinear rival may add any multiple of n, which makes it harder to reject. That is not
+    allowed against a linear favorite, which the rival could then imitate exactly.
+    """
+    family = curve_family(rate, sizes)
+    if rate > LINEAR and favorite != LINEAR:
+        family.append(sizes)
+    return family
+
+
+def _report_contenders(
+    sample: NoisyMeans, favorite: int, contenders: dict[int, FittedCurve], closest: _FittedDecoy
+) -> GrowthFit:
+    """Say which rates the data cannot separate, and what to measure next.
+
+    `contenders` has the fitted curves of the favorite and of the rivals that were not rejected.
+    """
+    is_much_closer = STEEPER_MISFIT_RATIO * closest.curve.misfit < contenders[favorite].misfit
+    if closest.decoy.rejection_reason == GROWS_FASTER and is_much_closer:
+        # With such steep growth, larger sizes would be expensive to run.
+        advice = "use more seeds" if sample.is_noisy else "measure more sizes"
+        question = f"{GROWTH_SYMBOLS[favorite]} from {closest.decoy.symbol}"
+    else:
+        advice = _advise_separating_size(sample, contenders)
+        question = _describe_contenders(contenders)
+    return _cannot_tell(f"{question}: {advice}", contenders)
+
+
+def _describe_contenders(rates: Iterable[int]) -> str:
+    """Complete "cannot tell ...". It lists all rates or none, so the true one is never omitted."""
+    symbols = [GROWTH_SYMBOLS[rate] for rate in sorted(rates)]
+    if len(symbols) > _MAX_LISTED_RATES:
+        return "which growth rate it is"
+    return f"{symbols[0]} from {' or '.join(symbols[1:])}"
+
+
+def _find_objection(
+    sample: NoisyMeans, rate: int, best: FittedCurve, decoys: Sequence[_FittedDecoy]
+) -> _Objection | None:
+    """Look for a reason not to report the only remaining `rate`, whose fitted curve is `best`.
+
+    The reason can be a higher term or a decoy that fits better, a decoy that is not ruled out, or
+    large unexplained residuals.
+    """
+    sizes = sample.sizes
+    family = curve_family(rate, sizes)
+    with_lower_term = _fit_with_free_lower_term(sample, rate)
+
+    def fits_better(curves: list[Array]) -> bool:
+        """Return whether `curves` beat the rate, and a missing lower term does not explain it."""
+        challenger = sample.fit(curves)
+        return (
+            challenger.misfit < best.misfit
+            and sample.p_value(challenger, family) < P_SUSPECT
+            and sample.p_value(with_lower_term, curves) > DISTANT_DECOY_LEVEL
+        )
+
+    higher_terms = HIGHER_TERMS if rate == QUADRATIC else BASIC_TERMS[rate + 1 :]
+    for term in higher_terms:
+        if fits_better([*family, term.evaluate(sizes)]):
+            return _Objection(term.text.replace("₂", ""), RATE_INDICES[rate:])
+    for decoy, _ in decoys:
+        if fits_better([decoy.curve]):
+            neighboring_rates = RATE_INDICES[rate - 1 : rate + 2]
+            return _Objection(decoy.symbol, neighboring_rates)
+        must_be_rejected = decoy.significance < 1
+        if must_be_rejected and sample.p_value(best, [decoy.curve]) > decoy.significance:
+            return _Objection(decoy.symbol, [rate])
+    total_growth = float(np.ptp(best.values / sample.weights))
+    if _has_large_ripples(sample, best, scale=total_growth / 2):
+        return _Objection("an irregular curve", RATE_INDICES)
+    return None
+
+
+def _fit_with_free_lower_term(sample: NoisyMeans, rate: int) -> FittedCurve:
+    """Return the best fit of a growth rate plus any multiple of one slower-growing term."""
+    sizes = sample.sizes
+    family = curve_family(rate, sizes)
+    lower_curves = [1 / sizes] + [term.evaluate(sizes) for term in BASIC_TERMS[1:rate]]
+    # Coefficients are non-negative, so a term needs both signs to be unconstrained.
+    fits = [sample.fit([*family, lower, -lower]) for lower in lower_curves]
+    return min(fits, key=lambda curve: curve.misfit)
+
+
+def _check_square_root(sample: NoisyMeans, best: FittedCurve, fit: GrowthFit) -> GrowthFit:
+    """Withdraw or qualify the answer √n if a line plus a logarithm could look the same."""
+    line = BASIC_TERMS[LINEAR].evaluate(sample.sizes)
+    logarithm = BASIC_TERMS[LOGARITHMIC].evaluate(sample.sizes)
+    linear_part = LINEAR_SHARE * line / np.ptp(line)
+    logarithmic_part = (1 - LINEAR_SHARE) * logarithm / np.ptp(logarithm)
+    if sample.p_value(best, [line, linear_part + logarithmic_part]) > P_SUSPECT:
+        doubt = f"√# from # + log #: {_advise_larger_sizes(sample)}"
+        return _cannot_tell(doubt, [SQUARE_ROOT, LINEAR])
+
+    # Test the plain √n, because stepped variants such as ⌈√n⌉ may only be following the noise.
+    smooth_root = sample.fit([BASIC_TERMS[SQUARE_ROOT].evaluate(sample.sizes)])
+    if sample.p_value(smooth_root, [line, logarithm]) > P_SUSPECT and sample.is_noisy:
+        return fit._replace(doubt="a line plus a logarithm would look much the same")
+    return fit
+
+
+def _fit_constant(sample: NoisyMeans, best: FittedCurve) -> GrowthFit:
+    """Decide whether means without a trend are constant. `best` is the best growing curve."""
     flat = sample.fit([])
     level = float(flat.values[0] / sample.weights[0])
-    if _ripples(sample, flat, abs(level)):
-        if not (
+    if _has_large_ripples(sample, flat, scale=abs(level)):
+        if (
             sample.is_repeated
             and sample.has_lack_of_fit(best, P_REFUTED)
             and not sample.is_correlated
         ):
-            return _open("a constant from an irregular curve: use more seeds", RATE_INDICES)
-        return _lawless("it goes up and down")
-    if left := _hidden_laws(sample, flat, FLATNESS_BOUNDS[-1] * abs(level)):
-        return _open(f"a constant from slow growth: {_more(sample)}", [CONSTANT, *left])
-    if sample.p_value(sample.fit([1 / sample.sizes]), []) < P_SUSPECT:
-        return _open(f"a constant from a decreasing curve: {_more(sample)}", [CONSTANT])
-    bound = next(
-        share for share in FLATNESS_BOUNDS if not _hidden_laws(sample, flat, share * abs(level))
+            return _no_rate_fits("it goes up and down")
+        return _cannot_tell("a constant from an irregular curve: use more seeds", RATE_INDICES)
+
+    advice = _advise_more_data(sample)
+    if hidden := _rates_hidden_by_noise(sample, flat, FLATNESS_BOUNDS[-1] * abs(level)):
+        return _cannot_tell(f"a constant from slow growth: {advice}", [CONSTANT, *hidden])
+    if sample.p_value(sample.fit([1 / sample.sizes]), rival=[]) < P_SUSPECT:
+        return _cannot_tell(f"a constant from a decreasing curve: {advice}", [CONSTANT])
+
+    tightest_bound = min(
+        bound
+        for bound in FLATNESS_BOUNDS
+        if not _rates_hidden_by_noise(sample, flat, bound * abs(level))
     )
-    found = _named([(level, BASIC_TERMS[CONSTANT])], sample, exactly=False)
-    return found._replace(doubt=f"the noise may hide growth by up to {100 * bound:g} %")
+    fit = _report_formula([(level, BASIC_TERMS[CONSTANT])], sample, exactly=False)
+    return fit._replace(doubt=f"the noise may hide growth by up to {100 * tightest_bound:g} %")
 
 
-def _hidden_laws(sample: NoisyMeans, flat: FittedCurve, growth: float) -> list[int]:
-    """Return the laws by which flat means may yet grow by so much over all sizes."""
+def _rates_hidden_by_noise(sample: NoisyMeans, flat: FittedCurve, growth: float) -> list[int]:
+    """Return the rates at which seemingly flat means might still rise by `growth` in total.
+
+    This is an equivalence test. Its null hypothesis is that the means do rise that much, and it is
+    rejected if the observed slope is significantly smaller.
+    """
     hidden = []
-    for law in RATE_INDICES[1:]:
-        curve = BASIC_TERMS[law].evaluate(sample.sizes)
-        rise = fit_nonnegative(curve / np.ptp(curve) * sample.weights, [], sample.weights).residuals
-        length = float(np.linalg.norm(rise))
-        distance = growth * length - abs(rise @ sample.weighted_means) / length
-        if sample.tail_probability(distance, rise / length, flat) > P_SUSPECT:
-            hidden.append(law)
+    for rate in _GROWING_RATES:
+        curve = BASIC_TERMS[rate].evaluate(sample.sizes)
+        unit_rise = curve / np.ptp(curve) * sample.weights
+        centered = fit_nonnegative(unit_rise, [], sample.weights).residuals
+        length = float(np.linalg.norm(centered))
+        observed = abs(centered @ sample.weighted_means) / length
+        shortfall = growth * length - observed
+        if sample.tail_probability(shortfall, centered / length, flat) > P_SUSPECT:
+            hidden.append(rate)
     return hidden
 
 
-def _ripples(sample: NoisyMeans, curve: FittedCurve, scale: float) -> bool:
-    """Say whether the residuals of a curve are both more than noise and large."""
-    spread = np.sqrt(curve.misfit) / np.linalg.norm(sample.weights)
-    return sample.has_lack_of_fit(curve) and bool(spread > MAX_RIPPLE * scale)
+def _has_large_ripples(sample: NoisyMeans, curve: FittedCurve, scale: float) -> bool:
+    """Return whether a curve's residuals exceed the noise, and are large relative to `scale`."""
+    rms_residual = np.sqrt(curve.misfit) / np.linalg.norm(sample.weights)
+    return sample.has_lack_of_fit(curve) and bool(rms_residual > MAX_RIPPLE * scale)
 
 
-def _approximation(sample: NoisyMeans, law: int, best: FittedCurve) -> formulas.Formula:
-    """Return the formula of a law with only those lower terms that are significant."""
-    sizes = sample.sizes
-    terms = [
-        BASIC_TERMS[law],
-        *([lower_term(law)] if law in LOWER_TERMS else []),
-        BASIC_TERMS[CONSTANT],
-    ]
+def _approximate_formula(sample: NoisyMeans, rate: int, best: FittedCurve) -> formulas.Formula:
+    """Return a readable formula for a growth rate, with only the significant lower terms.
+
+    This is backward elimination: fit by weighted least squares, drop the least significant lower
+    term, and repeat. The noise is estimated around the curve `best`.
+    """
+    terms = [BASIC_TERMS[rate]]
+    if rate in LOWER_TERMS:
+        terms.append(lower_term(rate))
+    terms.append(BASIC_TERMS[CONSTANT])
     while True:
-        inverse = np.linalg.pinv(
-            np.array([term.evaluate(sizes) * sample.weights for term in terms]).T
-        )
-        factors = inverse @ sample.weighted_means
-        chances = [
-            sample.tail_probability(float(abs(row @ sample.weighted_means)), row, best)
-            for row in inverse[1:] / np.linalg.norm(inverse[1:], axis=1, keepdims=True)
+        design = np.array([term.evaluate(sample.sizes) * sample.weights for term in terms]).T
+        # Row i of the pseudoinverse is the direction in which the means determine coefficient i.
+        inverse = np.linalg.pinv(design)
+        directions = inverse[1:] / np.linalg.norm(inverse[1:], axis=1, keepdims=True)
+        p_values = [
+            sample.tail_probability(float(abs(direction @ sample.weighted_means)), direction, best)
+            for direction in directions
         ]
-        if max(chances, default=0) < P_SUSPECT:
-            return list(zip(factors.tolist(), terms, strict=True))
-        del terms[1 + int(np.argmax(chances))]
+        if max(p_values, default=0) < P_SUSPECT:
+            coefficients = inverse @ sample.weighted_means
+            return list(zip(coefficients.tolist(), terms, strict=True))
+        del terms[1 + int(np.argmax(p_values))]  # The leading term has no p-value.
 
 
-def _advice(sample: NoisyMeans, curves: dict[int, FittedCurve]) -> str:
-    """Return up to which size to measure so that one of these laws is left, whichever holds."""
-    if CONSTANT in curves:
-        return _more(sample)
-    for size in _round_sizes(2 * sample.sizes[-1]):
-        if size <= MAX_ADVICE_FACTOR * sample.sizes[-1] and all(
-            _settles(sample, size, law, curves[law], rival)
-            for law, rival in permutations(curves, 2)
+def _advise_separating_size(sample: NoisyMeans, contenders: dict[int, FittedCurve]) -> str:
+    """Advise how far to measure so that only one contender remains, whichever is the true one."""
+    if CONSTANT in contenders:
+        return _advise_more_data(sample)
+    largest = sample.sizes[-1]
+    for size in _round_sizes_from(2 * largest):
+        if size > MAX_ADVICE_FACTOR * largest:
+            break
+        if all(
+            _would_reject_rival(sample, size, rate, contenders[rate], rival)
+            for rate, rival in permutations(contenders, 2)
         ):
             return f"measure up to {size}"
-    return _more(sample)
+    return _advise_more_data(sample)
 
 
-def _settles(sample: NoisyMeans, size: int, law: int, curve: FittedCurve, rival: int) -> bool:
-    """Say whether as many sizes as now, up to this one, would tell a curve from a rival law."""
+def _would_reject_rival(
+    sample: NoisyMeans, max_size: int, rate: int, curve: FittedCurve, rival: int
+) -> bool:
+    """Predict whether measuring up to `max_size` would rule out the `rival` growth rate.
+
+    This is a power analysis. It assumes that `curve`, the fit of `rate`, is the truth, and that the
+    new experiment has the same number of sizes, similar spacing and the same relative noise.
+    """
     sizes = sample.sizes
-    spaced = np.linspace if np.median(sizes) > sizes[-1] / 3 else np.geomspace
-    wider = spaced(sizes[0], size, len(sizes)).round()
-    old = curve.values / sample.weights
-    new = old + curve.factors @ np.subtract(
-        curve_family(law, wider, sizes), curve_family(law, sizes)
+    is_evenly_spaced = np.median(sizes) > sizes[-1] / 3
+    spread = np.linspace if is_evenly_spaced else np.geomspace
+    new_sizes = spread(sizes[0], max_size, len(sizes)).round()
+
+    old_values = curve.values / sample.weights
+    term_changes = np.subtract(curve_family(rate, new_sizes, sizes), curve_family(rate, sizes))
+    new_values = old_values + curve.factors @ term_changes
+    # The floor keeps the weights finite for a curve that passes through zero.
+    floor = np.abs(old_values).max() / MAX_ADVICE_FACTOR
+    weights = sample.weights * (np.abs(old_values) + floor) / (np.abs(new_values) + floor)
+
+    imitation = fit_nonnegative(
+        new_values * weights, _rival_family(rival, rate, new_sizes), weights
     )
-    # The noise keeps its share of the values; the floor is for a curve that passes through zero.
-    floor = np.abs(old).max() / MAX_ADVICE_FACTOR
-    weights = sample.weights * (np.abs(old) + floor) / (np.abs(new) + floor)
-    distance = np.sqrt(fit_nonnegative(new * weights, _rival(rival, law, wider), weights).misfit)
-    gap = sample.gap(curve, _rival(rival, law, sizes))
-    return (
-        sample.tail_probability(distance / ADVICE_MARGIN, gap / np.linalg.norm(gap), curve)
-        < P_REJECTED
-    )
+    expected_distance = np.sqrt(imitation.misfit) / ADVICE_MARGIN
+    gap = sample.gap(curve, _rival_family(rival, rate, sizes))
+    direction = gap / np.linalg.norm(gap)
+    return sample.tail_probability(expected_distance, direction, curve) < P_REJECTED
 
 
-def _more(sample: NoisyMeans) -> str:
-    """Return the advice to take more seeds, unless all seeds agree."""
-    return _further(sample) if sample.is_repeated and not sample.is_noisy else "use more seeds"
+def _advise_more_data(sample: NoisyMeans) -> str:
+    """Advise more seeds, or larger sizes if all seeds give the same values."""
+    if sample.is_repeated and not sample.is_noisy:
+        return _advise_larger_sizes(sample)
+    return "use more seeds"
 
 
-def _further(sample: NoisyMeans) -> str:
-    """Return the advice to go on to larger sizes, where nothing tells how far."""
-    return f"measure up to {_round_sizes(4 * sample.sizes[-1])[0]}"
+def _advise_larger_sizes(sample: NoisyMeans) -> str:
+    """Advise sizes at least four times as large, for cases with no estimate of what is needed."""
+    target = _round_sizes_from(4 * sample.sizes[-1])[0]
+    return f"measure up to {target}"
 
 
-def _round_sizes(least: float) -> list[int]:
-    """Return the sizes 1, 2 and 5 times a power of ten, from the least on for some decades."""
-    decade = int(np.log10(least))
+def _round_sizes_from(minimum: float) -> list[int]:
+    """Return the numbers 1, 2, 5, 10, 20, 50 and so on, starting at `minimum`, for four decades."""
+    decade = int(np.log10(minimum))
     sizes = (digit * 10**power for power in range(decade, decade + 4) for digit in (1, 2, 5))
-    return [size for size in sizes if size >= least]
+    return [size for size in sizes if size >= minimum]
 
 
-def _named(formula: formulas.Formula, sample: NoisyMeans, *, exactly: bool) -> GrowthFit:
-    growth = GROWTH_RATES[formula[0][1].growth_rate]
+def _report_formula(formula: formulas.Formula, sample: NoisyMeans, *, exactly: bool) -> GrowthFit:
+    """Return the result that reports a formula and the growth rate of its leading term."""
+    growth = GROWTH_RATES[formulas.leading_rate(formula)]
     text = formulas.format_formula(formula, sample.unit, sample.sizes, exactly=exactly)
-    return GrowthFit(growth, text, "", (growth,))
+    return GrowthFit(growth=growth, formula=text, doubt="", possible_growths=(growth,))
 
 
-def _open(doubt: str, laws: Iterable[int]) -> GrowthFit:
-    return GrowthFit(
-        "", "", f"cannot tell {doubt}", tuple(GROWTH_RATES[law] for law in sorted(laws))
-    )
+def _cannot_tell(doubt: str, possible_rates: Iterable[int]) -> GrowthFit:
+    """Return an inconclusive result. `doubt` completes the sentence "cannot tell ..."."""
+    growths = tuple(GROWTH_RATES[rate] for rate in sorted(possible_rates))
+    return GrowthFit(growth="", formula="", doubt=f"cannot tell {doubt}", possible_growths=growths)
 
 
-def _lawless(verdict: str) -> GrowthFit:
-    return GrowthFit("", "", f"no growth rate fits: {verdict}", ())
+def _no_rate_fits(reason: str) -> GrowthFit:
+    """Return the result for data that rules out every growth rate."""
+    doubt = f"no growth rate fits: {reason}"
+    return GrowthFit(growth="", formula="", doubt=doubt, possible_growths=())

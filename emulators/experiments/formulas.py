@@ -1,4 +1,10 @@
-"""Formulas of growth: the search for one that gives some values exactly, and its text."""
+"""Searches for a formula that reproduces measured values exactly, and formats formulas as text.
+
+Many algorithms send a fixed number of messages, such as 2(n - 1). The search tries combinations of
+standard terms, simplest first, and solves for their coefficients by least squares. With so many
+candidates, a few small integers would match one by chance, so a combination is tried only if the
+data has enough sizes and enough variation to test it.
+"""
 
 from __future__ import annotations
 
@@ -23,136 +29,197 @@ from emulators.experiments.growth_curves import (
 )
 
 Formula = list[tuple[float, GrowthTerm]]
-"""A sum of multiples of terms, the leading one first."""
+"""A sum of terms, each with its coefficient. The leading term comes first."""
+_Shape = tuple[GrowthTerm, ...]
+"""The terms of a formula whose coefficients are not known yet."""
 
 EXACT_TOLERANCE = 1e-10
-"""The share of their range by which exact values may be off."""
+"""The error that an exact fit may have, as a fraction of the range of the values."""
 FLOAT_TOLERANCE = 1e-14
-"""The share of its size by which floating point may have moved a value."""
+"""The relative error that floating-point arithmetic may have introduced into a value."""
 SPARE_SIZES = 2
-"""How many more sizes than parameters make an exact fit more than luck; a step needs one more."""
+"""An exact fit needs this many more sizes than parameters, plus one for each rounded term."""
 MIN_STAIRCASE_LEVELS = 3
-"""How many levels tell a staircase from a jump."""
+"""The number of distinct levels that distinguishes a staircase from a single jump."""
 MIN_EVIDENCE = 40
-"""The least spare sizes times squared height of a staircase: 2, 3, 3, 4, 4 is ⌈√n⌉ by luck."""
+"""The minimum for the number of spare sizes times the squared height of the data, in steps.
+
+Short, low staircases match by chance: 2, 3, 3, 4, 4 happens to be ⌈√n⌉.
+"""
 DECIMAL_DENOMINATOR = 1000
-"""A coefficient is written exactly as a decimal if its denominator divides this …"""
+"""An exact coefficient is written as a decimal if its denominator divides this number."""
 MAX_FRACTION_DENOMINATOR = 12
-"""… and as a fraction if it is no larger than this."""
+"""Any other exact coefficient is written as a fraction if its denominator is at most this."""
+
+
+def leading_rate(formula: Formula) -> int:
+    """Return the growth rate of a formula's leading term."""
+    _, term = formula[0]
+    return term.growth_rate
 
 
 def find_exact_formula(sizes: Array, values: Array, grain: float) -> Formula:
-    """Return the shortest formula that gives the values; nothing if none does or two laws do.
+    """Return the simplest formula that reproduces the values.
 
-    The values differ by multiples of the grain, which is 0 if they are not whole numbers.
+    The result is empty if there is none, or if equally simple formulas have different growth rates.
+    The values differ by multiples of `grain`, which is 0 if they are not integers.
     """
     height = float(np.ptp(values)) / grain if grain else np.inf
-    tolerance = EXACT_TOLERANCE * np.ptp(values) + FLOAT_TOLERANCE * np.abs(values).max()
-    columns = {
-        term: term.evaluate(sizes)
-        for term in (*HIGHER_TERMS, *TERMS, *RARE_TERMS, BASIC_TERMS[CONSTANT])
+    constant = BASIC_TERMS[CONSTANT]
+    term_values = {
+        term: term.evaluate(sizes) for term in (*HIGHER_TERMS, *TERMS, *RARE_TERMS, constant)
     }
-    for group in _shapes():
-        shapes = [
-            (*shape, BASIC_TERMS[CONSTANT]) for shape in group if _testable(shape, columns, height)
-        ]
+    for group in _shapes_by_complexity():
+        shapes = [(*shape, constant) for shape in group if _is_testable(shape, term_values, height)]
         if not shapes:
             continue
-        tables = np.array([[columns[term] for term in shape] for shape in shapes])
-        units = np.abs(tables).max(axis=2, keepdims=True)
-        factors = values @ np.linalg.pinv(tables / units) / units[:, :, 0]
-        errors = np.abs(np.einsum("st,stn->sn", factors, tables) - values).max(axis=1)
-        found = [
-            list(zip(factors[index].tolist(), shapes[index], strict=True))
-            for index in np.flatnonzero(errors <= tolerance)
-        ]
-        found = [formula for formula in found if not _cancels(formula, values)]
-        if found:
-            return found[0] if len({formula[0][1].growth_rate for formula in found}) == 1 else []
+        exact_fits = _solve_exactly(shapes, term_values, values)
+        candidates = [formula for formula in exact_fits if not _is_sawtooth(formula, values)]
+        if candidates:
+            rates = {leading_rate(formula) for formula in candidates}
+            return candidates[0] if len(rates) == 1 else []
     return []
 
 
-def _shapes() -> Iterator[list[tuple[GrowthTerm, ...]]]:
-    """Yield the terms that a formula may have beside its constant, the simplest kinds first."""
+def _shapes_by_complexity() -> Iterator[list[_Shape]]:
+    """Yield groups of equally simple shapes, simplest first. The constant term is implied."""
+    growing_basic_terms = BASIC_TERMS[1:]
     yield [()]
-    terms: Sequence[GrowthTerm]
-    for terms in (BASIC_TERMS[1:], TERMS + RARE_TERMS):
-        yield [(term,) for term in terms]
-    for terms in (BASIC_TERMS[1:], TERMS):
-        yield [
-            tuple(sorted(pair, key=lambda term: -term.growth_rate))
-            for pair in combinations(terms, 2)
-        ]
+    yield [(term,) for term in growing_basic_terms]
+    yield [(term,) for term in TERMS + RARE_TERMS]
+    yield _pair_terms(growing_basic_terms)
+    yield _pair_terms(TERMS)
     yield [(term, BASIC_TERMS[QUADRATIC], BASIC_TERMS[LINEAR]) for term in HIGHER_TERMS]
     yield [(BASIC_TERMS[N_LOG_N], BASIC_TERMS[LINEAR], BASIC_TERMS[LOGARITHMIC])]
 
 
-def _testable(shape: Sequence[GrowthTerm], columns: dict[GrowthTerm, Array], height: float) -> bool:
-    """Say whether an exact fit of these terms would be more than luck."""
-    steps = sum(term.is_rounded for term in shape)
-    spare = len(columns[BASIC_TERMS[CONSTANT]]) - len(shape) - 1
-    if (steps or len(shape) > 1) and spare * height**2 < MIN_EVIDENCE * len(shape) ** 2:
+def _pair_terms(terms: Sequence[GrowthTerm]) -> list[_Shape]:
+    """Return all pairs of terms, each with its faster-growing term first."""
+    return [
+        tuple(sorted(pair, key=lambda term: -term.growth_rate)) for pair in combinations(terms, 2)
+    ]
+
+
+def _is_testable(shape: _Shape, term_values: dict[GrowthTerm, Array], height: float) -> bool:
+    """Return whether there is enough data for an exact fit of these terms to be more than chance.
+
+    `term_values` has each term's values at the measured sizes. `height` is the range of the
+    measured values in integer steps, or infinity if they are not integers.
+    """
+    size_count = len(term_values[BASIC_TERMS[CONSTANT]])
+    parameter_count = len(shape) + 1  # including the constant
+    spare_sizes = size_count - parameter_count
+    rounded_count = sum(term.is_rounded for term in shape)
+    if spare_sizes < SPARE_SIZES + rounded_count:
         return False
-    levels = (np.count_nonzero(np.diff(columns[term])) + 1 for term in shape)
-    return spare >= SPARE_SIZES + steps and all(count >= MIN_STAIRCASE_LEVELS for count in levels)
+    is_flexible = rounded_count > 0 or len(shape) > 1
+    if is_flexible and spare_sizes * height**2 < MIN_EVIDENCE * len(shape) ** 2:
+        return False
+    level_counts = (np.count_nonzero(np.diff(term_values[term])) + 1 for term in shape)
+    return all(count >= MIN_STAIRCASE_LEVELS for count in level_counts)
 
 
-def _cancels(formula: Formula, values: Array) -> bool:
-    """Say whether terms only make a saw together, as ⌈n/2⌉ - ⌊n/2⌋ and n - 5⌈√n⌉ do."""
-    leading = [factor for factor, term in formula if term.growth_rate == formula[0][1].growth_rate]
-    steps = any(term.is_rounded for _, term in formula)
-    return min(leading) < 0 < max(leading) or (steps and np.diff(values).min() < -FLOAT_TOLERANCE)
+def _solve_exactly(
+    shapes: list[_Shape], term_values: dict[GrowthTerm, Array], values: Array
+) -> list[Formula]:
+    """Fit shapes of equal length in one batch, and return the formulas that leave no error."""
+    # The axes are shape (s), term (t) and size (n).
+    designs = np.array([[term_values[term] for term in shape] for shape in shapes])
+    # Scaling each term to at most 1 keeps the problem well conditioned when n⁴ stands next to 1.
+    scales = np.abs(designs).max(axis=2, keepdims=True)
+    coefficients = values @ np.linalg.pinv(designs / scales) / scales[:, :, 0]
+    predictions = np.einsum("st,stn->sn", coefficients, designs)
+    errors = np.abs(predictions - values).max(axis=1)
+    tolerance = EXACT_TOLERANCE * np.ptp(values) + FLOAT_TOLERANCE * np.abs(values).max()
+    return [
+        list(zip(coefficients[index].tolist(), shapes[index], strict=True))
+        for index in np.flatnonzero(errors <= tolerance)
+    ]
+
+
+def _is_sawtooth(formula: Formula, values: Array) -> bool:
+    """Return whether the terms combine into a sawtooth, as ⌈n/2⌉ - ⌊n/2⌋ and n - 5⌈√n⌉ do."""
+    rate = leading_rate(formula)
+    leading = [coefficient for coefficient, term in formula if term.growth_rate == rate]
+    if min(leading) < 0 < max(leading):
+        return True
+    has_rounded_term = any(term.is_rounded for _, term in formula)
+    return has_rounded_term and bool(np.diff(values).min() < -FLOAT_TOLERANCE)
 
 
 def format_formula(formula: Formula, unit: float, sizes: Array, *, exactly: bool) -> str:
-    """Return a formula times a unit: in fractions if it holds exactly with them, else rounded."""
-    largest = max(abs(factor) * float(term.evaluate(sizes).max()) for factor, term in formula)
-    parts: list[tuple[float, Fraction, GrowthTerm]] = []
-    for share, term in formula:
-        factor = float(np.nan_to_num(share * unit))
-        slack = 100 * FLOAT_TOLERANCE * largest / float(term.evaluate(sizes).max()) * unit
-        if abs(factor) > slack or not parts:
-            whole = abs(factor - round(factor)) <= slack
-            fraction = Fraction(factor).limit_denominator(1 if whole else DECIMAL_DENOMINATOR)
-            exactly = (
-                exactly and abs(fraction - factor) <= slack and abs(factor) < 1 / FLOAT_TOLERANCE
-            )
-            is_handy = (
-                fraction.denominator <= MAX_FRACTION_DENOMINATOR
-                or DECIMAL_DENOMINATOR % fraction.denominator == 0
-            )
-            exactly = exactly and is_handy
-            parts.append((factor, fraction, term))
+    """Format a formula, after multiplying its coefficients by `unit`.
+
+    If the formula holds `exactly` and all coefficients are simple fractions, the result looks like
+    ``2# - 2``. Otherwise they are rounded, as in ``about 5.8√# - 2.9``. Lower terms that are only
+    floating-point error at these `sizes` are left out.
+    """
+    peaks = {term: float(term.evaluate(sizes).max()) for _, term in formula}
+    largest_contribution = max(abs(coefficient) * peaks[term] for coefficient, term in formula)
+    summands: list[tuple[float, Fraction | None, GrowthTerm]] = []
+    for unscaled, term in formula:
+        coefficient = float(np.nan_to_num(unscaled * unit))
+        tolerance = 100 * FLOAT_TOLERANCE * largest_contribution / peaks[term] * unit
+        if abs(coefficient) > tolerance or not summands:
+            summands.append((coefficient, _as_simple_fraction(coefficient, tolerance), term))
+    is_exact = exactly and all(fraction is not None for _, fraction, _ in summands)
+
     text = ""
-    for factor, fraction, term in parts:
-        size = _exactly(abs(fraction), term) if exactly else _times(_rounded(abs(factor)), term)
-        text += (" - " if factor < 0 else " + ") + size
-    text = text.removeprefix(" + ") if text.startswith(" + ") else text.replace(" - ", "-", 1)
-    return ("" if exactly else "about ") + text
+    for coefficient, fraction, term in summands:
+        if text:
+            text += " - " if coefficient < 0 else " + "
+        elif coefficient < 0:
+            text = "-"
+        if is_exact and fraction is not None:
+            text += _format_exact_term(abs(fraction), term)
+        else:
+            text += _format_product(_format_rounded(abs(coefficient)), term)
+    return text if is_exact else f"about {text}"
 
 
-def _exactly(factor: Fraction, term: GrowthTerm) -> str:
-    if DECIMAL_DENOMINATOR % factor.denominator == 0:
-        return _times(f"{float(factor):.15g}", term)
-    if "log₂ #" in term.text and not term.is_rounded:
-        return _times(f"({factor})", term)
-    return f"{_times(str(factor.numerator), term)}/{factor.denominator}"
+def _as_simple_fraction(number: float, tolerance: float) -> Fraction | None:
+    """Return an integer, short decimal or simple fraction within `tolerance`, if there is one."""
+    if abs(number) >= 1 / FLOAT_TOLERANCE:  # Its last digits are not reliable.
+        return None
+    is_integer = abs(number - round(number)) <= tolerance
+    fraction = Fraction(number).limit_denominator(1 if is_integer else DECIMAL_DENOMINATOR)
+    is_simple = (
+        fraction.denominator <= MAX_FRACTION_DENOMINATOR
+        or DECIMAL_DENOMINATOR % fraction.denominator == 0
+    )
+    return fraction if is_simple and abs(fraction - number) <= tolerance else None
 
 
-def _rounded(factor: float) -> str:
-    return f"{float(f'{factor:.3g}' if factor >= 10 else f'{factor:.2g}'):g}"
+def _format_exact_term(coefficient: Fraction, term: GrowthTerm) -> str:
+    """Format an exact multiple of a term, such as ``1.5#``, ``2#/3`` or ``(2/3) log₂ #``."""
+    if DECIMAL_DENOMINATOR % coefficient.denominator == 0:
+        return _format_product(f"{float(coefficient):.15g}", term)
+    if "log₂ #" in term.text and not term.is_rounded:  # "log₂ #/3" would be ambiguous.
+        return _format_product(f"({coefficient})", term)
+    return f"{_format_product(str(coefficient.numerator), term)}/{coefficient.denominator}"
 
 
-def _times(number: str, term: GrowthTerm) -> str:
-    if number == "1" and term.text:
+def _format_rounded(coefficient: float) -> str:
+    """Round to two significant digits, or to three from 10 upward."""
+    digits = 3 if coefficient >= 10 else 2
+    rounded = float(f"{coefficient:.{digits}g}")
+    return f"{rounded:g}"  # Formatting again turns 1.23e+03 into 1230.
+
+
+def _format_product(coefficient: str, term: GrowthTerm) -> str:
+    """Write a coefficient in front of a term, as in ``3#`` or ``3 log₂ #``. A 1 is left out."""
+    if coefficient == "1" and term.text:
         return term.text
-    return number + (" " if term.text.startswith("log") or "e" in number else "") + term.text
+    has_exponent = "e" in coefficient
+    if term.text.startswith("log") or has_exponent:
+        return f"{coefficient} {term.text}"
+    return coefficient + term.text
 
 
 def substitute_variable(text: str, variable: str) -> str:
-    """Return a text with the variable for each #; a word is set off from its factor."""
+    """Replace each ``#`` with the variable. A word gets a dot in products, as in ``2·KEYS``."""
     if len(variable) > 1:
-        for before in "0123456789)":
-            text = text.replace(f"{before}#", f"{before}·#")
+        for preceding in "0123456789)":
+            text = text.replace(f"{preceding}#", f"{preceding}·#")
         text = text.replace("#⌈", "#·⌈").replace("#⌊", "#·⌊")
     return text.replace("#", variable).strip()

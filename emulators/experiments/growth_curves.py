@@ -1,4 +1,10 @@
-"""The curves that count as each law of growth, and the decoys that count as none."""
+"""The candidate curves for fitting: a family for each growth rate, and decoys that have none.
+
+Real costs are rarely a pure log n or √n. They are shifted, rounded, or have a lower term, and at
+small sizes that matters as much as the growth rate does. So each rate is represented by a family
+of such variants. Decoys, such as n^1.5 or a jump, keep data that has none of the six rates from
+being assigned to the nearest one.
+"""
 
 from __future__ import annotations
 
@@ -12,18 +18,20 @@ Array = NDArray[np.float64]
 
 CONSTANT, LOGARITHMIC, SQUARE_ROOT, LINEAR, N_LOG_N, QUADRATIC = RATE_INDICES = range(6)
 GROWTH_SYMBOLS = ("a constant", "log #", "√#", "#", "# log #", "#²")
-"""How a sentence calls each law. Here and in every other text, # stands for the variable."""
+"""How messages refer to each growth rate. In all these texts, # stands for the variable."""
 
 LOWER_TERMS = {LINEAR: (0.0, 0.9), N_LOG_N: (2.0, 0.5), QUADRATIC: (3.0, 0.25)}
-"""How many of its lower term a law may subtract, and the least share of the growth it keeps.
+"""Limits on the lower term that may accompany a growth rate.
 
-A tree has n log n - 2n for the sum of its depths, and (n - 1)(n - 2) subtracts 3n. Without a least
-share, no noisy line could be told from a parabola that hardly bends.
+Each pair has the largest multiple of the lower term that may be subtracted, and the smallest share
+of the total growth that must come from the leading term. For example, the depths in a tree add up
+to n log n - 2n, and (n - 1)(n - 2) subtracts 3n. Without a minimum share, no noisy line could be
+told from a parabola that hardly bends.
 """
 
 
 class GrowthTerm(NamedTuple):
-    """A function of the size as textbooks write it."""
+    """A function of the size, such as ⌈log₂ n⌉, with its growth rate and its textbook notation."""
 
     growth_rate: int
     text: str
@@ -31,16 +39,16 @@ class GrowthTerm(NamedTuple):
 
     @property
     def is_rounded(self) -> bool:
-        """Whether it is rounded to whole numbers."""
+        """Whether the term contains a floor or a ceiling, so that it rises in steps."""
         return "⌈" in self.text or "⌊" in self.text
 
 
 def clamped_log2(n: Array) -> Array:
-    """Return the logarithm to base 2, and 0 below 1."""
+    """Return the base-2 logarithm, or 0 for arguments below 1."""
     return np.log2(np.maximum(n, 1))
 
 
-def _depths(n: Array) -> Array:
+def _sum_of_depths(n: Array) -> Array:
     """Return the sum of the depths of n nodes in a complete binary tree."""
     height = np.floor(clamped_log2(n))
     return np.asarray((n + 1) * height + 2 - np.exp2(height + 1))
@@ -54,6 +62,7 @@ BASIC_TERMS = (
     GrowthTerm(N_LOG_N, "# log₂ #", lambda n: n * clamped_log2(n)),
     GrowthTerm(QUADRATIC, "#²", np.square),
 )
+"""The plain term of each growth rate, indexed by that rate."""
 TERMS = (
     *BASIC_TERMS[1:],
     GrowthTerm(LOGARITHMIC, "⌈log₂ #⌉", lambda n: np.ceil(clamped_log2(n))),
@@ -73,10 +82,11 @@ TERMS = (
     GrowthTerm(N_LOG_N, "(# - 1)⌈log₂ #⌉", lambda n: (n - 1) * np.ceil(clamped_log2(n))),
     GrowthTerm(N_LOG_N, "(# - 1) log₂ #", lambda n: (n - 1) * clamped_log2(n)),
     GrowthTerm(N_LOG_N, "(# + 1) log₂(# + 1)", lambda n: (n + 1) * clamped_log2(n + 1)),
-    GrowthTerm(N_LOG_N, "(⌊log₂ 1⌋ + … + ⌊log₂ #⌋)", _depths),
+    GrowthTerm(N_LOG_N, "(⌊log₂ 1⌋ + … + ⌊log₂ #⌋)", _sum_of_depths),
     GrowthTerm(QUADRATIC, "#⌊#/2⌋", lambda n: n * np.floor(n / 2)),
     GrowthTerm(QUADRATIC, "#⌈#/2⌉", lambda n: n * np.ceil(n / 2)),
 )
+"""The growing terms with their common variants, from which the families are built."""
 RARE_TERMS = (
     GrowthTerm(LOGARITHMIC, "log₂(# - 2)", lambda n: clamped_log2(n - 2)),
     GrowthTerm(LOGARITHMIC, "log₂(# + 2)", lambda n: clamped_log2(n + 2)),
@@ -88,61 +98,80 @@ RARE_TERMS = (
     GrowthTerm(LINEAR, "⌊2#/3⌋", lambda n: np.floor(2 * n / 3)),
     GrowthTerm(LINEAR, "⌈2#/3⌉", lambda n: np.ceil(2 * n / 3)),
 )
-"""Terms that count only where they fit exactly: in a family, they would fit its noise."""
+"""Terms that are used only in exact formulas. In a family, they would overfit the noise."""
 HIGHER_TERMS = (
     GrowthTerm(QUADRATIC + 1, "#² log #", lambda n: n * n * clamped_log2(n)),
     GrowthTerm(QUADRATIC + 1, "#³", lambda n: n**3),
     GrowthTerm(QUADRATIC + 1, "#⁴", lambda n: n**4),
 )
+"""Terms that grow faster than any rate that can be reported."""
 
 
 def lower_term(law: int) -> GrowthTerm:
-    """Return the term that may stand beside a law of LOWER_TERMS."""
+    """Return the lower term that may accompany the growth rate `law`, a key of `LOWER_TERMS`."""
     return BASIC_TERMS[LOGARITHMIC if law == LINEAR else LINEAR]
 
 
 def curve_family(law: int, sizes: Array, measured: Array | None = None) -> list[Array]:
-    """Return the curves of a law: any sum of positive multiples of them, plus a constant, has it.
+    """Return the curves that represent the growth rate `law`, evaluated at `sizes`.
 
-    Shares of the growth are taken over the measured sizes, which by default are the sizes.
+    Any non-negative combination of them, plus a constant, counts as having that rate. If the rate
+    allows a lower term, each curve appears twice, with the smallest and the largest allowed amount
+    of it, so that their combinations cover everything in between.
+
+    The largest amount depends on the range of sizes. When extrapolating, pass the original sizes as
+    `measured` to get the same functions as before.
     """
     curves = [term.evaluate(sizes) for term in TERMS if term.growth_rate == law]
     if law not in LOWER_TERMS:
         return curves
-    subtracted, share = LOWER_TERMS[law]
-    span = sizes if measured is None else measured
-    lower = lower_term(law).evaluate
-    added = (1 / share - 1) * np.ptp(BASIC_TERMS[law].evaluate(span)) / np.ptp(lower(span))
-    return [curve + factor * lower(sizes) for curve in curves for factor in (-subtracted, added)]
+    if measured is None:
+        measured = sizes
+    max_subtracted, min_leading_share = LOWER_TERMS[law]
+    lower = lower_term(law)
+    leading_growth = np.ptp(BASIC_TERMS[law].evaluate(measured))
+    lower_growth = np.ptp(lower.evaluate(measured))
+    max_added = (1 / min_leading_share - 1) * leading_growth / lower_growth
+    lower_values = lower.evaluate(sizes)
+    return [
+        curve + amount * lower_values for curve in curves for amount in (-max_subtracted, max_added)
+    ]
 
 
 class Decoy(NamedTuple):
-    """A curve that has none of the laws."""
+    """A curve that has none of the six growth rates.
+
+    - `symbol`: How messages refer to it.
+    - `rejection_reason`: Why no growth rate fits if this curve does, or an empty string if one
+      still might.
+    - `curve`: Its values at the measured sizes.
+    - `significance`: The level at which it must be rejected before a growth rate is reported. At 1,
+      it need not be rejected, and matters only if it fits better.
+    """
 
     symbol: str
-    rejection_reason: str  # why no law fits if this does; "" if one still might
+    rejection_reason: str
     curve: Array
-    significance: float = 1.0  # the p-value at which it has to be ruled out before a law is named
+    significance: float = 1.0
 
 
 DISTANT_DECOY_LEVEL = 0.002
-"""The level of a decoy that is as unlike the laws as they are unlike each other."""
+"""The significance level for a decoy as unlike the rates as they are unlike each other."""
 CLOSE_DECOY_LEVEL = 0.1
-"""The level of a decoy that ordinary noise hides from a stricter test."""
+"""The significance level for a decoy so close to a rate that noise would defeat a stricter test."""
 GROWS_FASTER = "it grows faster than #²"
 GROWS_LIKE = "it grows like"
 MAX_STEP_RATIO = 4
-"""Up to this ratio of sizes, a flat stretch beside a jump may be a step of a logarithm."""
+"""A flat stretch next to a jump may be one step of a logarithm if it spans at most this ratio."""
 MAX_DECOY_POSITIONS = 24
-"""At how many sizes, at most, a decoy may level off or jump: that bounds the time of a call."""
+"""The number of sizes at which a decoy may level off or jump. This limits the time for a fit."""
 
 
 def decoy_curves(n: Array) -> list[Decoy]:
-    """Return the decoys over these sizes."""
-    places = n[np.unique(np.linspace(1, len(n) - 2, MAX_DECOY_POSITIONS).astype(int))]
-    middle = np.cbrt(n[0] * n[-1] ** 2)  # a later limit leaves too little of the curve flat
-    limit = "a curve that levels off", "it levels off"
-    between = [
+    """Return all decoys, evaluated at the ascending sizes `n`."""
+    inner_indices = np.linspace(1, len(n) - 2, MAX_DECOY_POSITIONS).astype(int)
+    breakpoints = n[np.unique(inner_indices)]
+    between_rates = [
         ("#^1.5", n * np.ceil(np.sqrt(n))),
         ("#^1.5", n * np.floor(np.sqrt(n))),
         ("log log #", clamped_log2(clamped_log2(n))),
@@ -151,22 +180,31 @@ def decoy_curves(n: Array) -> list[Decoy]:
         ("# log log #", n * clamped_log2(clamped_log2(n))),
         ("# log² #", n * clamped_log2(n) ** 2),
     ]
-    return [
+    decoys = [
         Decoy("#^1.5", f"{GROWS_LIKE} #^1.5", n**1.5, DISTANT_DECOY_LEVEL),
         Decoy("#³", GROWS_FASTER, n**3, DISTANT_DECOY_LEVEL),
         Decoy("2^#", GROWS_FASTER, np.exp2(n - n[-1]), DISTANT_DECOY_LEVEL),
-        Decoy(*limit, -1 / n, DISTANT_DECOY_LEVEL),
+        Decoy("a curve that levels off", "it levels off", -1 / n, DISTANT_DECOY_LEVEL),
         Decoy("#² log #", GROWS_FASTER, n * n * clamped_log2(n), CLOSE_DECOY_LEVEL),
         Decoy("#² log #", GROWS_FASTER, n * n * np.ceil(clamped_log2(n))),
-        *(Decoy(symbol, f"{GROWS_LIKE} {symbol}", curve) for symbol, curve in between),
-        *(
-            Decoy(*limit, np.minimum(n, at), DISTANT_DECOY_LEVEL if at <= middle else 1)
-            for at in places
-        ),
-        *(_jump(n, at) for at in (n[0], *places)),
     ]
+    decoys += [Decoy(symbol, f"{GROWS_LIKE} {symbol}", curve) for symbol, curve in between_rates]
+    decoys += [_plateau_decoy(n, size) for size in breakpoints]
+    decoys += [_jump_decoy(n, size) for size in (n[0], *breakpoints)]
+    return decoys
 
 
-def _jump(n: Array, at: float) -> Decoy:
-    verdict = "it jumps" if max(at / n[0], n[-1] / at) > MAX_STEP_RATIO else ""
-    return Decoy("a jump", verdict, (n > at).astype(float), DISTANT_DECOY_LEVEL)
+def _plateau_decoy(sizes: Array, knee: float) -> Decoy:
+    """Return a curve that rises linearly up to the size `knee`, and is flat from there on."""
+    # Beyond two thirds of the logarithmic range, too little of the curve is flat to reject it.
+    last_testable_knee = np.cbrt(sizes[0] * sizes[-1] ** 2)
+    significance = DISTANT_DECOY_LEVEL if knee <= last_testable_knee else 1
+    return Decoy("a curve that levels off", "it levels off", np.minimum(sizes, knee), significance)
+
+
+def _jump_decoy(sizes: Array, threshold: float) -> Decoy:
+    """Return a curve that is 0 up to the size `threshold`, and 1 above it."""
+    longest_flat_ratio = max(threshold / sizes[0], sizes[-1] / threshold)
+    # If both flat stretches are short, the jump may be one step of a rounded logarithm.
+    reason = "it jumps" if longest_flat_ratio > MAX_STEP_RATIO else ""
+    return Decoy("a jump", reason, (sizes > threshold).astype(float), DISTANT_DECOY_LEVEL)

@@ -1,4 +1,4 @@
-"""The runs of an experiment as jobs of a worker pool."""
+"""Performs the runs of an experiment as jobs in a worker pool."""
 
 from __future__ import annotations
 
@@ -16,25 +16,27 @@ from emulators.workers.pool import InlinePool, Pool, WorkerLost
 from emulators.workers.worker import current_worker
 
 CompletedSample = tuple[int, int, Sample]
-"""A finished run: the number of its point, its seed, and its sample."""
+"""A finished run: the index of its point in the plan, its seed, and its sample."""
 
 
 class SampleJob:
-    """One run, the number of its point, and what is measured."""
+    """One run to perform: the index of its point, its configuration, and the measures to take."""
 
     def __init__(self, point: int, config: RunConfig, measures: Sequence[str]) -> None:
-        self.point_index, self.config, self.measures = point, config, measures
+        self.point_index = point
+        self.config = config
+        self.measures = measures
 
 
 def collect_samples(pool: Pool, jobs: Iterable[SampleJob]) -> Iterator[CompletedSample]:
-    """Return the sample of each job when it is ready. Raises `UsageError`."""
+    """Run jobs in a pool, and yield their samples as they finish. Raises `UsageError`."""
     sampler = Sampler()
 
-    def in_this_process(job: SampleJob) -> Sample | Failure:
+    def run_inline(job: SampleJob) -> Sample | Failure:
         return sampler.sample(job.config, job.measures)
 
-    function = in_this_process if isinstance(pool, InlinePool) else _in_worker
-    for job, future in pool.run_unordered(function, jobs):
+    run_job = run_inline if isinstance(pool, InlinePool) else _run_in_worker
+    for job, future in pool.run_unordered(run_job, jobs):
         try:
             outcome = future.result()
         except WorkerLost as loss:
@@ -44,10 +46,14 @@ def collect_samples(pool: Pool, jobs: Iterable[SampleJob]) -> Iterator[Completed
         yield job.point_index, job.config.seed or 0, outcome
 
 
-def _in_worker(job: SampleJob) -> Sample | Failure:
-    """Return the sample of a run, or a fault of the framework. Raises `UsageError`."""
+def _run_in_worker(job: SampleJob) -> Sample | Failure:
+    """Run a job in a worker process, and return its sample.
+
+    A bug in the framework is returned as a `Failure`. A mistake in the options or in the course's
+    code raises `UsageError`.
+    """
     try:
-        sample = _sample(job)
+        sample = _sample_with_worker_paths(job)
     except UsageError as error:
         raise UsageError(str(error)) from None
     except KeyboardInterrupt:
@@ -56,25 +62,29 @@ def _in_worker(job: SampleJob) -> Sample | Failure:
         sample = Sample(failure="Failed: there is not enough memory for this run")
     except Exception as error:
         if mistake := describe_course_error(error):
-            run = f"with --devices {job.config.devices} --seed {job.config.seed}"
-            raise UsageError(f"{mistake} ({run})") from None
+            options = f"--devices {job.config.devices} --seed {job.config.seed}"
+            raise UsageError(f"{mistake} (with {options})") from None
         return framework_failure(error)
     sample.uses = current_worker().used_files()
     return sample
 
 
-def _sample(job: SampleJob) -> Sample:
-    sampler, places = _sampler_of_worker(), current_worker().paths
-    places.prepare_lecture_data(job.config)
-    sample = sampler.sample(places.localize_config(job.config), job.measures)
+def _sample_with_worker_paths(job: SampleJob) -> Sample:
+    """Run a job with paths translated to the worker's, and translate property names back."""
+    sampler = _worker_sampler()
+    paths = current_worker().paths
+    paths.prepare_lecture_data(job.config)
+    sample = sampler.sample(paths.localize_config(job.config), job.measures)
     sample.votes = [
-        vote._replace(name=places.original_check_name(vote.name)) for vote in sample.votes
+        vote._replace(name=paths.original_check_name(vote.name)) for vote in sample.votes
     ]
     return sample
 
 
 @cache
-def _sampler_of_worker() -> Sampler:
-    current_worker().watch_files()
-    current_worker().resources.enter_context(watchdog.strict_watchdog())
+def _worker_sampler() -> Sampler:
+    """Return this worker's sampler. The first call also starts file tracking and the watchdog."""
+    worker = current_worker()
+    worker.watch_files()
+    worker.resources.enter_context(watchdog.strict_watchdog())
     return Sampler()

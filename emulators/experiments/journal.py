@@ -1,7 +1,11 @@
-"""Journal: the finished runs of an experiment in a file, so that it can go on after a break.
+"""Saves the finished runs of an experiment, so that it can resume after an interruption.
 
-The file is a cache. It counts only while no file that the runs have used has changed, and is
-removed when the experiment is complete. Where it cannot be written, the experiment does without it.
+The journal is only a cache. It is valid as long as none of the files that the runs used has
+changed, and it is removed when the experiment is complete. If it cannot be written, the experiment
+continues without it.
+
+The first line is a hash of the versions and the run configurations. Every other line is one run in
+JSON, which lists only those used files that no earlier line has.
 """
 
 from __future__ import annotations
@@ -21,61 +25,78 @@ from emulators.runs.config import exercise_file
 
 
 class ExperimentJournal:
-    """The journal of a plan, beside its first exercise file. A run lists the files new to it."""
+    """The journal of a plan, stored in the ``__pycache__`` next to its first exercise file.
+
+    `is_saved` says whether the file is being written or, after `end`, whether it was kept.
+    """
 
     def __init__(self, plan: ExperimentPlan) -> None:
-        question = repr([[point.arguments for point in plan.points], plan.seeds, plan.measures])
+        arguments = [point.arguments for point in plan.points]
+        plan_hash = _short_hash(repr([arguments, plan.seeds, plan.measures]))
         folder = exercise_file(plan.points[0].config).parent / "__pycache__"
-        self._path = folder / f"sweep-{_digest(question)}.jsonl"
-        configs = [point.config for point in plan.points]  # with what their scenarios say
-        self._heading = _digest(repr([__version__, sys.version, configs])).encode()
-        self._uses: set[FileUse] = set()
-        self.is_saved = self._has_runs = False
+        self._path = folder / f"sweep-{plan_hash}.jsonl"
+        # Unlike the arguments, the configurations include the contents of scenario files.
+        configs = [point.config for point in plan.points]
+        self._header = _short_hash(repr([__version__, sys.version, configs])).encode()
+        self._recorded_uses: set[FileUse] = set()
+        self._has_runs = False
+        self.is_saved = False
 
     def begin(self, anew: bool) -> list[CompletedSample]:
-        """Return the runs that are finished already, unless all shall be done `anew`."""
-        finished = [] if anew else [*self._read()]
-        self._uses = {use for _, _, sample in finished for use in sample.uses}
-        if not self._uses or changed_paths(self._uses):
-            finished, self._uses = [], set()
+        """Prepare the file, and return the saved runs that are still valid; none if `anew`."""
+        finished = [] if anew else list(self._read_runs())
+        self._recorded_uses = {use for _, _, sample in finished for use in sample.uses}
+        if not self._recorded_uses or changed_paths(self._recorded_uses):
+            finished = []
+            self._recorded_uses = set()
         with contextlib.suppress(OSError):
             self._path.parent.mkdir(exist_ok=True)
-            with self._path.open("ab" if finished else "wb") as file:
-                file.write(b"\n" if finished else self._heading + b"\n")  # after half a line
-            self.is_saved, self._has_runs = True, bool(finished)
+            if finished:
+                self._append(b"\n")  # The interruption may have left half a line.
+            else:
+                self._path.write_bytes(self._header + b"\n")
+            self.is_saved = True
+            self._has_runs = bool(finished)
         return finished
 
     def add(self, done: CompletedSample) -> None:
-        """Note a finished run, unless its process has ended before it could name its files."""
-        point, seed, sample = done
-        new = sorted(set(sample.uses) - self._uses)
+        """Save a finished run, unless its worker died before it could report the files it used."""
+        point_index, seed, sample = done
+        if not self.is_saved or not sample.uses:
+            return
+        new_uses = sorted(set(sample.uses) - self._recorded_uses)
+        entry = (point_index, seed, msgspec.structs.replace(sample, uses=new_uses))
         try:
-            if self.is_saved and sample.uses:
-                line = msgspec.json.encode((point, seed, msgspec.structs.replace(sample, uses=new)))
-                with self._path.open("ab") as file:
-                    file.write(line + b"\n")
-                self._uses.update(new)
-                self._has_runs = True
-        except UnicodeError:  # half a character in a message of the program: that run is done again
-            pass
+            self._append(msgspec.json.encode(entry) + b"\n")
+        except UnicodeError:
+            pass  # The program's message has a lone surrogate. This run is repeated on resuming.
         except OSError:
             self.is_saved = False
+        else:
+            self._recorded_uses.update(new_uses)
+            self._has_runs = True
 
     def end(self, is_needed: bool) -> None:
-        """Remove the file, unless it has runs and `is_needed` to go on."""
+        """Remove the file, unless it contains runs and `is_needed` for resuming later."""
         self.is_saved = self.is_saved and self._has_runs and is_needed
         if not self.is_saved:
             with contextlib.suppress(OSError):
                 self._path.unlink()
-                self._path.parent.rmdir()
+                self._path.parent.rmdir()  # This fails unless the folder is empty.
 
-    def _read(self) -> Iterator[CompletedSample]:
+    def _append(self, data: bytes) -> None:
+        with self._path.open("ab") as file:
+            file.write(data)
+
+    def _read_runs(self) -> Iterator[CompletedSample]:
+        """Yield the saved runs if the header still matches. Damaged lines are skipped."""
         with contextlib.suppress(OSError), self._path.open("rb") as file:
-            if file.readline().strip() == self._heading:
-                for line in file:
-                    with contextlib.suppress(ValueError, msgspec.DecodeError):
-                        yield msgspec.json.decode(line, type=CompletedSample)
+            if file.readline().strip() != self._header:
+                return
+            for line in file:
+                with contextlib.suppress(ValueError, msgspec.DecodeError):
+                    yield msgspec.json.decode(line, type=CompletedSample)
 
 
-def _digest(text: str) -> str:
+def _short_hash(text: str) -> str:
     return sha256(text.encode(errors="replace")).hexdigest()[:16]

@@ -1,29 +1,36 @@
-"""Labels of a figure: short, and still different from each other."""
+"""Shortens the labels of a figure while keeping them distinct. This does not need matplotlib."""
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
-from itertools import takewhile
-from operator import eq
 
-_CUT = "…"
+_ELLIPSIS = "…"
 
 
 def shorten_labels(names: Sequence[str], letters: int) -> list[str]:
-    """Return some names in at most so many letters each. Any that come out equal are numbered."""
-    labels = [_shortened(name, names, letters) for name in names]
-    if max(Counter(labels).values(), default=0) < 2:
+    """Shorten each name to at most `letters` characters. If two become equal, number them all."""
+    labels = [_shorten(name, names, letters) for name in names]
+    if len(set(labels)) == len(labels):
         return labels
     return [f"{label} ({number})" for number, label in enumerate(labels, 1)]
 
 
-def _shortened(name: str, names: Sequence[str], letters: int) -> str:
-    """Return a name, or the part of it in which it differs from the most similar other one."""
-    if len(name) <= letters:
+def _shorten(name: str, all_names: Sequence[str], width: int) -> str:
+    """Cut a name to `width`, around the position where it departs from the most similar name."""
+    if len(name) <= width:
         return name
-    others = (other for other in names if other != name)
-    shared = max((sum(takewhile(bool, map(eq, name, other))) for other in others), default=0)
-    start = min(shared - letters // 2, len(name) - letters + 1)
-    rest = _CUT + name[start:] if start > 0 else name
-    return rest if len(rest) <= letters else rest[: letters - 1] + _CUT
+    prefix_lengths = [_common_prefix_length(name, other) for other in all_names if other != name]
+    first_difference = max(prefix_lengths, default=0)
+    latest_start = len(name) - width + len(_ELLIPSIS)
+    start = min(first_difference - width // 2, latest_start)
+    label = _ELLIPSIS + name[start:] if start > 0 else name
+    if len(label) > width:
+        label = label[: width - len(_ELLIPSIS)] + _ELLIPSIS
+    return label
+
+
+def _common_prefix_length(first: str, second: str) -> int:
+    for index, (left, right) in enumerate(zip(first, second, strict=False)):
+        if left != right:
+            return index
+    return min(len(first), len(second))

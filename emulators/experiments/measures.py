@@ -1,10 +1,15 @@
-"""Measures: the numbers that can be taken from a run, by name (docs/reference/measures.md)."""
+"""Reads measures, the numbers that an experiment takes from a run, by name.
+
+A measure is built in, declared by the lecture, or read from the devices. It can also be the count
+of one message class (``messages.Vote``), an aggregate over the devices (``max:term``), or a ratio
+(``messages/operations``). docs/reference/measures.md lists them.
+"""
 
 from __future__ import annotations
 
 import math
 import statistics
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 from numbers import Real
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -16,11 +21,11 @@ from emulators.events.model import Trace
 from emulators.experiments.device_numbers import (
     as_finite_number,
     as_number,
-    has_attribute,
     read_device_numbers,
     read_public_number,
 )
 from emulators.experiments.meters import CausalChainMeter, EntryCostMeter, RequestMeter
+from emulators.inspection.attributes import has_static_attribute
 from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 
@@ -28,18 +33,22 @@ if TYPE_CHECKING:
     from emulators.events.statistics import Statistics
     from emulators.runs.prepared_run import Result
 
-ROUNDS, TIME, MESSAGES_PER_ENTRY, FAILURE_RATE = (
-    "rounds",
-    "time",
-    "messages_per_entry",
-    "failure_rate",
-)
+ROUNDS = "rounds"
+TIME = "time"
+MESSAGES_PER_ENTRY = "messages_per_entry"
+FAILURE_RATE = "failure_rate"
+MESSAGES_BY_CLASS = "messages_by_class"
+MESSAGE_CLASS_PREFIX = "messages."
 NOT_FINITE_WARNING = "is not finite, and is left out"
-MESSAGES_BY_CLASS, MESSAGE_CLASS_PREFIX = "messages_by_class", "messages."
 
 
 class BuiltinMeasure(NamedTuple):
-    """A measure of any run: how it is `read`, its `label`, and what a run `requirement` to have it."""
+    """A measure that is available in every lecture.
+
+    - `read`: A function that returns the value for a finished run, or None if it has none.
+    - `label`: The label of the axis in a figure.
+    - `requirement`: What a run needs in order to have a value, to complete "it needs ...".
+    """
 
     read: Callable[[MeasureReader], float | None]
     label: str
@@ -72,9 +81,9 @@ BUILTIN_MEASURES = {
     "score": BuiltinMeasure(lambda run: run.score(), "score", "a lecture that keeps a score"),
     FAILURE_RATE: BuiltinMeasure(lambda run: run.result.ended == "failed", "runs that fail"),
 }
-_ABOVE_ATTRIBUTES = ("messages", "bytes", ROUNDS, "entries")
-"""For any other name a public attribute of the devices comes first, as scripts rely on."""
-_OVER_DEVICES: dict[str, Callable[[Sequence[float]], float]] = {
+_NEVER_SHADOWED = ("messages", "bytes", ROUNDS, "entries")
+"""Any other measure is shadowed by a public device attribute of its name. Scripts rely on that."""
+_AGGREGATES: dict[str, Callable[[Sequence[float]], float]] = {
     "sum": sum,
     "mean": statistics.fmean,
     "min": min,
@@ -83,20 +92,33 @@ _OVER_DEVICES: dict[str, Callable[[Sequence[float]], float]] = {
 
 
 def split_ratio(measure: str) -> list[str]:
-    """Return the two measures of a ratio such as ``messages/operations``, or the one."""
+    """Split a ratio such as ``messages/operations`` in two. Any other measure has one part."""
     return measure.split("/", 1)
 
 
+def counts_message_class(measure: str) -> bool:
+    """Return whether a measure counts the messages of one class, as ``messages.Vote`` does."""
+    return measure.startswith(MESSAGE_CLASS_PREFIX) and "/" not in measure
+
+
 def measure_label(measure: str, own: Mapping[str, Measure]) -> str:
-    """Return a measure in words, for the axis of a figure."""
-    known: Measure | BuiltinMeasure | None = own.get(measure, BUILTIN_MEASURES.get(measure))
-    return (known and known.label) or measure.replace("_", " ").replace("/", " / ")
+    """Return the axis label for a measure. `own` has the measures that the lecture declares."""
+    definition: Measure | BuiltinMeasure | None = own.get(measure, BUILTIN_MEASURES.get(measure))
+    if definition is not None and definition.label:
+        return definition.label
+    return measure.replace("_", " ").replace("/", " / ")
 
 
 class MeasureReader:
-    """Takes some measures from one run. Its `observers` have to watch that run.
+    """Takes `measures` from one run. `own` has the measures that the lecture declares.
 
-    `own` are the measures of the lecture; it needs the properties that `checks` names.
+    Create the reader before the run, let the run use its `observers` and `checks`, and then pass
+    the result to `read`.
+
+    - `observers`: The observers that must watch the run.
+    - `checks`: The names of the properties that must be checked for the lecture's measures.
+    - `unknown_measures`: After `read`, the requested names that mean nothing for this run.
+    - `warnings`: After `read`, which values had to be left out, by measure.
     """
 
     result: Result
@@ -106,148 +128,183 @@ class MeasureReader:
     chains: CausalChainMeter
 
     def __init__(self, measures: Sequence[str], own: Mapping[str, Measure]) -> None:
-        self._measures, self._own = measures, own
-        self.requests, self.entry_cost, self.chains = (
-            RequestMeter(),
-            EntryCostMeter(),
-            CausalChainMeter(),
-        )
+        self._measures = measures
+        self._lecture_measures = own
         self._trace = Trace()
-        names = [name for measure in measures for name in split_ratio(measure)]
-        asked = [own[name] for name in names if name in own]
-        self.checks = [measure.checks for measure in asked if measure.checks]
-        self.observers: list[object] = [self.requests]
-        self.observers += [self.entry_cost] * (MESSAGES_PER_ENTRY in names) + [self.chains] * (
-            "hops" in names
-        )
-        self.observers += [self._trace] * bool(asked)
+        self.requests = RequestMeter()
+        self.entry_cost = EntryCostMeter()
+        self.chains = CausalChainMeter()
         self.unknown_measures: list[str] = []
         self.warnings: dict[str, str] = {}
 
+        names = [name for measure in measures for name in split_ratio(measure)]
+        declared = [own[name] for name in names if name in own]
+        self.checks = [measure.checks for measure in declared if measure.checks]
+        # Observers slow the run down, so most are attached only when a measure needs them.
+        self.observers: list[object] = [self.requests]
+        if MESSAGES_PER_ENTRY in names:
+            self.observers.append(self.entry_cost)
+        if "hops" in names:
+            self.observers.append(self.chains)
+        if declared:
+            self.observers.append(self._trace)
+
     def read(self, result: Result) -> dict[str, float]:
-        """Return the measures that the run has. Those that mean nothing become `unknown_measures`."""
-        self.result, self.totals = result, result.statistics
+        """Return the value of each requested measure for which the run has a finite one."""
+        self.result = result
+        self.totals = result.statistics
         values: dict[str, float | None] = {}
         for measure in self._measures:
             if measure == MESSAGES_BY_CLASS:
-                values |= {
-                    MESSAGE_CLASS_PREFIX + name: sent
-                    for name, sent in self.totals.by_type().items()
-                }
+                for class_name, sent in self.totals.by_type().items():
+                    values[MESSAGE_CLASS_PREFIX + class_name] = sent
             else:
-                values[measure] = _ratio(*map(self._value, split_ratio(measure)))
-        for name, value in values.items():
+                operands = [self._read_measure(name) for name in split_ratio(measure)]
+                values[measure] = _divide(*operands)
+
+        finite_values = {}
+        for measure, value in values.items():
             if value is not None and not math.isfinite(value):
-                self.warnings[name] = NOT_FINITE_WARNING
-        numbers = ((name, as_finite_number(value)) for name, value in values.items())
-        return {name: _rounded(number) for name, number in numbers if number is not None}
+                self.warnings[measure] = NOT_FINITE_WARNING
+            elif (number := as_finite_number(value)) is not None:
+                finite_values[measure] = _round_off_float_error(number)
+        return finite_values
 
     def available_measures(self) -> list[str]:
-        """Return the names of all measures that the run has."""
-        classes = (MESSAGE_CLASS_PREFIX + name for name in self.totals.by_type())
-        shown = (name for numbers in self._shown for name in numbers)
-        return [
-            *dict.fromkeys([*self._own, *BUILTIN_MEASURES, MESSAGES_BY_CLASS, *classes, *shown])
-        ]
+        """Return the names of all measures that the finished run has."""
+        names = [*self._lecture_measures, *BUILTIN_MEASURES, MESSAGES_BY_CLASS]
+        names += [MESSAGE_CLASS_PREFIX + class_name for class_name in self.totals.by_type()]
+        for numbers in self._numbers_per_device:
+            names.extend(numbers)
+        return list(dict.fromkeys(names))
 
     def rounds(self) -> int | None:
-        """Return the number of rounds, if the network has any."""
+        """Return the number of rounds, or None in an asynchronous network."""
         return self.totals.rounds if self.result.config.type == "sync" else None
 
     def busiest_device_messages(self) -> int:
-        """Return the most messages that one device has sent and received."""
-        return max(map(sum, zip(self.totals.sent_by, self.totals.received_by, strict=True)))
+        """Return the largest number of messages that a single device has sent and received."""
+        counts = zip(self.totals.sent_by, self.totals.received_by, strict=True)
+        return max(sent + received for sent, received in counts)
 
     def score(self) -> int | None:
-        """Return the points of the run, if its lecture gives any."""
-        score = LectureLayout(self.result.config.declared_lecture.picture).score(
-            self.result.devices
-        )
+        """Return the points that the run scored, or None if its lecture keeps no score."""
+        layout = LectureLayout(self.result.config.declared_lecture.picture)
+        score = layout.score(self.result.devices)
         return None if score is None else score.points
 
-    def _value(self, measure: str) -> float | None:
-        how, _, name = measure.rpartition(":")
-        if (
-            measure.startswith(MESSAGE_CLASS_PREFIX)
-            and (name := measure[len(MESSAGE_CLASS_PREFIX) :]) in self._classes()
-        ):
-            return self.totals.by_type().get(name, 0)
-        found = [] if measure in _ABOVE_ATTRIBUTES else self._public(name)
-        if not found and measure in self._own:
-            return _checked(measure, self._declared(self._own[measure]))
-        if not found and measure in BUILTIN_MEASURES:
-            return BUILTIN_MEASURES[measure].read(self)
-        plain = name.lstrip("_")
-        found = found or [numbers[plain] for numbers in self._shown if plain in numbers]
-        if found and (how or "sum") in _OVER_DEVICES:
-            names = (plain, f"_{plain}")
-            having = (
-                any(has_attribute(device, name) for name in names) for device in self._devices
-            )
-            if sum(having) > len(found):
-                self.warnings[measure] = "leaves out devices whose value is not a number"
-            elif how not in ("", "sum") and len(found) < len(self._devices):
-                self.warnings[measure] = "leaves out devices that have no such number"
-            return _combined(_OVER_DEVICES[how or "sum"], found)
-        self.unknown_measures.append(measure)
-        return None
+    def _read_measure(self, measure: str) -> float | None:
+        """Look up a measure that is not a ratio, and return its value.
 
-    def _public(self, name: str) -> list[float]:
+        The name is tried as a message class, a public device attribute, a measure of the lecture,
+        a built-in measure, and finally as any other number that the devices have.
+        """
+        aggregate, _, name = measure.rpartition(":")
+        if measure.startswith(MESSAGE_CLASS_PREFIX):
+            name = measure.removeprefix(MESSAGE_CLASS_PREFIX)
+            if name in self._message_class_names():
+                return self.totals.by_type().get(name, 0)
+
+        values = [] if measure in _NEVER_SHADOWED else self._read_public_attribute(name)
+        bare_name = name.lstrip("_")
+        if not values:
+            if measure in self._lecture_measures:
+                value = self._read_lecture_measure(self._lecture_measures[measure])
+                return _require_number(measure, value)
+            if measure in BUILTIN_MEASURES:
+                return BUILTIN_MEASURES[measure].read(self)
+            values = [
+                numbers[bare_name] for numbers in self._numbers_per_device if bare_name in numbers
+            ]
+
+        aggregate = aggregate or "sum"
+        if not values or aggregate not in _AGGREGATES:
+            self.unknown_measures.append(measure)
+            return None
+        if self._count_devices_with_attribute(bare_name) > len(values):
+            self.warnings[measure] = "leaves out devices whose value is not a number"
+        elif aggregate != "sum" and len(values) < len(self._devices):
+            self.warnings[measure] = "leaves out devices that have no such number"
+        return _aggregate(_AGGREGATES[aggregate], values)
+
+    def _read_public_attribute(self, name: str) -> list[float]:
+        """Return the values of a public attribute from those devices where it is a number."""
         numbers = (read_public_number(device, name) for device in self._devices)
         return [number for number in numbers if number is not None]
 
+    def _count_devices_with_attribute(self, name: str) -> int:
+        """Count the devices that have an attribute, with or without a leading underscore."""
+        return sum(
+            has_static_attribute(device, name) or has_static_attribute(device, f"_{name}")
+            for device in self._devices
+        )
+
     @cached_property
     def _devices(self) -> list[Any]:
+        """The devices of the run whose attributes can be inspected."""
         return [device for device in self.result.devices if hasattr(device, "__dict__")]
 
     @cached_property
-    def _shown(self) -> list[dict[str, float]]:
+    def _numbers_per_device(self) -> list[dict[str, float]]:
+        """For each device, the numbers in its attributes and annotations, by name."""
         picture = self.result.config.declared_lecture.picture
         return [read_device_numbers(device, picture) for device in self._devices]
 
-    def _classes(self) -> set[str]:
-        """Return the names of the classes of messages, also of those that were never sent."""
-        return {*self.totals.by_type(), *_message_classes(vars(self.result.module).values())}
+    def _message_class_names(self) -> set[str]:
+        """Return the names of the program's message classes, including those never sent."""
+        names = set(self.totals.by_type())
+        for value in vars(self.result.module).values():
+            if isinstance(value, type) and issubclass(value, MessageStub):
+                names.add(value.__name__)
+        return names
 
-    def _declared(self, measure: Measure) -> float | None:
+    def _read_lecture_measure(self, measure: Measure) -> float | None:
+        """Evaluate a measure that the lecture declares. An unfinished program has no value."""
         if self.result.todos:
             return None
-        judges = (judge for judge in self.result.properties if judge.name == measure.checks)
-        constant = vars(self.result.module).get
-        run = MeasuredRun(self._devices, self._trace, self.totals, constant, next(judges, None))
+        checkers = (checker for checker in self.result.properties if checker.name == measure.checks)
+        run = MeasuredRun(
+            devices=self._devices,
+            trace=self._trace,
+            statistics=self.totals,
+            constant=vars(self.result.module).get,
+            judge=next(checkers, None),
+        )
         try:
             return measure.read(run)
         except Exception:
-            if self.result.ended == "failed":  # its devices may be half built
+            if self.result.ended == "failed":  # The devices may be only half built.
                 return None
             raise
 
 
-def _message_classes(things: Iterable[object]) -> Iterator[str]:
-    kinds = (thing for thing in things if isinstance(thing, type))
-    return (kind.__name__ for kind in kinds if issubclass(kind, MessageStub))
-
-
-def _checked(measure: str, value: object) -> float | None:
-    """Return what a measure of a lecture has given. Raises `UsageError` if that is no number."""
+def _require_number(measure: str, value: object) -> float | None:
+    """Convert the value of a lecture's measure. Raises `UsageError` if it is of the wrong type."""
     if value is not None and not isinstance(value, Real):
-        kind = type(value).__name__
-        raise UsageError(f"your declaration: the measure {measure} must be a number, not {kind}")
+        type_name = type(value).__name__
+        raise UsageError(
+            f"your declaration: the measure {measure} must be a number, not {type_name}"
+        )
     return as_number(value)
 
 
-def _combined(combine: Callable[[Sequence[float]], float], numbers: Sequence[float]) -> float:
-    """Return the sum, mean, minimum or maximum of some numbers; NaN where it is not defined."""
+def _aggregate(combine: Callable[[Sequence[float]], float], numbers: Sequence[float]) -> float:
+    """Apply an aggregate such as `sum` or `max`, and return NaN if the result is undefined."""
+    if any(math.isnan(number) for number in numbers):
+        return math.nan
     try:
-        return math.nan if any(map(math.isnan, numbers)) else combine(numbers)
-    except (OverflowError, ValueError):  # fmean, with huge numbers or both infinities
+        return combine(numbers)
+    except (OverflowError, ValueError):  # from fmean, for huge numbers or opposite infinities
         return math.nan
 
 
-def _rounded(number: float) -> float:
-    """Return a number without the errors of floating point, which would look like a spread."""
+def _round_off_float_error(number: float) -> float:
+    """Round to 13 digits, so that floating-point error does not look like noise between seeds."""
     return number if number.is_integer() else float(f"{number:.13g}")
 
 
-def _ratio(dividend: float | None, divisor: float | None = 1) -> float | None:
-    return dividend / divisor if dividend is not None and divisor else None
+def _divide(dividend: float | None, divisor: float | None = 1) -> float | None:
+    """Return the quotient, or None if an operand is missing or the divisor is zero."""
+    if dividend is None or divisor is None or divisor == 0:
+        return None
+    return dividend / divisor

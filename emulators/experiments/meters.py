@@ -1,4 +1,7 @@
-"""Meters: observers that take from a run what its statistics do not have."""
+"""Observers that measure what a run's statistics do not count: requests, entry costs and hops.
+
+The handlers are on the hot path, so they unpack events as plain tuples.
+"""
 
 from __future__ import annotations
 
@@ -8,62 +11,80 @@ from emulators.kernel.time_units import seconds
 
 
 class RequestMeter(Observer):
-    """Observer of requests: for the critical section, and the operations of clients."""
+    """Counts and times requests for the critical section, and the operations of clients."""
 
     def __init__(self) -> None:
-        self.entries = self.operations = self.refusals = 0
-        self._asked: dict[tuple[int, bool], int] = {}
-        self._waited = self._answered = 0
+        self.entries = 0
+        self.operations = 0
+        self.refusals = 0
+        # The key is the device, and whether the request is a client's operation.
+        self._start_times: dict[tuple[int, bool], int] = {}
+        self._total_wait = 0
+        self._answered = 0
 
     @property
     def waiting_time(self) -> float | None:
         """The mean time from a request to its entry or response, in simulated seconds."""
-        return seconds(self._waited) / self._answered if self._answered else None
+        return seconds(self._total_wait) / self._answered if self._answered else None
 
     def on_ask(self, event: RawEvent) -> None:
-        """Note when a request begins."""
+        """Record when a request or an operation starts."""
         kind, time, device, _ = event
-        self._asked[device, kind == "invoke"] = time
+        is_operation = kind == "invoke"
+        self._start_times[device, is_operation] = time
 
     on_invoke = on_ask
 
     def on_enter(self, event: RawEvent) -> None:
         """Count an entry into the critical section."""
         self.entries += 1
-        self._answer(event)
+        self._record_wait(event)
 
     def on_respond(self, event: RawEvent) -> None:
-        """Count an operation that has its response."""
+        """Count an operation that has received its response."""
         self.operations += 1
-        self._answer(event)
+        self._record_wait(event)
 
     def on_refuse(self, event: RawEvent) -> None:
-        """Count an operation that was refused; the wait for that is no waiting time."""
-        self.refusals += self._asked.pop((event[2], True), None) is not None
+        """Count a refused operation. It does not contribute to the waiting time."""
+        _, _, device, _ = event
+        is_operation = True
+        if self._start_times.pop((device, is_operation), None) is not None:
+            self.refusals += 1
 
-    def _answer(self, event: RawEvent) -> None:
+    def _record_wait(self, event: RawEvent) -> None:
+        """Add the duration of the request that this entry or response completes."""
         kind, time, device, _ = event
-        if (asked := self._asked.pop((device, kind == "respond"), None)) is not None:
-            self._waited += time - asked
+        is_operation = kind == "respond"
+        start_time = self._start_times.pop((device, is_operation), None)
+        if start_time is not None:
+            self._total_wait += time - start_time
             self._answered += 1
 
 
 class EntryCostMeter(Observer):
-    """Observer of what an entry into the critical section costs in messages.
+    """Measures how many messages an entry into the critical section costs.
 
-    A request that is still open has cost messages, too. So in a run that a limit stops, only those
-    count that lie between two entries at which equally many devices are waiting.
+    If a limit stops the run, the requests that are still open have already cost messages, which
+    would inflate the mean. So such a run is measured over the longest window between two entries
+    at which equally many devices are waiting.
     """
 
     def __init__(self) -> None:
-        self._sent = self._entries = 0
+        self._sent = 0
+        self._entries = 0
         self._waiting: set[int] = set()
-        self._first_with: dict[int, tuple[int, int]] = {}
-        self._longest = 0, 0
+        # For each number of waiting devices: (entries, sent) at the first entry with that number.
+        self._window_starts: dict[int, tuple[int, int]] = {}
+        self._longest_window = (0, 0)  # (entries, sent)
 
     def messages_per_entry(self, has_ended: bool) -> float | None:
-        """Return the mean for a run that `has_ended` by itself, or else was stopped."""
-        entries, sent = (self._entries, self._sent) if has_ended else self._longest
+        """Return the mean cost, if there is one. `has_ended` says that the run ended by itself."""
+        if has_ended:
+            entries = self._entries
+            sent = self._sent
+        else:
+            entries, sent = self._longest_window
         return sent / entries if entries else None
 
     def on_send(self, event: RawEvent) -> None:
@@ -71,41 +92,48 @@ class EntryCostMeter(Observer):
         self._sent += 1
 
     def on_ask(self, event: RawEvent) -> None:
-        """Note a device that waits."""
+        """Record that a device is waiting."""
         _, _, device, _ = event
         self._waiting.add(device)
 
     def on_enter(self, event: RawEvent) -> None:
-        """Count an entry, and all since the first one at which as many were waiting."""
+        """Count an entry, and keep the window that ends here if it is the longest so far."""
         _, _, device, _ = event
         self._waiting.discard(device)
         self._entries += 1
-        entries, sent = self._first_with.setdefault(len(self._waiting), (self._entries, self._sent))
-        self._longest = max(self._longest, (self._entries - entries, self._sent - sent))
+        totals = (self._entries, self._sent)
+        entries_before, sent_before = self._window_starts.setdefault(len(self._waiting), totals)
+        window = (self._entries - entries_before, self._sent - sent_before)
+        self._longest_window = max(self._longest_window, window)
 
 
 class CausalChainMeter(Observer):
-    """Observer of the `longest` chain of messages, each received before the next one was sent."""
+    """Finds the `longest` chain of messages in which each was received before the next was sent.
+
+    It works like a Lamport clock that counts only messages.
+    """
 
     def __init__(self) -> None:
         self.longest = 0
-        self._before_device: dict[int, int] = {}
-        self._up_to_message: dict[int, int] = {}
+        self._length_by_device: dict[int, int] = {}  # the longest chain that has reached it
+        self._length_by_serial: dict[int, int] = {}  # the longest chain that ends with the message
 
     def on_send(self, event: RawEvent) -> None:
-        """Note the length of the chain that a message ends."""
+        """Record that a message extends the longest chain that has reached its sender."""
         _, _, device, envelope = event
-        self._up_to_message[Envelope(*envelope).serial] = self._before_device.get(device, 0) + 1
+        serial = Envelope(*envelope).serial
+        self._length_by_serial[serial] = self._length_by_device.get(device, 0) + 1
 
     def on_duplicate(self, event: RawEvent) -> None:
-        """Give a copy the length of its original."""
-        _, _, _, copy = event
-        original = getattr(copy, "original", 0)
-        self._up_to_message[Envelope(*copy).serial] = self._up_to_message.get(original, 1)
+        """Give a duplicated message the chain length of its original."""
+        _, _, _, duplicate = event
+        original_serial = getattr(duplicate, "original", 0)
+        length = self._length_by_serial.get(original_serial, 1)
+        self._length_by_serial[Envelope(*duplicate).serial] = length
 
     def on_receive(self, event: RawEvent) -> None:
-        """Let the chain of a message go on at its receiver."""
+        """Record that the chain of a message has reached its receiver."""
         _, _, device, envelope = event
-        length = self._up_to_message.get(Envelope(*envelope).serial, 1)
-        self._before_device[device] = max(length, self._before_device.get(device, 0))
+        length = self._length_by_serial.get(Envelope(*envelope).serial, 1)
+        self._length_by_device[device] = max(length, self._length_by_device.get(device, 0))
         self.longest = max(self.longest, length)

@@ -1,4 +1,19 @@
-"""Measured values with their noise: curves fitted to them, and tests of one against another."""
+"""The statistics behind fitting: weighted least squares, and t-tests of one curve against another.
+
+**Weights.** Larger sizes usually have more noise. The variance of a run is modeled as a power of
+the size, and each mean is multiplied by a weight that is inversely proportional to its standard
+error. All weighted means are then about equally noisy, so fitting is plain geometry: the means are
+a vector with one coordinate per size, and the best curve is the nearest vector in a family.
+
+**Tests.** Two growth rates are not nested models, so the usual F-test cannot compare them. Instead,
+the rival family is fitted to the favorite curve. What is left over is the *gap*: the part of the
+favorite that the rival cannot imitate. If the rival were true, the means would extend in that
+direction only by noise. A one-sided t-test checks whether they extend further.
+
+**Variance.** The t-test needs the variance of the noise in that direction. There are several
+estimates, from the spread between seeds and from the residuals, and each is too small in some
+situation. The most cautious one is used, because "cannot tell" is better than a wrong answer.
+"""
 
 from __future__ import annotations
 
@@ -11,28 +26,36 @@ from scipy import optimize, special
 from emulators.experiments.growth_curves import Array
 
 EPSILON = 1e-12
-"""The share of the largest value below which a difference is floating point."""
+"""Differences below this fraction of the largest value are treated as floating-point error."""
 SPARE_SIZES = 2
-"""How many more sizes than parameters a fitted curve has."""
+"""A fitted curve has at least this many fewer parameters than there are sizes."""
 NOISE_POWERS = np.linspace(-1, 4, 21)
-"""The powers of the size with which the variance may grow: 4 is a noisy factor of n²."""
+"""The candidate exponents for how the variance grows with the size. A noisy factor of n² has 4."""
 CORRELATION_THRESHOLD = 1.5
-"""From how many standard errors on, a seed is taken to err alike at neighbouring sizes."""
+"""The z-score above which a seed's errors at neighboring sizes are treated as correlated."""
 P_MISFIT = 0.02
-"""The p-value below which residuals are taken for more than the noise of the seeds."""
+"""The p-value below which residuals count as more than the noise between seeds."""
 MAX_AUTOCORRELATION = 0.8
-"""Smooth residuals have nearly 1, at which even the smallest would leave every test open."""
+"""A cap on the autocorrelation of residuals. For smooth residuals it is nearly 1, and then even the
+smallest ones would make every test inconclusive."""
 MIN_DEGREES_OF_FREEDOM = 3
-"""Autocorrelation lowers the degrees of freedom no further than this, for the same reason."""
+"""For the same reason, autocorrelation never lowers the degrees of freedom below this."""
 
 
 class FittedCurve(NamedTuple):
-    """A fitted curve. All but its factors is in units of the noise."""
+    """The result of a weighted least-squares fit.
+
+    - `factors`: The coefficient of each curve that was offered to the fit.
+    - `values`: The fitted value at each size, multiplied by its weight.
+    - `residuals`: The weighted data minus `values`.
+    - `basis`: Orthonormal columns that span the directions in which the fit was free. There is one
+      column for each parameter that it used.
+    """
 
     factors: Array
     values: Array
     residuals: Array
-    basis: Array  # orthonormal columns: the directions in which the fit was free
+    basis: Array
 
     @property
     def misfit(self) -> float:
@@ -40,143 +63,234 @@ class FittedCurve(NamedTuple):
         return float(self.residuals @ self.residuals)
 
 
+class _VarianceEstimate(NamedTuple):
+    """An estimated variance, and the degrees of freedom for a t-test that uses it."""
+
+    variance: float
+    degrees_of_freedom: float
+
+
 def fit_nonnegative(target: Array, curves: Sequence[Array], weights: Array) -> FittedCurve:
-    """Return the constant plus positive multiples of curves that is closest to weighted values."""
-    level = weights / np.linalg.norm(weights)
-    residuals = target - level * (level @ target)
+    """Fit a constant plus non-negative multiples of `curves` by weighted least squares.
+
+    `target` must already be multiplied by the `weights`, whereas the curves must not be.
+    """
+    # The constant may be negative, so it is projected out before the constrained fit.
+    constant = weights / np.linalg.norm(weights)
+    centered = target - constant * (constant @ target)
     if not curves:
-        return FittedCurve(np.zeros(0), target - residuals, residuals, level[:, None])
-    table = (np.array(curves) * weights).T
-    floor = EPSILON * np.linalg.norm(table, axis=0)
-    table -= np.outer(level, level @ table)
-    units = np.linalg.norm(table, axis=0)
-    units[units <= floor] = np.inf
-    table /= units
-    factors = optimize.nnls(table, residuals, maxiter=100 * len(curves))[0]
-    residuals = residuals - table @ factors
-    basis = np.linalg.qr(np.column_stack([level, table[:, factors > 0]]))[0]
-    return FittedCurve(factors / units, target - residuals, residuals, basis)
+        return FittedCurve(np.zeros(0), target - centered, centered, constant[:, None])
+
+    design = (np.array(curves) * weights).T
+    negligible = EPSILON * np.linalg.norm(design, axis=0)
+    design -= np.outer(constant, constant @ design)
+    # Scale each column to length 1. A curve that is constant at these sizes becomes zero instead.
+    lengths = np.linalg.norm(design, axis=0)
+    lengths[lengths <= negligible] = np.inf
+    design /= lengths
+
+    coefficients, _ = optimize.nnls(design, centered, maxiter=100 * len(curves))
+    residuals = centered - design @ coefficients
+    used_columns = np.column_stack([constant, design[:, coefficients > 0]])
+    basis, _ = np.linalg.qr(used_columns)
+    return FittedCurve(coefficients / lengths, target - residuals, residuals, basis)
 
 
-def _grain(values: Array) -> float:
-    """Return the greatest common divisor of the steps between whole numbers, or else 0."""
-    if np.abs(values).max() < 1 / EPSILON and (values == values.round()).all():
-        steps = np.diff(np.unique(values)).astype(np.int64)
-        return float(np.gcd.reduce(steps)) if len(steps) > 1 else 1.0
-    return 0.0
+def _find_granularity(values: Array) -> float:
+    """Return the greatest common divisor of the steps between integers, or 0 for other values."""
+    are_integers = np.abs(values).max() < 1 / EPSILON and (values == values.round()).all()
+    if not are_integers:
+        return 0.0
+    steps = np.diff(np.unique(values)).astype(np.int64)
+    # A single step would be its own divisor, however large it is.
+    return float(np.gcd.reduce(steps)) if len(steps) > 1 else 1.0
 
 
 class NoisyMeans:
-    """The means of runs, in units of the largest run, each weighted by its noise."""
+    """The mean value at each size, with a model of its noise.
+
+    `runs` has a row for each size and a column for each seed, with NaN for a missing value.
+
+    - `sizes`: The sizes, in ascending order.
+    - `unit`: The largest absolute value of any run. All other values are divided by it.
+    - `means`: The mean at each size.
+    - `granularity`: The step between the means if they were all integers, and otherwise 0.
+    - `is_repeated`: Whether any size has more than one run.
+    - `is_noisy`: Whether the runs at any size differ from each other.
+    - `seeds`: The typical number of runs per size, or 1 if there is no noise.
+    - `degrees_of_freedom`: The degrees of freedom of the sample variance at each size.
+    - `variance_power`: The exponent p in the model that the variance is proportional to size^p.
+    - `weights`: The inverse of each mean's standard error in that model, up to a common factor.
+    - `weighted_means`: The means times the weights.
+    - `errors`: Column s is the contribution of seed s to the error of each weighted mean.
+    - `variances`: The estimated variance of each weighted mean.
+    - `is_correlated`: Whether a seed tends to err in the same direction at neighboring sizes.
+    """
 
     def __init__(self, sizes: Array, runs: Array) -> None:
-        counts = np.isfinite(runs).sum(axis=1)
-        self.unit = float(np.nanmax(np.abs(runs))) or 1.0
-        self.granularity = _grain(np.nanmean(runs, axis=1)) / self.unit
-        runs = runs / self.unit
         self.sizes = sizes
+        self.unit = float(np.nanmax(np.abs(runs))) or 1.0
+        self.granularity = _find_granularity(np.nanmean(runs, axis=1)) / self.unit
+        counts = np.isfinite(runs).sum(axis=1)
         self.is_repeated = bool(counts.max() > 1)
+
+        runs = runs / self.unit
         self.means: Array = np.nanmean(runs, axis=1)
         deviations = np.nan_to_num(runs - self.means[:, None])
         deviations[np.abs(deviations) < EPSILON] = 0
         self.is_noisy = bool(deviations.any())
         self.seeds = int(np.median(counts[counts > 1])) if self.is_noisy else 1
         self.degrees_of_freedom = np.maximum(counts - 1, 1)
-        variances = (deviations**2).sum(axis=1) / self.degrees_of_freedom
-        self.variance_power = self._noise_power(variances, counts - 1)
+
+        # With few seeds the variance at a single size is unreliable, so the weights use a model.
+        run_variances = (deviations**2).sum(axis=1) / self.degrees_of_freedom
+        self.variance_power = self._estimate_variance_power(run_variances, counts - 1)
         self.weights: Array = np.sqrt(counts / (sizes / sizes[-1]) ** self.variance_power)
         self.weighted_means = self.means * self.weights
-        # Column s is the part that seed s has in the error of each mean.
-        self.errors = (
-            deviations * (self.weights / np.sqrt(counts * self.degrees_of_freedom))[:, None]
-        )
+
+        # Scaled so that the squares in a row add up to the variance of its weighted mean.
+        error_scales = self.weights / np.sqrt(counts * self.degrees_of_freedom)
+        self.errors = deviations * error_scales[:, None]
         self.variances = (self.errors**2).sum(axis=1)
-        self.variances[counts == 1] = self.variances.max()
-        self.is_correlated = self.is_noisy and self._correlation() > CORRELATION_THRESHOLD
+        self.variances[counts == 1] = self.variances.max()  # One run shows no spread of its own.
+        self.is_correlated = self.is_noisy and self._correlation_z_score() > CORRELATION_THRESHOLD
 
-    def _noise_power(self, variances: Array, freedoms: Array) -> float:
-        """Return the likeliest power of the size for the variance, or else that of a count."""
-        logs = np.log(self.sizes / self.sizes[-1])
+    def _estimate_variance_power(self, variances: Array, degrees_of_freedom: Array) -> float:
+        """Estimate the exponent p for which the variance of a run is proportional to size^p."""
+        log_sizes = np.log(self.sizes / self.sizes[-1])
         if not self.is_noisy:
+            # There is no spread to observe. Assume that the variance is proportional to the mean,
+            # as for a Poisson count, and take the slope of the means on a log-log scale.
             levels = np.abs(self.means)
-            power = np.polyfit(logs, np.log(levels + levels.max() / 1000 + EPSILON), 1)[0]
-            return float(np.clip(power, 0, 2))
-        scales = np.exp(-np.outer(NOISE_POWERS, logs)) @ (variances * freedoms)
-        costs = freedoms.sum() * np.log(scales) + NOISE_POWERS * (freedoms @ logs)
-        return float(NOISE_POWERS[costs.argmin()])
+            log_levels = np.log(levels + levels.max() / 1000 + EPSILON)  # avoids log(0)
+            slope, _ = np.polyfit(log_sizes, log_levels, 1)
+            return float(np.clip(slope, 0, 2))
 
-    def _correlation(self) -> float:
-        """Return how alike a seed errs at neighbouring sizes, in standard errors."""
+        # Maximum likelihood for normal noise, over a grid of exponents. For each exponent the best
+        # common factor has a closed form, which leaves this deviance, up to a constant.
+        sums_of_squares = variances * degrees_of_freedom
+        scales = np.exp(-np.outer(NOISE_POWERS, log_sizes)) @ sums_of_squares
+        deviances = degrees_of_freedom.sum() * np.log(scales)
+        deviances += NOISE_POWERS * (degrees_of_freedom @ log_sizes)
+        return float(NOISE_POWERS[deviances.argmin()])
+
+    def _correlation_z_score(self) -> float:
+        """Return the correlation between errors at neighboring sizes, in standard errors.
+
+        Every size is run with the same seeds, so a seed may give high values at all of them.
+        """
         rows = self.errors[self.errors.any(axis=1)]
-        rows = rows / np.linalg.norm(rows, axis=1, keepdims=True)
-        return float((rows[1:] * rows[:-1]).sum() * np.sqrt((self.seeds - 1) / len(rows)))
+        unit_rows = rows / np.linalg.norm(rows, axis=1, keepdims=True)
+        sum_of_correlations = (unit_rows[1:] * unit_rows[:-1]).sum()
+        # For independent errors, each correlation has mean 0 and variance 1 / (seeds - 1).
+        return float(sum_of_correlations * np.sqrt((self.seeds - 1) / len(rows)))
 
     def fit(self, curves: Sequence[Array]) -> FittedCurve:
-        """Return the closest member of a family that leaves residuals to judge it by."""
-        curve = fit_nonnegative(self.weighted_means, curves, self.weights)
-        while curve.basis.shape[1] > len(self.sizes) - SPARE_SIZES:
-            parts = curve.factors * np.ptp(curves, axis=1)
-            parts[parts == parts[parts > 0].min()] = 0
-            curves = [each * (part > 0) for each, part in zip(curves, parts, strict=True)]
-            curve = fit_nonnegative(self.weighted_means, curves, self.weights)
-        return curve
+        """Fit a constant plus non-negative multiples of `curves` to the means.
+
+        A fit with too many parameters would leave no residuals to test it by. In that case, the
+        curves that contribute least are dropped one after another.
+        """
+        max_parameters = len(self.sizes) - SPARE_SIZES
+        fitted = fit_nonnegative(self.weighted_means, curves, self.weights)
+        while fitted.basis.shape[1] > max_parameters:
+            contributions = fitted.factors * np.ptp(curves, axis=1)
+            smallest = contributions[contributions > 0].min()
+            # A dropped curve is zeroed and not removed, so that `factors` keeps its positions.
+            curves = [
+                curve if contribution > smallest else np.zeros_like(curve)
+                for curve, contribution in zip(curves, contributions, strict=True)
+            ]
+            fitted = fit_nonnegative(self.weighted_means, curves, self.weights)
+        return fitted
 
     def gap(self, curve: FittedCurve, rival: Sequence[Array]) -> Array:
-        """Return the part of a curve that no member of a rival family can imitate."""
+        """Return the part of a fitted curve that no member of a rival family can imitate."""
         return fit_nonnegative(curve.values, rival, self.weights).residuals
 
     def p_value(self, curve: FittedCurve, rival: Sequence[Array]) -> float:
-        """Return the p-value of a rival family: can noise give the means so much of the gap?"""
+        """Test the null hypothesis that the true means are in the `rival` family, against `curve`.
+
+        A small result rules the rival out. An empty family stands for a constant.
+        """
         gap = self.gap(curve, rival)
         length = np.linalg.norm(gap)
         if length <= 1000 * EPSILON * np.linalg.norm(self.weighted_means):
-            return 1.0
-        return self.tail_probability(float(gap @ self.weighted_means / length), gap / length, curve)
+            return 1.0  # The rival can imitate the curve up to floating-point error.
+        distance_along_gap = float(gap @ self.weighted_means / length)
+        return self.tail_probability(distance_along_gap, gap / length, curve)
 
     def tail_probability(self, distance: float, direction: Array, curve: FittedCurve) -> float:
-        """Return the chance that noise moves the means so far from a curve in a unit direction."""
-        estimates = self._seed_variances(direction, curve) if self.is_noisy else []
+        """Return the probability that noise moves the means by `distance` along a unit `direction`.
+
+        This is a one-sided t-test. The noise is estimated from the seeds, and also from the
+        residuals of `curve` if the seeds do not explain them. The larger probability is returned.
+        """
+        estimates = []
+        if self.is_noisy:
+            estimates.append(self._variance_from_seeds(direction, curve))
         if self.has_lack_of_fit(curve):
-            estimates.append(self._residual_variance(direction, curve))
-        return max(
-            float(special.stdtr(freedom, -distance / max(np.sqrt(variance), EPSILON)))
-            for variance, freedom in estimates
-        )
+            estimates.append(self._variance_from_residuals(direction, curve))
+        probabilities = []
+        for variance, degrees_of_freedom in estimates:
+            t_statistic = distance / max(np.sqrt(variance), EPSILON)
+            probabilities.append(float(special.stdtr(degrees_of_freedom, -t_statistic)))
+        return max(probabilities)
 
     def has_lack_of_fit(self, curve: FittedCurve, level: float = P_MISFIT) -> bool:
-        """Say whether the seeds fail to explain the residuals of a curve."""
+        """Return whether a curve's residuals are larger than the spread between seeds explains.
+
+        This is the lack-of-fit F-test at the significance `level`. Without any spread, the answer
+        is always yes.
+        """
         if not self.is_noisy:
             return True
-        freedom = self._freedom(curve)
-        ratio = special.fdtri(freedom, freedom * max(self.seeds - 1, 1), 1 - level)
-        return bool(curve.misfit > ratio * self._noise_around(curve))
+        residual_freedom = self._residual_degrees_of_freedom(curve)
+        noise_freedom = residual_freedom * max(self.seeds - 1, 1)
+        critical_ratio = special.fdtri(residual_freedom, noise_freedom, 1 - level)
+        return bool(curve.misfit > critical_ratio * self._expected_misfit(curve))
 
-    def _freedom(self, curve: FittedCurve) -> int:
+    def _residual_degrees_of_freedom(self, curve: FittedCurve) -> int:
+        """Return the number of sizes minus the number of parameters that the fit used."""
         return len(self.sizes) - int(curve.basis.shape[1])
 
-    def _noise_around(self, curve: FittedCurve) -> float:
-        """Return the misfit that the seeds would give a curve that is right."""
-        return float(((self.errors - curve.basis @ (curve.basis.T @ self.errors)) ** 2).sum())
+    def _expected_misfit(self, curve: FittedCurve) -> float:
+        """Return the misfit that noise alone would cause if the curve were the true one."""
+        absorbed_by_fit = curve.basis @ (curve.basis.T @ self.errors)
+        return float(((self.errors - absorbed_by_fit) ** 2).sum())
 
-    def _seed_variances(self, direction: Array, curve: FittedCurve) -> list[tuple[float, float]]:
-        """Return the variance in a direction by the seeds, with its degrees of freedom."""
+    def _variance_from_seeds(self, direction: Array, curve: FittedCurve) -> _VarianceEstimate:
+        """Estimate the variance of the means along a unit direction from the seeds' spread."""
+        # The sandwich estimate projects each seed as a whole, so it allows for correlated sizes.
+        # With few seeds it can be small by chance, so the average over all directions is a floor.
         sandwich = float(((direction @ self.errors) ** 2).sum())
-        pooled = self._noise_around(curve) / self._freedom(curve)
+        pooled = self._expected_misfit(curve) / self._residual_degrees_of_freedom(curve)
         if self.is_correlated:
-            return [(max(sandwich, pooled), self.seeds - 1)]
-        parts = direction**2 * self.variances + EPSILON**2
-        welch = parts.sum() ** 2 / (parts**2 / self.degrees_of_freedom).sum()
-        return [(max(sandwich, pooled, parts.sum()), welch)]
+            return _VarianceEstimate(max(sandwich, pooled), self.seeds - 1)
 
-    def _residual_variance(self, direction: Array, curve: FittedCurve) -> tuple[float, float]:
-        """Return the variance in a direction by the residuals, with its degrees of freedom."""
-        residuals, freedom = curve.residuals, self._freedom(curve)
-        unexplained = np.maximum(1 - (curve.basis**2).sum(axis=1), EPSILON)
-        variance = max(curve.misfit / freedom, direction**2 @ (residuals**2 / unexplained))
-        alike = float(residuals[1:] @ residuals[:-1]) / (curve.misfit + EPSILON**2)
-        alike = min(max(alike, 0), MAX_AUTOCORRELATION)
-        inflation = (1 + alike) / (1 - alike)
+        # Independent sizes each add their own variance, and the Welch-Satterthwaite equation gives
+        # the degrees of freedom of the sum.
+        per_size = direction**2 * self.variances + EPSILON**2
+        welch_freedom = per_size.sum() ** 2 / (per_size**2 / self.degrees_of_freedom).sum()
+        return _VarianceEstimate(max(sandwich, pooled, per_size.sum()), welch_freedom)
+
+    def _variance_from_residuals(self, direction: Array, curve: FittedCurve) -> _VarianceEstimate:
+        """Estimate the variance of the means along a unit direction from a curve's residuals."""
+        residuals = curve.residuals
+        freedom = self._residual_degrees_of_freedom(curve)
+        # Take the larger of the ordinary estimate and one that allows for unequal variances (HC2).
+        # The latter scales up the residuals of points that pull the fit toward themselves.
+        leverages = (curve.basis**2).sum(axis=1)
+        robust = direction**2 @ (residuals**2 / np.maximum(1 - leverages, EPSILON))
+        variance = max(curve.misfit / freedom, robust)
+
+        # Neighboring residuals that are alike carry less information than independent ones. With
+        # lag-1 autocorrelation r, the effective sample size shrinks by (1 + r) / (1 - r).
+        autocorrelation = float(residuals[1:] @ residuals[:-1]) / (curve.misfit + EPSILON**2)
+        autocorrelation = min(max(autocorrelation, 0), MAX_AUTOCORRELATION)
+        inflation = (1 + autocorrelation) / (1 - autocorrelation)
+        effective_freedom = max(freedom / inflation, min(freedom, MIN_DEGREES_OF_FREEDOM))
+
+        # Integers have at least the variance of a uniform rounding error, which is step² / 12.
         rounding = direction**2 @ (self.granularity * self.weights) ** 2 / 12
-        return float(max(variance * inflation, rounding)), max(
-            freedom / inflation, min(freedom, MIN_DEGREES_OF_FREEDOM)
-        )
+        return _VarianceEstimate(float(max(variance * inflation, rounding)), effective_freedom)

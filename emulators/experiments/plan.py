@@ -1,4 +1,4 @@
-"""Plan of an experiment: its points, how often each is run, and what is measured."""
+"""The plan of an experiment: which combinations of options run, how often, and what is measured."""
 
 from __future__ import annotations
 
@@ -13,16 +13,20 @@ from emulators.runs.config import RunConfig
 
 DEVICES = "devices"
 PROGRAM_OPTIONS = ("lecture", "algorithm", "file", "exercises")
-"""The options that say which program runs."""
+"""The options that select the program to run."""
 
 
 class SweepPoint(NamedTuple):
-    """One combination of options: the configuration of its first run.
+    """One combination of options in an experiment.
 
-    The options and constants that were given have `values` and words in `options`, by their names.
-    `declared` is what the lecture says about the algorithm, and `published_values` are its figures of
-    the literature. `command` plays a run, with a seed added; a class of a notebook has none.
-    `run_options` has the options of a run, as a request takes them.
+    - `config`: The configuration of its first run.
+    - `values`: The value of each option and constant that was specified, by name.
+    - `options`: The command-line arguments for each of them, by name.
+    - `declared`: What the lecture declares for the algorithm.
+    - `published_values`: Results from the literature, by measure.
+    - `command`: The command that repeats a run once a seed is added. It is empty for a class that
+      is defined in a notebook.
+    - `run_options`: The options of a run, in the form that a request takes.
     """
 
     config: RunConfig
@@ -35,21 +39,28 @@ class SweepPoint(NamedTuple):
 
     @property
     def arguments(self) -> tuple[str, ...]:
-        """The command line of a run, without its seed."""
-        checks = (word for text in self.config.checks for word in ("--check", text))
-        return *(word for words in self.options.values() for word in words), *checks
+        """The command-line arguments of a run, without its seed."""
+        arguments: list[str] = []
+        for option_arguments in self.options.values():
+            arguments += option_arguments
+        for check in self.config.checks:
+            arguments += ["--check", check]
+        return tuple(arguments)
 
     def with_seed(self, seed: int) -> RunConfig:
-        """Return the configuration of one of its runs."""
+        """Return the configuration for running this point with a seed."""
         return replace(self.config, seed=seed)
 
 
 @dataclass(frozen=True)
 class ExperimentPlan:
-    """The `points` of an experiment, each run with all `seeds`, and the names of its `measures`.
+    """What an experiment runs and measures.
 
-    `lecture_measures` are those that its lectures declare.
-    `requested_axis` names the option along which curves run, if that is not to be the one with most values.
+    - `points`: The combinations of options.
+    - `seeds`: The seeds with which every point is run.
+    - `measures`: The names of the measures to take.
+    - `lecture_measures`: The measures that the lectures declare, by name.
+    - `requested_axis`: The option for the x axis, or an empty string to let `axis` choose.
     """
 
     points: Sequence[SweepPoint]
@@ -60,12 +71,12 @@ class ExperimentPlan:
 
     @property
     def run_count(self) -> int:
-        """The number of all runs."""
+        """The total number of runs."""
         return len(self.points) * len(self.seeds)
 
     @cached_property
     def values(self) -> dict[str, list[Any]]:
-        """The values of each option, in the order of the points."""
+        """The distinct values of each option, in the order of the points."""
         return {
             name: distinct(point.values[name] for point in self.points)
             for name in self.points[0].values
@@ -78,54 +89,60 @@ class ExperimentPlan:
 
     @property
     def constants(self) -> list[str]:
-        """The names of the constants that are set."""
-        return [name for name, words in self.points[0].options.items() if "--set" in words]
+        """The names of the constants that ``--set`` changes."""
+        options = self.points[0].options
+        return [name for name, arguments in options.items() if "--set" in arguments]
 
     @property
     def fixed_conditions(self) -> list[str]:
-        """The options that all points share, beyond those of a heading, as in ``loss 0.1``."""
-        known = (*PROGRAM_OPTIONS, *self.varied_options, self.axis, "type", "load", "script")
-        shared = [name for name in self.values if name not in known]
-        return [f"{name} {format_option_value(self.values[name][0])}" for name in shared]
+        """Phrases such as ``loss 0.1`` for the options that are fixed and not in the heading."""
+        excluded = (*PROGRAM_OPTIONS, *self.varied_options, self.axis, "type", "load", "script")
+        return [
+            f"{name} {format_option_value(values[0])}"
+            for name, values in self.values.items()
+            if name not in excluded
+        ]
 
     @cached_property
     def axis(self) -> str:
-        """The option along which curves run: numbers before names, and many before few."""
+        """The option on the x axis: the requested one, or else the most suitable varied option."""
 
-        def rank(name: str) -> tuple[bool, bool, int, bool]:
-            count = len(self.values[name])
-            return self.is_ordered(name), name not in PROGRAM_OPTIONS, count, name == DEVICES
+        def suitability(name: str) -> tuple[bool, bool, int, bool]:
+            """Prefer ordered values, then options within a program, more values, and `devices`."""
+            value_count = len(self.values[name])
+            return self.is_ordered(name), name not in PROGRAM_OPTIONS, value_count, name == DEVICES
 
-        return self.requested_axis or max(self.varied_options, key=rank, default=DEVICES)
+        return self.requested_axis or max(self.varied_options, key=suitability, default=DEVICES)
 
     def is_numeric(self, name: str) -> bool:
-        """Return whether the values of an option are amounts."""
+        """Return whether an option's values are quantities, which lecture numbers are not."""
         return name not in PROGRAM_OPTIONS and all(map(is_number, self.values[name]))
 
     def is_ordered(self, name: str) -> bool:
-        """Return whether the values of an option are amounts or intervals, for a line to join."""
+        """Return whether an option's values are quantities or intervals, which a line may join."""
         are_intervals = all(type(value) is tuple for value in self.values[name])
         return self.is_numeric(name) or are_intervals or name == "latency"
 
 
 def first_point_per_program(points: Sequence[SweepPoint]) -> dict[int, SweepPoint]:
-    """Return the first point of each program, by its number."""
-    firsts: dict[object, int] = {}
-    for number, (config, *_) in enumerate(points):
-        firsts.setdefault((config.exercises, config.lecture, config.algorithm), number)
-    return {number: points[number] for number in firsts.values()}
+    """Return the first point of each distinct program, keyed by its index in `points`."""
+    first_indices: dict[object, int] = {}
+    for index, point in enumerate(points):
+        program = (point.config.exercises, point.config.lecture, point.config.algorithm)
+        first_indices.setdefault(program, index)
+    return {index: points[index] for index in first_indices.values()}
 
 
 def is_number(value: object) -> bool:
-    """Return whether the value of an option is a number."""
+    """Return whether the value of an option is an int or a float. A bool is neither."""
     return type(value) in (int, float)
 
 
 def distinct(values: Iterable[Any]) -> list[Any]:
-    """Return some values without repetitions; they may be lists."""
+    """Remove duplicates and keep the order. Values are compared by `repr`, so lists work too."""
     return list({repr(value): value for value in values}.values())
 
 
 def format_option_value(value: object) -> str:
-    """Return the value of an option as a table shows it."""
+    """Format the value of an option for a table or a label."""
     return f"{value:.12g}" if type(value) is float else str(value)

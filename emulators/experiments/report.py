@@ -1,4 +1,4 @@
-"""Report of an experiment in words: its table, its bad runs, and its laws."""
+"""Formats an experiment as text: its table, bad runs, growth rates and warnings."""
 
 from __future__ import annotations
 
@@ -23,16 +23,20 @@ from emulators.properties.property_verdict import describe_holds
 from emulators.properties.tally import format_tallies
 
 MAX_LISTED_BAD_RUNS = 10
-"""So many bad runs are named in words; files have all of them."""
-_WIDE = 3
-"""With more measures than this the table leaves out their ranges."""
+"""The text lists at most this many bad runs. CSV and JSON files have all of them."""
+_MAX_MEASURES_WITH_RANGES = 3
+"""With more measures than this, the table leaves out their ranges."""
+_MAX_DECIMALS = 6
+_MAX_FIXED_POINT = 1e15
+"""Numbers from this size on are written in scientific notation."""
 
 
 def format_heading(results: ExperimentResults) -> str:
     """Return the line that says what was run, and what the table shows."""
     runs = len(results.plan.seeds)
-    what = f"{runs} runs each: mean ± 95 % interval" if runs > 1 else "1 run each"
-    return f"{results.heading}, {what}"
+    if runs > 1:
+        return f"{results.heading}, {runs} runs each: mean ± 95 % interval"
+    return f"{results.heading}, 1 run each"
 
 
 def option_columns(results: ExperimentResults) -> list[str]:
@@ -43,176 +47,217 @@ def option_columns(results: ExperimentResults) -> list[str]:
 
 
 def table_cells(results: ExperimentResults) -> list[list[str]]:
-    """Return the cells of the table, the names of its columns first. No column is empty."""
-    rows, options = results.rows, option_columns(results)
+    """Return the table as rows of cells, starting with the header. Empty columns are left out."""
+    rows = results.rows
+    # Each column is a title and the cells below it.
     columns = [
-        [name, *(format_option_value(row.point.values[name]) for row in rows)] for name in options
+        (name, [format_option_value(row.point.values[name]) for row in rows])
+        for name in option_columns(results)
     ]
     for measure in (*results.measures, *results.properties):
-        is_property = measure in results.properties
-        summaries = [row.summary(measure) for row in rows]
-        cells = (_mean(row, measure, told) for row, told in zip(rows, summaries, strict=True))
-        columns.append(
-            [
-                describe_holds(measure)
-                if is_property
-                else measure.removeprefix(MESSAGE_CLASS_PREFIX),
-                *cells,
-            ]
-        )
-        if len(results.measures) <= _WIDE and not any(row.is_proportion(measure) for row in rows):
-            columns.append(["range", *map(_range, summaries)])
-    for name, count in (("failed", _failed), ("cut short", _cut_short)):
-        columns.append([name, *(count(results, row) for row in rows)])
-    columns.append(["published", *map(_published, rows)])
-    filled = [column for column in columns if any(column[1:])]
-    return [[*map(replace_unprintable, cells)] for cells in zip(*filled, strict=True)]
+        columns += _measure_columns(results, measure)
+    columns += [
+        ("failed", [_format_failed_count(row) for row in rows]),
+        ("cut short", [_format_cut_short_count(results, row) for row in rows]),
+        ("published", [_format_published_values(row) for row in rows]),
+    ]
+    non_empty = [[title, *cells] for title, cells in columns if any(cells)]
+    return [[replace_unprintable(cell) for cell in line] for line in zip(*non_empty, strict=True)]
+
+
+def _measure_columns(results: ExperimentResults, measure: str) -> list[tuple[str, list[str]]]:
+    """Return the title and cells of a measure's column, and of its range column if it has one."""
+    if measure in results.properties:
+        title = describe_holds(measure)
+    else:
+        title = measure.removeprefix(MESSAGE_CLASS_PREFIX)
+    summaries = [row.summary(measure) for row in results.rows]
+    means = [
+        _format_mean(row, measure, summary)
+        for row, summary in zip(results.rows, summaries, strict=True)
+    ]
+    columns = [(title, means)]
+    is_proportion = any(row.is_proportion(measure) for row in results.rows)
+    if len(results.measures) <= _MAX_MEASURES_WITH_RANGES and not is_proportion:
+        columns.append(("range", [_format_range(summary) for summary in summaries]))
+    return columns
 
 
 def align_columns(cells: Sequence[Sequence[str]], to_the_left: bool = False) -> Iterator[str]:
-    """Return the lines of a table."""
+    """Yield the rows of a table as lines, right-aligned by default. Empty columns take no space."""
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
-    pad, gap = (str.ljust, "   ") if to_the_left else (str.rjust, "  ")
+    pad = str.ljust if to_the_left else str.rjust
+    separator = "   " if to_the_left else "  "
     for row in cells:
-        padded = (pad(cell, width) for cell, width in zip(row, widths, strict=True) if width)
-        yield gap.join(padded).rstrip()
+        padded = (pad(cell, width) for cell, width in zip(row, widths, strict=True) if width > 0)
+        yield separator.join(padded).rstrip()
 
 
-def _mean(row: PointResults, measure: str, told: Summary | None) -> str:
-    if told is None:
+def _format_mean(row: PointResults, measure: str, summary: Summary | None) -> str:
+    """Format a mean with its confidence interval, in parentheses if all runs of the row failed."""
+    if summary is None:
         return "not checked" if measure in row.tallies else ""
     if row.is_proportion(measure):
-        return f"{told.mean:.0%} ({told.low:.0%} to {told.high:.0%})".replace("%", " %")
-    text = _number(told.mean)
-    if told.margin:
-        places = max(1, -math.floor(math.log10(told.margin)))
-        form = f".{places}f" if places < 7 and abs(told.mean) < 1e15 else ".4g"
-        text = f"{told.mean:{form}} ± {told.margin:{form}}"
+        return f"{summary.mean:.0%} ({summary.low:.0%} to {summary.high:.0%})".replace("%", " %")
+    if summary.margin:
+        # Show decimals down to the first significant digit of the margin, but at least one.
+        decimals = max(1, -math.floor(math.log10(summary.margin)))
+        is_fixed_point = decimals <= _MAX_DECIMALS and abs(summary.mean) < _MAX_FIXED_POINT
+        spec = f".{decimals}f" if is_fixed_point else ".4g"
+        text = f"{summary.mean:{spec}} ± {summary.margin:{spec}}"
+    else:
+        text = _format_number(summary.mean)
     return f"({text})" if row.all_failed else text
 
 
-def _number(value: float) -> str:
-    return f"{value:.0f}" if 1000 <= abs(value) < 1e15 else f"{value:.4g}"
+def _format_number(value: float) -> str:
+    """Format a number with four significant digits, or as an integer from 1000 upward."""
+    return f"{value:.0f}" if 1000 <= abs(value) < _MAX_FIXED_POINT else f"{value:.4g}"
 
 
-def _range(told: Summary | None) -> str:
-    return f"{_number(told.min)} to {_number(told.max)}" if told and told.min < told.max else ""
+def _format_range(summary: Summary | None) -> str:
+    """Format the smallest and the largest value, or return an empty cell if they are the same."""
+    if summary is not None and summary.min < summary.max:
+        return f"{_format_number(summary.min)} to {_format_number(summary.max)}"
+    return ""
 
 
-def _failed(results: ExperimentResults, row: PointResults) -> str:
+def _format_failed_count(row: PointResults) -> str:
     return f"{row.failed_count} of {len(row.samples)}" if row.failed_count else ""
 
 
-def _cut_short(results: ExperimentResults, row: PointResults) -> str:
-    count = sum(bool(sample.limit) for sample in row.samples.values())
-    return f"{count} of {len(row.samples)}" if results.is_cut_short(row) else ""
+def _format_cut_short_count(results: ExperimentResults, row: PointResults) -> str:
+    """Say how many runs of a row a limit has stopped, if that distorts any measure."""
+    if not results.is_cut_short(row):
+        return ""
+    count = sum(1 for sample in row.samples.values() if sample.limit)
+    return f"{count} of {len(row.samples)}"
 
 
-def _published(row: PointResults) -> str:
-    return ", ".join(f"{figure:g} {name}" for name, figure in row.point.published_values.items())
+def _format_published_values(row: PointResults) -> str:
+    published = row.point.published_values
+    return ", ".join(f"{value:g} {measure}" for measure, value in published.items())
 
 
 def verdict_lines(results: ExperimentResults) -> Iterator[str]:
-    """Return what each property says of all runs together."""
+    """Yield the overall verdict of each property across all runs."""
     for name in results.properties:
-        yield from format_tallies(
-            [row.tallies[name] for row in results.rows if name in row.tallies]
-        )
+        tallies = [row.tallies[name] for row in results.rows if name in row.tallies]
+        yield from format_tallies(tallies)
 
 
 def bad_run_lines(results: ExperimentResults) -> Iterator[str]:
-    """Return the runs that have failed or violate a property, each with the command to play it."""
-    chosen, count = results.select_bad_runs(MAX_LISTED_BAD_RUNS), len(results.bad_runs)
-    for run in chosen:
-        name = describe_point(run.point, results.plan.varied_options)
-        yield replace_unprintable(f"{name}{', ' * bool(name)}seed {run.seed}: {run.problem}")
+    """Yield lines for runs that failed or violated a property, with the commands to repeat them."""
+    listed = results.select_bad_runs(MAX_LISTED_BAD_RUNS)
+    for run in listed:
+        point = describe_point(run.point, results.plan.varied_options)
+        label = f"{point}, seed {run.seed}" if point else f"seed {run.seed}"
+        yield replace_unprintable(f"{label}: {run.problem}")
         if run.command:
             yield f"    {run.command}"
-    if count > len(chosen):
-        yield f"… and {count - len(chosen):,} more such runs, which --csv and --json list"
+    omitted = len(results.bad_runs) - len(listed)
+    if omitted > 0:
+        yield f"… and {omitted:,} more such runs, which --csv and --json list"
 
 
 def growth_rate_lines(
     results: ExperimentResults, findings: Sequence[GrowthFinding]
 ) -> Iterator[str]:
-    """Return a line for each curve of which something can be said."""
+    """Yield an aligned line for each finding that has something to report."""
     plan = results.plan
-    are_several = len({finding.curve.measure for finding in findings}) > 1
-    cells = [
-        [
-            replace_unprintable(curve.name or plan.points[0].config.algorithm),
-            curve.measure * are_several,
-            formula,
-            growth,
-            "; ".join(filter(None, [doubt, theory, caveat])),
-        ]
-        for curve, formula, growth, doubt, theory, _, caveat in findings
-        if formula or doubt or theory
-    ]
-    yield from _with_long_last_cells(cells)
+    has_several_measures = len({finding.curve.measure for finding in findings}) > 1
+    labels = []
+    details = []
+    for finding in findings:
+        if not (finding.formula or finding.doubt or finding.theory):
+            continue
+        name = replace_unprintable(finding.curve.name or plan.points[0].config.algorithm)
+        labels.append([name, finding.curve.measure if has_several_measures else ""])
+        notes = [note for note in (finding.doubt, finding.theory, finding.caveat) if note]
+        details.append([finding.formula, finding.growth, "; ".join(notes)])
+    yield from _align_labeled_rows(labels, details)
     if findings and has_size_axis(plan) and not needs_fit(plan):
         count = len(plan.values[plan.axis])
         yield f"Growth rate: cannot tell from {count} values of {plan.axis}; measure at least 5"
 
 
-def _with_long_last_cells(cells: list[list[str]]) -> Iterator[str]:
-    """Return aligned lines in which a sentence takes the place of a missing formula."""
-    firsts = align_columns([[*row[:2], "."] for row in cells], to_the_left=True)
-    rests = align_columns([row[2:] for row in cells], to_the_left=True)
-    for first, rest in zip(firsts, rests, strict=True):
-        yield first.removesuffix(".") + rest.lstrip()
+def _align_labeled_rows(labels: list[list[str]], details: list[list[str]]) -> Iterator[str]:
+    """Align two tables side by side. A row of `details` that starts with empty cells moves left."""
+    # A temporary last column keeps `align_columns` from stripping the padding after the labels.
+    label_lines = align_columns([[*row, "."] for row in labels], to_the_left=True)
+    detail_lines = align_columns(details, to_the_left=True)
+    for label, detail in zip(label_lines, detail_lines, strict=True):
+        yield label.removesuffix(".") + detail.lstrip()
 
 
 def warning_lines(results: ExperimentResults) -> Iterator[str]:
-    """Return what a reader of the table has to know: what is missing in it, and why."""
+    """Yield what a reader of the table needs to know: what is missing from it, and why."""
     runs = len(results.rows) * len(results.plan.seeds)
-    is_running = not all(row.all_failed for row in results.rows)
-    flaws = Counter(
-        flaw for sample in results.samples if not sample.failure for flaw in sample.flaws.items()
-    )
-    for (measure, flaw), count in flaws.items():
-        yield f"In {count:,} of {runs:,} runs {measure} {flaw}"
-    for measure in results.plan.measures if is_running else ():
+    warning_counts: Counter[tuple[str, str]] = Counter()
+    for sample in results.samples:
+        if not sample.failure:
+            warning_counts.update(sample.flaws.items())
+    for (measure, warning), count in warning_counts.items():
+        yield f"In {count:,} of {runs:,} runs {measure} {warning}"
+
+    if not all(row.all_failed for row in results.rows):
+        already_explained = {measure for measure, _ in warning_counts}
+        yield from _absent_measure_warnings(results, already_explained)
+    for measure in results.measures:
+        missing = sum(row.count_missing(measure) for row in results.rows)
+        if missing > warning_counts[measure, NOT_FINITE_WARNING]:
+            yield (
+                f"{missing:,} of {runs:,} runs have no {measure}, and do not count toward its mean"
+            )
+    yield from _load_warnings(results)
+    yield from _misspelled_law_warnings(results)
+    for todo in results.todos:
+        yield f"Not implemented yet: {todo}"
+    if failed := sum(row.failed_count for row in results.rows):
+        line = f"{failed:,} of {runs:,} runs failed, and do not count"
+        if any(row.all_failed for row in results.rows):
+            line += "; where all failed, brackets show how far they got"
+        yield line
+
+
+def _absent_measure_warnings(
+    results: ExperimentResults, already_explained: set[str]
+) -> Iterator[str]:
+    """Explain why a requested measure has no column, or is hidden by a property of its name."""
+    accounted_for = {*results.measures, MESSAGES_BY_CLASS, *already_explained}
+    for measure in results.plan.measures:
         if measure in results.properties and measure in results.measures:
             yield f"{measure} shows the property of that name; the attribute is sum:{measure}"
-        if measure not in (*results.measures, MESSAGES_BY_CLASS, *dict(flaws.keys())):
-            is_general = (
-                measure in BUILTIN_MEASURES and measure not in results.plan.lecture_measures
-            )
-            need = BUILTIN_MEASURES[measure].requirement if is_general else ""
-            reason = f"it needs {need}" if need else "no run has a value"
-            yield f"{measure} is left out: {reason}"
-    for measure in results.measures:
-        lacking = sum(row.count_missing(measure) for row in results.rows)
-        if lacking > flaws[measure, NOT_FINITE_WARNING]:
-            yield (
-                f"{lacking:,} of {runs:,} runs have no {measure}, and do not count toward its mean"
-            )
-    yield from _on_load(results)
-    yield from _on_misspelt_laws(results)
-    yield from (f"Not implemented yet: {text}" for text in results.todos)
-    if failed := sum(row.failed_count for row in results.rows):
-        has_brackets = any(row.all_failed for row in results.rows)
+        if measure in accounted_for:
+            continue
+        is_builtin = measure in BUILTIN_MEASURES and measure not in results.plan.lecture_measures
+        requirement = BUILTIN_MEASURES[measure].requirement if is_builtin else ""
+        reason = f"it needs {requirement}" if requirement else "no run has a value"
+        yield f"{measure} is left out: {reason}"
+
+
+def _load_warnings(results: ExperimentResults) -> Iterator[str]:
+    """Warn if ``--load`` has no effect, or if one measure has implied low load for the others."""
+    plan = results.plan
+    if "load" in plan.values:
+        if not results.has_load:
+            yield "--load makes no difference: no device called has_work"
+        return
+    column_count = len(results.measures) + len(results.properties)
+    if plan.points[0].config.load == "low" and results.has_load and column_count > 1:
         yield (
-            f"{failed:,} of {runs:,} runs failed, and "
-            "do not count" + "; where all failed, brackets show how far they got" * has_brackets
+            f"All columns are at low load, because of {MESSAGES_PER_ENTRY}; "
+            "--load high changes that"
         )
 
 
-def _on_load(results: ExperimentResults) -> Iterator[str]:
-    plan = results.plan
-    if "load" in plan.values and not results.has_load:
-        yield "--load makes no difference: no device called has_work"
-    is_implied = "load" not in plan.values and plan.points[0].config.load == "low"
-    if is_implied and results.has_load and len(results.measures) + len(results.properties) > 1:
-        yield f"All columns are at low load, because of {MESSAGES_PER_ENTRY}; --load high changes that"
-
-
-def _on_misspelt_laws(results: ExperimentResults) -> Iterator[str]:
+def _misspelled_law_warnings(results: ExperimentResults) -> Iterator[str]:
+    """Warn if the lecture declares a cost for an unknown measure that resembles a measured one."""
+    declared = {name for row in results.rows for name in row.point.declared.laws}
     known = {*BUILTIN_MEASURES, *results.plan.lecture_measures, *results.measures}
-    for name in sorted({name for row in results.rows for name in row.point.declared.laws} - known):
-        if meant := closest_match(name, results.measures, cutoff=0.85):
+    for name in sorted(declared - known):
+        if suggestion := closest_match(name, results.measures, cutoff=0.85):
             yield (
                 f"The lecture declares an expected cost for {name!r}, which is not measured; is "
-                f"it {meant}?"
+                f"it {suggestion}?"
             )

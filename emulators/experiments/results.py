@@ -1,4 +1,4 @@
-"""Results of an experiment: a row for each point, and the curves that the rows form."""
+"""The results of an experiment: a row of samples for each point, and the curves that rows form."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from emulators.bootstrap.file_locations import format_command_line
 from emulators.course.laws import CostLaw, parse_law
 from emulators.experiments.measures import (
     FAILURE_RATE,
-    MESSAGE_CLASS_PREFIX,
     MESSAGES_BY_CLASS,
     MESSAGES_PER_ENTRY,
     ROUNDS,
     TIME,
+    counts_message_class,
 )
 from emulators.experiments.plan import (
     DEVICES,
@@ -31,11 +31,14 @@ from emulators.properties.property_verdict import BLOCKED, HOLDS, VIOLATED
 from emulators.properties.tally import PropertyTally
 
 _AVERAGES = (MESSAGES_PER_ENTRY, "waiting_time")
-"""Measures that are right even if a limit cuts their run short."""
+"""The measures that stay valid even if a limit cuts their run short."""
+_LOAD_DESCRIPTIONS = {"low": "low load (one request at a time)", "high": "high load"}
+_SELF_EXPLANATORY_OPTIONS = (set(PROGRAM_OPTIONS) - {"lecture"}) | {"type", "topology", "network"}
+"""The options whose values are shown without the option's name."""
 
 
 class BadRun(NamedTuple):
-    """A run that has failed or violates a property, with the `arguments` that play it."""
+    """A run that failed or violated a property. `problem` says what went wrong."""
 
     point: SweepPoint
     seed: int
@@ -43,18 +46,25 @@ class BadRun(NamedTuple):
 
     @property
     def arguments(self) -> tuple[str, ...]:
-        """The command line of the run."""
-        return *self.point.arguments, "--seed", str(self.seed)
+        """The command-line arguments of the run."""
+        return (*self.point.arguments, "--seed", str(self.seed))
 
     @property
     def command(self) -> str:
-        """What to type to play it; empty for a class of a notebook."""
-        return self.point.command and f"{self.point.command} --seed {self.seed}"
+        """The command that repeats the run, or an empty string for a class in a notebook."""
+        if not self.point.command:
+            return ""
+        return f"{self.point.command} --seed {self.seed}"
 
 
 @dataclass(frozen=True)
 class PointResults:
-    """A point with the `samples` of all its seeds; `options` tell it from the other points."""
+    """One row of the table: all runs of one point.
+
+    - `point`: The combination of options.
+    - `samples`: The sample of each run, by seed.
+    - `options`: The command-line arguments that distinguish this point from the others.
+    """
 
     point: SweepPoint
     samples: Mapping[int, Sample]
@@ -62,80 +72,105 @@ class PointResults:
 
     @cached_property
     def failed_count(self) -> int:
-        """How many of its runs have failed."""
-        return sum(bool(sample.failure) for sample in self.samples.values())
+        """The number of runs that failed."""
+        return sum(1 for sample in self.samples.values() if sample.failure)
 
     @property
     def all_failed(self) -> bool:
-        """Whether all its runs have failed, so that its measures are those up to the failures."""
+        """Whether every run failed. The measures then show how far the runs got."""
         return self.failed_count == len(self.samples)
 
     @property
     def bad_runs(self) -> list[BadRun]:
-        """The runs that have failed, or violate a property."""
-        samples = self.samples.items()
-        return [BadRun(self.point, seed, run.problem) for seed, run in samples if run.problem]
+        """The runs that failed or violated a property."""
+        return [
+            BadRun(self.point, seed, sample.problem)
+            for seed, sample in self.samples.items()
+            if sample.problem
+        ]
 
     @property
     def is_bad(self) -> bool:
-        """Whether one of its runs would have exit status 1."""
-        return bool(self.failed_count) or any(tally.is_bad for tally in self.tallies.values())
+        """Whether any of the runs would have exit status 1."""
+        return self.failed_count > 0 or any(tally.is_bad for tally in self.tallies.values())
 
     @cached_property
     def tallies(self) -> dict[str, PropertyTally]:
-        """The verdicts of its runs, by property."""
-        found: dict[str, PropertyTally] = {}
+        """The verdicts of the runs, tallied by property."""
+        tallies: dict[str, PropertyTally] = {}
         for seed, sample in self.samples.items():
-            run = format_command_line([*self.options, "--seed", seed])
+            command_line = format_command_line([*self.options, "--seed", seed])
             for vote in sample.votes:
-                found.setdefault(vote.name, PropertyTally(vote.name)).add(vote, run)
-        return found
+                tally = tallies.setdefault(vote.name, PropertyTally(vote.name))
+                tally.add(vote, command_line)
+        return tallies
 
     def is_proportion(self, measure: str) -> bool:
-        """Return whether a measure is a share of the runs."""
+        """Return whether a measure is a fraction of the runs: the failure rate, or a property."""
         return measure == FAILURE_RATE or measure in self.tallies
 
     def has_mean(self, measure: str) -> bool:
-        """Return whether the mean of a measure counts: not if it is only up to the failures."""
+        """Return whether a measure's mean is meaningful. If all runs failed, only fractions are."""
         return self.is_proportion(measure) or not self.all_failed
 
     def values(self, measure: str) -> list[float | None]:
-        """Return a measure for each seed; None where a run has none, or has failed."""
+        """Return a measure's value for each seed, or None where a run has no value.
+
+        A failed run has no value, unless all runs failed. A proportion is 1 or 0 for each run.
+        """
         samples = self.samples.values()
         if measure == FAILURE_RATE:
-            return [float(bool(sample.failure)) for sample in samples]
+            return [1.0 if sample.failure else 0.0 for sample in samples]
         if measure in self.tallies:
-            said = [{vote.name: vote.outcome for vote in run.votes}.get(measure) for run in samples]
-            is_judged = not {HOLDS, VIOLATED, BLOCKED}.isdisjoint(said)
-            return [float(outcome == HOLDS) if is_judged else None for outcome in said]
+            return self._property_values(measure)
         return [
-            None if sample.failure and not self.all_failed else _value(sample, measure)
+            None if sample.failure and not self.all_failed else _read_value(sample, measure)
             for sample in samples
         ]
 
+    def _property_values(self, name: str) -> list[float | None]:
+        """Return 1 for each run where a property holds, and else 0; all None if never checked."""
+        outcomes = []
+        for sample in self.samples.values():
+            outcome_by_name = {vote.name: vote.outcome for vote in sample.votes}
+            outcomes.append(outcome_by_name.get(name))
+        if not any(outcome in (HOLDS, VIOLATED, BLOCKED) for outcome in outcomes):
+            return [None] * len(outcomes)
+        return [1.0 if outcome == HOLDS else 0.0 for outcome in outcomes]
+
     def count_missing(self, measure: str) -> int:
-        """Return how many runs have not failed, and yet lack a measure that other runs have."""
-        values = zip(self.samples.values(), self.values(measure), strict=True)
-        lacks = [value is None for sample, value in values if not sample.failure]
-        return 0 if all(lacks) else sum(lacks)
+        """Count the runs that did not fail, but lack a measure that other runs of the row have."""
+        pairs = zip(self.samples.values(), self.values(measure), strict=True)
+        values = [value for sample, value in pairs if not sample.failure]
+        missing = values.count(None)
+        return 0 if missing == len(values) else missing
 
     def summary(self, measure: str) -> Summary | None:
-        """Return the summary of a measure, or None if no run has it."""
+        """Return the mean and confidence interval of a measure, or None if no run has a value."""
         values = [value for value in self.values(measure) if value is not None]
-        summarize = summarize_proportion if self.is_proportion(measure) else summarize_values
-        return summarize(values) if values else None
+        if not values:
+            return None
+        if self.is_proportion(measure):
+            return summarize_proportion(values)
+        return summarize_values(values)
 
 
-def _value(sample: Sample, measure: str) -> float | None:
-    is_of_class = measure.startswith(MESSAGE_CLASS_PREFIX) and "/" not in measure
-    return sample.values.get(
-        measure, 0.0 if is_of_class and measure not in sample.unknown else None
-    )
+def _read_value(sample: Sample, measure: str) -> float | None:
+    """Return a sample's value for a measure. A message class that was never sent counts as 0."""
+    if counts_message_class(measure) and measure not in sample.unknown:
+        return sample.values.get(measure, 0.0)
+    return sample.values.get(measure)
 
 
 @dataclass(frozen=True)
 class MeasuredCurve:
-    """One measure in the rows that differ in the option `axis` only; `name` tells the others."""
+    """The values of one measure as one option varies and the others stay fixed.
+
+    - `name`: The values of the other varied options, such as ``Largest, loss 0.1``.
+    - `measure`: The name of the measure.
+    - `axis`: The option that varies along the curve.
+    - `rows`: The rows that the curve passes through.
+    """
 
     name: str
     measure: str
@@ -144,52 +179,70 @@ class MeasuredCurve:
 
     @cached_property
     def measured_rows(self) -> list[tuple[PointResults, Summary]]:
-        """The rows that have the measure from a run that has not failed, each with its summary."""
-        rows = (row for row in self.rows if row.has_mean(self.measure))
-        found = [(row, told) for row in rows if (told := row.summary(self.measure))]
-        is_scale = all(is_number(self.axis_value(row)) for row in self.rows)
-        return sorted(found, key=lambda pair: self.axis_value(pair[0])) if is_scale else found
+        """The rows that have a meaningful mean, with their summaries. A numeric axis is sorted."""
+        measured = []
+        for row in self.rows:
+            summary = row.summary(self.measure) if row.has_mean(self.measure) else None
+            if summary is not None:
+                measured.append((row, summary))
+        if all(is_number(self.axis_value(row)) for row in self.rows):
+            measured.sort(key=lambda pair: self.axis_value(pair[0]))
+        return measured
 
     @property
     def is_proportion(self) -> bool:
-        """Whether the measure is a share of the runs."""
+        """Whether the measure is a fraction of the runs."""
         return any(row.is_proportion(self.measure) for row in self.rows)
 
     @property
     def declared_growth(self) -> CostLaw | None:
-        """The law that the lecture declares, if it is the same for all rows and applies to them."""
-        text, *others = {row.point.declared.laws.get(self.measure) for row in self.rows}
-        law = None if text is None or others else parse_law(text)
-        return law if law is not None and (law.formula or self.axis == DEVICES) else None
+        """The cost that the lecture declares, if all rows share it and it applies to this axis."""
+        texts = {row.point.declared.laws.get(self.measure) for row in self.rows}
+        if len(texts) > 1:
+            return None
+        (text,) = texts
+        if text is None:
+            return None
+        law = parse_law(text)
+        # A bare growth rate such as "linear" only says how the cost depends on the devices.
+        if law.formula is None and self.axis != DEVICES:
+            return None
+        return law
 
     def axis_value(self, row: PointResults) -> Any:
-        """Return where a row stands on the axis."""
+        """Return the value that the curve's varying option has in a row."""
         return row.point.values[self.axis]
 
     def truncating_limit(self, row: PointResults) -> str:
-        """Return the limit that has cut runs of a row short, or an empty text.
+        """Return the limit that stopped a row's runs and distorts the measure, or an empty string.
 
-        An algorithm that never ends is meant to run until the limit of rounds or time, so that
-        only its duration means nothing.
+        An algorithm that never terminates is meant to run until the limit on rounds or time. Those
+        limits then distort only the measures of its duration.
         """
         limits = [sample.limit for sample in row.samples.values() if sample.limit]
         if not limits or self.measure in _AVERAGES or self.is_proportion:
             return ""
-        is_cut = self._can_end or self.measure in (ROUNDS, TIME)
-        return limits[0] if is_cut else "messages" * ("messages" in limits)
+        if self._should_terminate or self.measure in (ROUNDS, TIME):
+            return limits[0]
+        return "messages" if "messages" in limits else ""
 
     @cached_property
-    def _can_end(self) -> bool:
+    def _should_terminate(self) -> bool:
+        """Whether some run ended by itself, or the algorithm promises termination."""
         samples = (sample for row in self.rows for sample in row.samples.values())
-        has_ended = any(not sample.limit and not sample.failure for sample in samples)
-        return has_ended or any(
-            "termination" in (row.point.declared.promises or ()) for row in self.rows
-        )
+        if any(not sample.limit and not sample.failure for sample in samples):
+            return True
+        return any("termination" in (row.point.declared.promises or ()) for row in self.rows)
 
 
 @dataclass(frozen=True)
 class ExperimentResults:
-    """The `rows` of a plan that are finished. `is_resumable` tells that the rest can follow later."""
+    """The results of an experiment, which may have been interrupted.
+
+    - `plan`: What was to be run.
+    - `rows`: A row for each point that is finished.
+    - `is_resumable`: Whether a journal was kept, so that the remaining runs can follow later.
+    """
 
     plan: ExperimentPlan
     rows: Sequence[PointResults]
@@ -207,31 +260,38 @@ class ExperimentResults:
 
     @property
     def has_load(self) -> bool:
-        """Whether ``--load`` makes a difference to some run."""
+        """Whether ``--load`` makes a difference to any run."""
         return any(sample.has_load for sample in self.samples)
 
     @property
     def todos(self) -> list[str]:
         """The parts of the exercise that are not implemented yet."""
-        return [*dict.fromkeys(text for sample in self.samples for text in sample.todos)]
+        return list(dict.fromkeys(todo for sample in self.samples for todo in sample.todos))
 
     @property
     def bad_runs(self) -> list[BadRun]:
-        """All runs that have failed, or violate a property."""
+        """All runs that failed or violated a property."""
         return [run for row in self.rows for run in row.bad_runs]
 
     def select_bad_runs(self, most: int) -> list[BadRun]:
-        """Return at most so many bad runs: first one of each row, then a second, and so on."""
-        rows = [row.bad_runs for row in self.rows]
-        ranked = sorted((rank, at) for at, runs in enumerate(rows) for rank in range(len(runs)))
-        return [rows[at][rank] for at, rank in sorted((at, rank) for rank, at in ranked[:most])]
+        """Return at most `most` bad runs, spread evenly over the rows and in the table's order."""
+        runs_by_row = [row.bad_runs for row in self.rows]
+        # Sorting by rank takes the first run of each row, then the second, and so on.
+        candidates = sorted(
+            (rank, row_index)
+            for row_index, runs in enumerate(runs_by_row)
+            for rank in range(len(runs))
+        )
+        selected = sorted((row_index, rank) for rank, row_index in candidates[:most])
+        return [runs_by_row[row_index][rank] for row_index, rank in selected]
 
     def is_cut_short(self, row: PointResults) -> bool:
         """Return whether a limit has cut runs of a row short, so that a measure is too small."""
-        return id(row) in self._cut_short
+        return id(row) in self._cut_short_row_ids
 
     @cached_property
-    def _cut_short(self) -> set[int]:
+    def _cut_short_row_ids(self) -> set[int]:
+        """The `id` of each row that a limit distorts. Rows themselves are not hashable."""
         return {
             id(row) for curve in self.curves for row in curve.rows if curve.truncating_limit(row)
         }
@@ -239,57 +299,70 @@ class ExperimentResults:
     @cached_property
     def properties(self) -> list[str]:
         """The names of the properties that were checked."""
-        return [*dict.fromkeys(name for row in self.rows for name in row.tallies)]
+        return list(dict.fromkeys(name for row in self.rows for name in row.tallies))
 
     @cached_property
     def measures(self) -> list[str]:
-        """The measures that some run has; those of the messages by class, each by itself."""
-        found = {name for sample in self.samples for name in sample.values} | {FAILURE_RATE}
-        classes = sorted(
-            name for name in found if name.startswith(MESSAGE_CLASS_PREFIX) and "/" not in name
-        )
-        asked = (classes if name == MESSAGES_BY_CLASS else [name] for name in self.plan.measures)
-        return [*dict.fromkeys(name for names in asked for name in names if name in found)]
+        """The requested measures that have a value, with ``messages_by_class`` expanded."""
+        available = {name for sample in self.samples for name in sample.values} | {FAILURE_RATE}
+        measures: list[str] = []
+        for name in self.plan.measures:
+            if name == MESSAGES_BY_CLASS:
+                measures += sorted(filter(counts_message_class, available))
+            elif name in available:
+                measures.append(name)
+        return list(dict.fromkeys(measures))
 
     @cached_property
     def curves(self) -> list[MeasuredCurve]:
-        """The curves of the figure."""
+        """The curves along the plan's axis, which the figure shows."""
         return self.curves_along(self.plan.axis)
 
     def curves_along(self, axis: str) -> list[MeasuredCurve]:
-        """Return all curves along an option that have a point, measure by measure."""
-        others = [name for name in self.plan.varied_options if name != axis]
-        groups: dict[str, list[PointResults]] = {}
+        """Return a curve for each measure and each combination of the options other than `axis`.
+
+        Curves without any measured point are left out.
+        """
+        other_options = [name for name in self.plan.varied_options if name != axis]
+        rows_by_name: dict[str, list[PointResults]] = {}
         for row in self.rows:
-            groups.setdefault(describe_point(row.point, others), []).append(row)
-        return [
-            curve
+            rows_by_name.setdefault(describe_point(row.point, other_options), []).append(row)
+        curves = [
+            MeasuredCurve(name, measure, axis, rows)
             for measure in (*self.measures, *self.properties)
-            for name, rows in groups.items()
-            if (curve := MeasuredCurve(name, measure, axis, rows)).measured_rows
+            for name, rows in rows_by_name.items()
         ]
+        return [curve for curve in curves if curve.measured_rows]
 
     @property
     def heading(self) -> str:
         """What was run, as in ``Lecture 42, Largest: sync network``."""
-        configs = {point.config.heading: point.config for point in self.plan.points}
-        sources = dict.fromkeys(heading.rpartition(", ")[0] for heading in configs)
-        program = next(iter(configs)) if len(configs) == 1 else ", ".join(sources)
-        if not self.plan.points[0].command:  # classes of a notebook
-            program = ", ".join(self.plan.values["algorithm"])
-        first, varied = self.plan.points[0].config, self.plan.varied_options
-        load = [_LOADS[first.load]] * (self.has_load and "load" not in varied)
-        conditions = [f"{first.type} network"] * ("type" not in varied) + load
-        return ": ".join(filter(None, [program, ", ".join(conditions)]))
+        config = self.plan.points[0].config
+        varied = self.plan.varied_options
+        conditions = []
+        if "type" not in varied:
+            conditions.append(f"{config.type} network")
+        if self.has_load and "load" not in varied:
+            conditions.append(_LOAD_DESCRIPTIONS[config.load])
+        parts = (self._describe_programs(), ", ".join(conditions))
+        return ": ".join(part for part in parts if part)
 
-
-_LOADS = {"low": "low load (one request at a time)", "high": "high load"}
-_NAMED_BY_VALUE = (*PROGRAM_OPTIONS[1:], "type", "topology", "network")
+    def _describe_programs(self) -> str:
+        """Name the program that was run or, if there are several, their lectures or files."""
+        points = self.plan.points
+        if not points[0].command:  # The classes are defined in a notebook.
+            return ", ".join(self.plan.values["algorithm"])
+        headings = list(dict.fromkeys(point.config.heading for point in points))
+        if len(headings) == 1:
+            return headings[0]
+        without_algorithm = (heading.rpartition(", ")[0] for heading in headings)
+        return ", ".join(dict.fromkeys(without_algorithm))
 
 
 def describe_point(point: SweepPoint, options: Sequence[str]) -> str:
-    """Return the values that some options have at a point, as in ``Largest, loss 0.1``."""
-    return ", ".join(
-        f"{name} " * (name not in _NAMED_BY_VALUE) + format_option_value(point.values[name])
-        for name in options
-    )
+    """Describe the values that some options have at a point, as in ``Largest, loss 0.1``."""
+    phrases = []
+    for name in options:
+        value = format_option_value(point.values[name])
+        phrases.append(value if name in _SELF_EXPLANATORY_OPTIONS else f"{name} {value}")
+    return ", ".join(phrases)

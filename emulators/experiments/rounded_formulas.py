@@ -1,4 +1,9 @@
-"""Rounded laws: whole numbers that miss one law only by rounding, and all others by more."""
+"""Recognizes noise-free integers that are a rounded growth term, such as round(1.7 √n).
+
+Rounding errors are not random noise: none of them exceeds half a step. So instead of least squares,
+this module minimizes the largest error (a minimax, or Chebyshev, fit). It accepts a growth rate if
+its term comes within half a step of every value, while every rival misses some value by more.
+"""
 
 from __future__ import annotations
 
@@ -11,47 +16,63 @@ from emulators.experiments.formulas import MIN_EVIDENCE, Formula
 from emulators.experiments.growth_curves import (
     BASIC_TERMS,
     CONSTANT,
-    RATE_INDICES,
     Array,
     curve_family,
     decoy_curves,
 )
 
 MAX_ROUNDING_ERROR = 0.5 + 1e-6
-"""The most that rounding moves a value, in steps. Rounding down or up only shifts the constant."""
+"""The largest rounding error, in steps. Rounding down or up instead only shifts the constant."""
 MIN_RIVAL_ERROR = 0.6
-"""By so many steps every rival has to miss some value."""
+"""Every rival must miss some value by at least this many steps."""
 
 
 def find_rounded_formula(sizes: Array, values: Array, grain: float) -> Formula:
-    """Return the one law that gives the values if it is rounded to steps of the grain, if any."""
+    """Return the formula that gives the values when rounded to multiples of `grain`.
+
+    The result is empty unless exactly one growth rate fits, and no decoy does.
+    """
     steps = (values - values.min()) / grain
-    if (len(sizes) - 2) * steps.max() ** 2 < MIN_EVIDENCE**2:
+    spare_sizes = len(sizes) - 2  # The formula has a coefficient and a constant.
+    if spare_sizes * steps.max() ** 2 < MIN_EVIDENCE**2:
         return []
-    laws = [
-        law
-        for law in RATE_INDICES[1:]
-        if _miss(steps, [BASIC_TERMS[law].evaluate(sizes)]) <= MAX_ROUNDING_ERROR
+    growing_terms = BASIC_TERMS[1:]
+    matches = [
+        term
+        for term in growing_terms
+        if _minimax_error(steps, [term.evaluate(sizes)]) <= MAX_ROUNDING_ERROR
     ]
-    if len(laws) != 1:
+    if len(matches) != 1:
         return []
-    rivals = [curve_family(law, sizes) for law in RATE_INDICES[1:] if law != laws[0]]
+    term = matches[0]
+
+    rivals = [curve_family(other.growth_rate, sizes) for other in growing_terms if other != term]
     rivals += [[decoy.curve] for decoy in decoy_curves(sizes)]
-    if any(_miss(steps, curves) < MIN_RIVAL_ERROR for curves in rivals):
+    if any(_minimax_error(steps, curves) < MIN_RIVAL_ERROR for curves in rivals):
         return []
-    term = BASIC_TERMS[laws[0]]
-    factor, constant = np.polyfit(term.evaluate(sizes), values, 1).tolist()
-    return [(factor, term), *[(constant, BASIC_TERMS[CONSTANT])] * (abs(constant) > grain)]
+
+    coefficient, constant = np.polyfit(term.evaluate(sizes), values, 1).tolist()
+    formula = [(coefficient, term)]
+    if abs(constant) > grain:
+        formula.append((constant, BASIC_TERMS[CONSTANT]))
+    return formula
 
 
-def _miss(values: Array, curves: Sequence[Array]) -> float:
-    """Return the least distance within which a constant plus multiples of curves has all values."""
+def _minimax_error(values: Array, curves: Sequence[Array]) -> float:
+    """Return the largest error of the best fit by a constant plus non-negative multiples of curves.
+
+    This is a linear program. Its variables are the constant, the coefficients and an error bound e.
+    It minimizes e subject to ``fit - e <= values`` and ``-fit - e <= -values``.
+    """
     ones = np.ones_like(values)
-    table = np.column_stack([ones, *(curve / (np.abs(curve).max() or 1) for curve in curves)])
-    found = optimize.linprog(
-        [*np.zeros(table.shape[1]), 1],
-        np.vstack([np.column_stack([table, -ones]), np.column_stack([-table, -ones])]),
-        np.concatenate([values, -values]),
-        bounds=[(None, None), *[(0, None)] * table.shape[1]],
+    scaled_curves = [curve / (np.abs(curve).max() or 1) for curve in curves]
+    design = np.column_stack([ones, *scaled_curves])
+    unbounded = (None, None)
+    non_negative = (0, None)
+    solution = optimize.linprog(
+        c=[*np.zeros(design.shape[1]), 1],
+        A_ub=np.vstack([np.column_stack([design, -ones]), np.column_stack([-design, -ones])]),
+        b_ub=np.concatenate([values, -values]),
+        bounds=[unbounded] + [non_negative] * (len(curves) + 1),
     )
-    return float(found.fun) if found.success else np.inf
+    return float(solution.fun) if solution.success else np.inf

@@ -1,4 +1,4 @@
-"""Sample: what one run of an experiment has shown, as data that can be sent and stored."""
+"""Performs one run of an experiment, and reduces it to a sample that can be sent and stored."""
 
 from __future__ import annotations
 
@@ -22,12 +22,18 @@ from emulators.stand_ins.output_capture import capture_output
 
 
 class Sample(msgspec.Struct, omit_defaults=True):
-    """The measures of one run, and how it has ended.
+    """The measures of one run, and how it ended. The field names are keys in the journal.
 
-    `failure` says why it has failed, and `limit` what has stopped it: rounds, time or messages.
-    `has_load` tells that ``--load`` matters to it. If it does not know some of the measures, it
-    `offers` the names that it knows. `flaws` says by measure which values could not be counted.
-    `uses` are the files that its worker process has used, until the journal has them.
+    - `values`: The value of each measure that the run has.
+    - `failure`: Why the run failed, if it did.
+    - `limit`: The limit that stopped the run, if any: "rounds", "time" or "messages".
+    - `votes`: The verdict of each property that the user asked to check.
+    - `todos`: The parts of the exercise that are not implemented yet.
+    - `has_load`: Whether ``--load`` matters to the run.
+    - `unknown`: The requested measures that mean nothing for this run.
+    - `offers`: The measures that the run does have. It is filled only if some are `unknown`.
+    - `flaws`: Warnings about values that could not be counted, by measure.
+    - `uses`: The files that the worker process has used. It is cleared once they are journaled.
     """
 
     values: dict[str, float] = {}
@@ -43,50 +49,61 @@ class Sample(msgspec.Struct, omit_defaults=True):
 
     @property
     def problem(self) -> str:
-        """Why the run has failed, or which property it violates first; empty if all is well."""
-        violations = (vote for vote in self.votes if vote.outcome == VIOLATED)
-        first = next((f"{vote.name} is violated: {vote.detail}" for vote in violations), "")
-        return (self.failure or first).partition("\n")[0]
+        """One line about the failure or the first violation, or an empty string if all is well."""
+        if self.failure:
+            return self.failure.partition("\n")[0]
+        for vote in self.votes:
+            if vote.outcome == VIOLATED:
+                return f"{vote.name} is violated: {vote.detail}".partition("\n")[0]
+        return ""
 
 
 class Sampler:
-    """Does runs in this process, and keeps the code of their files between them."""
+    """Performs runs in this process, and caches the code of their programs between runs."""
 
     def __init__(self) -> None:
         self._programs: dict[tuple[Path, str], ProgramCode] = {}
 
     def sample(self, config: RunConfig, measures: Sequence[str]) -> Sample:
-        """Do a run. Raises `UsageError`, and `KeyboardInterrupt` if it is interrupted."""
-        gauge = MeasureReader(measures, config.declared_lecture.measures)
-        asked = [name for name in config.checks if name != NO_CHECKS]
-        wanted = len(config.chosen_properties(asked))
-        judged = replace(config, checks=(*asked, *gauge.checks))
-        program = self._programs.setdefault(
-            (exercise_file(config), config.algorithm), ProgramCode()
-        )
+        """Perform a run and measure it. Raises `UsageError`, or `KeyboardInterrupt` on Ctrl-C."""
+        reader = MeasureReader(measures, config.declared_lecture.measures)
+        user_checks = [name for name in config.checks if name != NO_CHECKS]
+        user_property_count = len(config.chosen_properties(user_checks))
+        # The properties that only a measure needs come last, so their verdicts can be left out.
+        full_config = replace(config, checks=(*user_checks, *reader.checks))
+        program_key = (exercise_file(config), config.algorithm)
+        program = self._programs.setdefault(program_key, ProgramCode())
         with (
             capture_output(),
-            prepared(judged, observers=gauge.observers, quiet=True, program=program) as run,
+            prepared(full_config, observers=reader.observers, quiet=True, program=program) as run,
         ):
             result = run.go_in_series()
             raise_if_framework_fault(result.failures)
             raise_first_mistake(result.emulator.properties)
-            return _sample_of(result, gauge, wanted)
+            return _build_sample(result, reader, user_property_count)
 
 
-def _sample_of(result: Result, gauge: MeasureReader, wanted: int) -> Sample:
-    """Return the sample of a finished run, with the votes of its first `wanted` properties."""
-    emulator, has_failed = result.emulator, result.ended == "failed"
-    sample = Sample(gauge.read(result), todos=[*result.todos], unknown=gauge.unknown_measures)
-    sample.flaws = gauge.warnings
-    sample.offers = gauge.available_measures() if gauge.unknown_measures else []
-    sample.limit = emulator.stopped_by if result.ended.startswith("limit") else ""
-    sample.has_load = emulator.critical_section.has_drawn_work
-    if has_failed or wanted:
+def _build_sample(result: Result, reader: MeasureReader, property_count: int) -> Sample:
+    """Build the sample of a finished run, with verdicts for its first `property_count` checks."""
+    emulator = result.emulator
+    values = reader.read(result)
+    sample = Sample(
+        values,
+        todos=list(result.todos),
+        unknown=reader.unknown_measures,
+        flaws=reader.warnings,
+        offers=reader.available_measures() if reader.unknown_measures else [],
+        limit=emulator.stopped_by if result.ended.startswith("limit") else "",
+        has_load=emulator.critical_section.has_drawn_work,
+    )
+    has_failed = result.ended == "failed"
+    if has_failed or property_count > 0:
         verdict = verdict_of(result)
-        sample.failure = verdict.headline if has_failed else ""
-        guarded = zip(verdict.judgements, emulator.properties[:wanted], strict=False)
+        if has_failed:
+            sample.failure = verdict.headline
+        guards = emulator.properties[:property_count]
         sample.votes = [
-            TallyEntry.from_verdict(said, guard.error is not None) for said, guard in guarded
+            TallyEntry.from_verdict(property_verdict, guard.error is not None)
+            for property_verdict, guard in zip(verdict.judgements, guards, strict=False)
         ]
     return sample

@@ -1,4 +1,4 @@
-"""Summary of a measure over several runs: its mean, and the 95 % confidence interval of that."""
+"""Summarizes a measure over several runs by its mean and a 95% confidence interval."""
 
 from __future__ import annotations
 
@@ -7,17 +7,29 @@ import statistics
 from collections.abc import Sequence
 from typing import NamedTuple
 
-_NORMAL = 1.960
-_STUDENT = (
-    *(12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228),
-    *(2.201, 2.179, 2.160, 2.145, 2.131, 2.120, 2.110, 2.101, 2.093, 2.086),
-    *(2.080, 2.074, 2.069, 2.064, 2.060, 2.056, 2.052, 2.048, 2.045, 2.042),
+_Z_95 = 1.960
+"""The critical value of the normal distribution for a two-sided 95% interval."""
+# fmt: off
+_T_95 = (
+    12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228,
+    2.201, 2.179, 2.160, 2.145, 2.131, 2.120, 2.110, 2.101, 2.093, 2.086,
+    2.080, 2.074, 2.069, 2.064, 2.060, 2.056, 2.052, 2.048, 2.045, 2.042,
 )
-"""The textbook's table of Student's t for 1 to 30 degrees of freedom: a browser has no scipy."""
+"""The same for Student's t with 1 to 30 degrees of freedom. A browser has no scipy to ask."""
+# fmt: on
 
 
 class Summary(NamedTuple):
-    """The values of some `runs`. `low` and `high` bound their true mean; one run bounds nothing."""
+    """Statistics of a measure over several runs. The field names are JSON keys.
+
+    - `mean`: The sample mean.
+    - `sd`: The sample standard deviation.
+    - `min`: The smallest value.
+    - `max`: The largest value.
+    - `low`: The lower end of the 95% confidence interval for the true mean, if there is one.
+    - `high`: The upper end of that interval.
+    - `runs`: The number of values.
+    """
 
     mean: float
     sd: float
@@ -29,30 +41,43 @@ class Summary(NamedTuple):
 
     @property
     def margin(self) -> float:
-        """Half the width of the interval."""
-        return 0.0 if self.low is None or self.high is None else (self.high - self.low) / 2
+        """The margin of error, which is half the width of the interval, or 0 if there is none."""
+        if self.low is None or self.high is None:
+            return 0.0
+        return (self.high - self.low) / 2
 
 
 def summarize_values(values: Sequence[float]) -> Summary:
-    """Return the summary of some numbers, with Student's interval."""
-    count, least, most = len(values), min(values), max(values)
+    """Summarize numbers with Student's t interval. A single value has no interval."""
+    count = len(values)
     if count == 1:
-        return Summary(least, 0.0, least, most, None, None, 1)
-    mean, deviation = statistics.mean(values), statistics.stdev(values)
-    margin = _student(count - 1) * deviation / math.sqrt(count)
-    return Summary(mean, deviation, least, most, mean - margin, mean + margin, count)
+        value = values[0]
+        return Summary(mean=value, sd=0.0, min=value, max=value, low=None, high=None, runs=1)
+    mean = statistics.mean(values)
+    deviation = statistics.stdev(values)
+    margin = _critical_t(count - 1) * deviation / math.sqrt(count)
+    return Summary(mean, deviation, min(values), max(values), mean - margin, mean + margin, count)
 
 
 def summarize_proportion(values: Sequence[float]) -> Summary:
-    """Return the summary of zeros and ones, with Wilson's interval: ten of ten prove little."""
-    plain, weight = summarize_values(values), _NORMAL**2 / len(values)
-    middle = (plain.mean + weight / 2) / (1 + weight)
-    margin = math.sqrt(weight * (plain.mean * (1 - plain.mean) + weight / 4)) / (1 + weight)
-    low, high = max(0.0, middle - margin), min(1.0, middle + margin)
-    return plain._replace(low=min(low, plain.mean), high=max(high, plain.mean))
+    """Summarize zeros and ones with Wilson's score interval.
+
+    Student's interval would have zero width for ten successes in ten runs, which prove little.
+    """
+    summary = summarize_values(values)
+    proportion = summary.mean
+    weight = _Z_95**2 / len(values)  # how strongly the center is pulled toward 1/2
+    center = (proportion + weight / 2) / (1 + weight)
+    margin = math.sqrt(weight * (proportion * (1 - proportion) + weight / 4)) / (1 + weight)
+    low = max(0.0, center - margin)
+    high = min(1.0, center + margin)
+    # At 0 and 1, floating-point error could put the proportion just outside the interval.
+    return summary._replace(low=min(low, proportion), high=max(high, proportion))
 
 
-def _student(freedom: int) -> float:
-    if freedom <= len(_STUDENT):
-        return _STUDENT[freedom - 1]
-    return _NORMAL + (_STUDENT[-1] - _NORMAL) * len(_STUDENT) / freedom  # as tables say to
+def _critical_t(degrees_of_freedom: int) -> float:
+    """Return the critical value of Student's t for a two-sided 95% interval."""
+    if degrees_of_freedom <= len(_T_95):
+        return _T_95[degrees_of_freedom - 1]
+    # Beyond the table, interpolate in 1 / degrees of freedom toward the normal distribution.
+    return _Z_95 + (_T_95[-1] - _Z_95) * len(_T_95) / degrees_of_freedom
