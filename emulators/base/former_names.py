@@ -602,6 +602,7 @@ MOVED = {
     "commands.configuration": "compat.lecture_commands",
     "course.declaration": "scenarios.fault_kinds",
     "course.property_registry": "properties.factories",
+    "course.unfinished": "course.unchanged_classes",
     "events.copies": "inspection.attributes",
     "events.model": "events.envelopes events.copies",
     "events.recording": "events.recorder events.recording_reader events.canonical_json",
@@ -963,14 +964,16 @@ RENAMED = {
         "template_of_file": "detect_template",
         "traits": "extract_traits",
     },
+    "course.unchanged_classes": {
+        "adds_nothing_to": "find_duplicated_class",
+        "has_given_mistake": "has_provided_mistake",
+        "is_given": "is_unchanged_class",
+    },
     "course.unchanged_code": {
         "GivenCode": "UnchangedCode",
         "UnchangedCode.is_given": "is_provided",
     },
     "course.unfinished": {
-        "adds_nothing_to": "find_duplicated_class",
-        "has_given_mistake": "has_provided_mistake",
-        "is_given": "is_unchanged_class",
         "is_open": "has_unfinished_parts",
         "open_lines": "unfinished_parts_with_lines",
         "with_line": "format_with_location",

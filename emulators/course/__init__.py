@@ -1,9 +1,18 @@
-"""Courses: the types with which a lecture is declared, and how the files of a course are found.
+"""Courses: the types that declare a lecture, and the code that finds and compares a course's files.
 
-The lectures themselves are in the folder `lectures` of a course (docs/how-to/courses.md).
+The lectures themselves are in a course's `lectures` folder (docs/how-to/courses.md). Start with
+`declaration`, which defines what a lecture can declare, and `catalog`, which loads declarations.
+
+- Loading a declaration: `importing`, `settings`, `declaration_check` and `course_errors`.
+- Interpreting it: `property_registry`, `roles`, `workloads`, `layout` and `laws`.
+- Comparing a student's file with its template: `provided_templates`, `earlier_templates`,
+  `template_detection`, `provided_code`, `harness`, `unfinished`, `unchanged_classes` and
+  `unchanged_code`.
+- Handing out files: `manifest`, `manual`, `editor_settings` and the package `update`.
+- Tracking the files that a result depends on: `used_files`.
 """
 
-from emulators.course import importing as importing
+from emulators.course import importing as importing  # installs the import hook
 from emulators.course.declaration import (
     Algorithm,
     Assumptions,

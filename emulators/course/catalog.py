@@ -1,7 +1,8 @@
-"""Catalog of a course: its lectures by number, and the files that belong to each.
+"""The catalog of a course: its lectures by number, and the files that belong to each.
 
-A declaration is read when its lecture is first needed. Each process has one current course, which
-its child processes inherit through the variable ``TEACHING_FRAMEWORK_COURSE``.
+Each process has one current course, which its child processes inherit through the environment
+variable ``TEACHING_FRAMEWORK_COURSE``. Every command imports this module, so it reads declarations
+only on demand, and works with `os.path` to avoid importing `pathlib`.
 """
 
 from __future__ import annotations
@@ -31,11 +32,11 @@ if TYPE_CHECKING:
 
 
 class Course(Mapping[int, Lecture]):
-    """The lectures of a course by their numbers. A declaration is read when it is first needed.
+    """A mapping from numbers to lectures, which also locates each lecture's files.
 
-    `homes` are the course's own folder and that of the framework, which has what the course lacks.
-    The paths of a lecture's files may not exist; then they lie in the course's own folder.
-    Asking for a lecture raises `UsageError` if its declaration has a mistake.
+    `homes` are the course's root folders: its own, followed by the framework's, which supplies
+    whatever the course lacks. The path of a file that exists in neither points into the first.
+    Looking up a lecture reads its declaration, and raises `UsageError` if that has a mistake.
     """
 
     def __init__(self, *homes: str) -> None:
@@ -47,7 +48,7 @@ class Course(Mapping[int, Lecture]):
         if number not in self._lectures:
             if number not in self:
                 raise KeyError(number)
-            self._lectures[number] = self._read(number)
+            self._lectures[number] = self._read_lecture(number)
         return self._lectures[number]
 
     def __contains__(self, number: object) -> bool:
@@ -60,232 +61,275 @@ class Course(Mapping[int, Lecture]):
         return len(self._numbers)
 
     def lecture(self, number: int, exercises: Path | None = None) -> Lecture:
-        """Return a lecture, or else one that has only a file in another folder of `exercises`.
+        """Return a lecture of the course, or else a default one for a file in `exercises`.
 
         Raises `UsageError` if there is neither.
         """
         if number in self:
             return self[number]
-        known = f"choose from {', '.join(map(str, self))}" if self else "this course has none"
-        if number in self._found:
-            known = f"{folders.COURSE_SETTINGS_FILE} leaves it out; {known}"
-        elif exercises is not None and (file := exercises / f"exercise{number}.py").is_file():
-            return Lecture(docstring_title(file) or file.name, file=file.stem, number=number)
-        raise UsageError(f"there is no lecture {number}; {known}")
+        hint = f"choose from {', '.join(map(str, self))}" if self else "this course has none"
+        if number in self._available_numbers:
+            hint = f"{folders.COURSE_SETTINGS_FILE} leaves it out; {hint}"
+        elif exercises is not None:
+            file = exercises / f"exercise{number}.py"
+            if file.is_file():
+                return Lecture(docstring_title(file) or file.name, file=file.stem, number=number)
+        raise UsageError(f"there is no lecture {number}; {hint}")
 
     def valid_lectures(self) -> Iterator[Lecture]:
-        """Return all lectures whose declarations have no mistake."""
+        """Yield the lectures, skipping any whose declaration has a mistake."""
         for number in self:
             with suppress(UsageError):
                 yield self[number]
 
     @property
     def title(self) -> str:
-        """The title in the course's settings, or an empty text."""
+        """The title from the course's settings, or an empty string."""
         return self._settings.title if self._settings else ""
 
     # -- files
 
     @property
     def exercises_folder(self) -> Path:
-        """The folder of the exercise files that commands use unless they are told another."""
-        return _path(_real(self.folder), "exercises")
+        """The folder in which commands look for exercise files by default."""
+        return _path(_cached_realpath(self.folder), "exercises")
 
     def exercise_file(self, lecture: Lecture, exercises: Path) -> Path:
         """Return the path of a lecture's file in a folder of exercise files.
 
-        A course with lectures of its own need not copy our templates into its folder.
+        A course that defines lectures need not copy the framework's templates, so a file that is
+        missing from its own folder falls back to the template.
         """
         file = exercises / f"{lecture.file}.py"
-        is_lacking = (
+        is_missing = (
             exercises == self.exercises_folder and lecture.number in self and not file.is_file()
         )
-        if is_lacking and folders.defines_lectures(self.folder):
+        if is_missing and folders.defines_lectures(self.folder):
             return self.template_path(lecture.number)
         return file
 
     def template_path(self, number: int) -> Path:
         """Return the path of a lecture's exercise file."""
-        return self._file(number, "exercises", f"{self[number].file}.py")
+        return self._locate_path(number, "exercises", f"{self[number].file}.py")
 
     def text_path(self, number: int) -> Path:
         """Return the path of a lecture's text."""
-        return self._file(number, "docs", "lectures", f"{number:02}.md")
+        return self._locate_path(number, "docs", "lectures", f"{number:02}.md")
 
     def suite_path(self, number: int) -> Path:
         """Return the path of a lecture's suite."""
-        return self._file(number, folders.SUITES_FOLDER, f"test_lecture{number}.py")
+        return self._locate_path(number, folders.SUITES_FOLDER, f"test_lecture{number}.py")
 
     def has_provided_suite(self, number: int) -> bool:
-        """Return whether a lecture's suite came with the framework, or with the handout."""
-        return self.suite_path(number).is_relative_to(
-            _path(_real(PROVIDED_COURSE_DIR), folders.SUITES_FOLDER)
-        )
+        """Return whether a lecture's suite came with the framework or the handout."""
+        provided_suites = _path(_cached_realpath(PROVIDED_COURSE_DIR), folders.SUITES_FOLDER)
+        return self.suite_path(number).is_relative_to(provided_suites)
 
     def solution_path(self, number: int) -> Path:
         """Return the path of a lecture's reference solution."""
-        return self._file(number, "tests", "solutions", f"{self[number].file}.py")
+        return self._locate_path(number, "tests", "solutions", f"{self[number].file}.py")
 
     def mutants_folder(self, number: int) -> Path:
         """Return the path of the folder with a lecture's mutants."""
-        return self._file(number, "tests", "mutants", f"lecture{number}")
+        return self._locate_path(number, "tests", "mutants", f"lecture{number}")
 
     def declaration_path(self, number: int) -> Path | None:
         """Return the path of a lecture's declaration, a file or a folder; None if it has none."""
-        file = self._declaration(number)
+        file = self._declaration_file(number)
         return _path(file.removesuffix(f"{os.sep}__init__.py")) if file else None
 
     def captioned_run_paths(self, number: int) -> tuple[Path, Path] | None:
-        """Return the paths of a lecture's watch.toml and of the run that is stored for it.
+        """Return the paths of a lecture's watch.toml and watch.json; None without a declaration.
 
-        Beside a declaration that is one file they begin with its name. Without any there are none.
+        They are inside a declaration that is a folder. Next to one that is a single file, they are
+        prefixed with its name, as in ``lecture4.watch.toml``.
         """
-        file = self._declaration(number)
-        begin = file.removesuffix("py").removesuffix("__init__.")
-        return (_path(f"{begin}watch.toml"), _path(f"{begin}watch.json")) if file else None
+        file = self._declaration_file(number)
+        if not file:
+            return None
+        prefix = file.removesuffix("py").removesuffix("__init__.")
+        return _path(f"{prefix}watch.toml"), _path(f"{prefix}watch.json")
 
     def has_captioned_run(self, number: int) -> bool:
         """Return whether a lecture has a watch.toml."""
-        files = self.captioned_run_paths(number)
-        return files is not None and files[0].is_file()
+        paths = self.captioned_run_paths(number)
+        return paths is not None and paths[0].is_file()
 
     def package_name(self, number: int) -> str:
-        """Return the name of the package with the modules beside a lecture's declaration."""
-        file = self._declaration(number)
-        return (
-            declaration_module_name(file)
-            if file.endswith("__init__.py")
-            else folders.LECTURES_FOLDER
-        )
+        """Return the name of the package that holds the modules next to a lecture's declaration."""
+        file = self._declaration_file(number)
+        if file.endswith("__init__.py"):
+            return declaration_module_name(file)
+        return folders.LECTURES_FOLDER
 
     def spoiler_paths(self, number: int) -> list[Path]:
-        """Return the paths beside a lecture's declaration that give a solution away."""
-        folder = os.path.dirname(self._declaration(number))
+        """Return the paths next to a lecture's declaration that would give a solution away."""
+        folder = os.path.dirname(self._declaration_file(number))
         return [_path(folder, name) for name in self[number].solutions]
 
     def data_files(self, number: int) -> dict[str, Path]:
         """Return the files that a lecture's programs need, by their paths within the course."""
-        return {
-            file.relative_to(home).as_posix(): file
-            for home in reversed(self.roots_of(number))
-            for pattern in self[number].data
-            for file in sorted(_path(home).glob(pattern))
-            if file.is_file() and "__pycache__" not in file.parts
-        }
+        files = {}
+        for root in reversed(self.roots_of(number)):  # The course's own files win.
+            for pattern in self[number].data:
+                for file in sorted(_path(root).glob(pattern)):
+                    if file.is_file() and "__pycache__" not in file.parts:
+                        files[file.relative_to(root).as_posix()] = file
+        return files
 
     def prepare(self, number: int, settings: Mapping[str, Any]) -> None:
-        """Let a lecture make what its runs need, in the folder that has its data."""
+        """Call a lecture's `prepare` function, if it has one, to create the files for a run."""
         lecture = self.get(number, Lecture())
         if lecture.prepare is not None:
-            homes = [_path(home) for home in self.roots_of(number)]
-            holding = (home for home in homes for files in lecture.data if any(home.glob(files)))
-            lecture.prepare(next(holding, homes[0]), settings)
+            lecture.prepare(self._data_root(number), settings)
+
+    def _data_root(self, number: int) -> Path:
+        """Return the first root folder that has some of a lecture's data, or else the course's."""
+        for root in map(_path, self.roots_of(number)):
+            if any(any(root.glob(pattern)) for pattern in self[number].data):
+                return root
+        return _path(self.folder)
 
     def roots_of(self, number: int) -> tuple[str, ...]:
-        """Return the folders with files of a lecture: not ours, if the course has replaced it."""
+        """Return the root folders for a lecture. A user-defined one never uses the framework's."""
         return self.roots[:1] if self.is_user_defined(number) else self.roots
 
     def is_user_defined(self, number: int) -> bool:
-        """Return whether a lecture is not one of the framework, or takes the place of one.
+        """Return whether the course adds this lecture, or replaces the framework's with its own.
 
-        It does so if it has a declaration, or a suite and a template without any of our classes.
+        A course replaces a lecture by declaring it, or by having both a suite for it and a template
+        that shares no algorithm with the framework's.
         """
         if len(self.roots) == 1:
             return False
-        templates = [os.path.join(home, _template(number)) for home in self.roots]
-        own, given = (number in table for table in self._declarations)
-        if own or not (given or os.path.isfile(templates[1])):
+        course_declarations, framework_declarations = self._declarations
+        if number in course_declarations:
+            return True
+        course_template, framework_template = (
+            os.path.join(root, _relative_template_path(number)) for root in self.roots
+        )
+        if number not in framework_declarations and not os.path.isfile(framework_template):
             return True
         suite = os.path.join(self.folder, folders.SUITES_FOLDER, f"test_lecture{number}.py")
         if not os.path.isfile(suite):
             return False
         try:
-            theirs, ours = map(find_algorithms, templates)
+            course_algorithms = set(find_algorithms(course_template))
+            framework_algorithms = find_algorithms(framework_template)
         except (OSError, SyntaxError):
             return False
-        return bool(theirs) and set(theirs).isdisjoint(ours)
+        return bool(course_algorithms) and course_algorithms.isdisjoint(framework_algorithms)
 
     def locate(self, number: int, *parts: str) -> str:
-        """Return the path of any file of a lecture, given its path within a course."""
-        paths = [os.path.join(_real(home), *parts) for home in self.roots_of(number)]
-        return next(filter(os.path.exists, paths), paths[0])
+        """Find a lecture's file by its path within a course, in the first root that has it."""
+        paths = [os.path.join(_cached_realpath(root), *parts) for root in self.roots_of(number)]
+        for path in paths:
+            if os.path.exists(path):
+                return path
+        return paths[0]
 
-    def _file(self, number: int, *parts: str) -> Path:
+    def _locate_path(self, number: int, *parts: str) -> Path:
         return _path(self.locate(number, *parts))
 
     # -- finding and reading
 
     @cached_property
     def _settings(self) -> CourseSettings | None:
+        """The contents of course.toml, or None if the course has no such file."""
         file = os.path.join(self.folder, folders.COURSE_SETTINGS_FILE)
         if not os.path.isfile(file):
             return None
         from emulators.course.settings import read_course_settings
 
-        return read_course_settings(_path(file), self._found)
+        return read_course_settings(_path(file), self._available_numbers)
 
     @cached_property
     def _declarations(self) -> list[dict[int, list[str]]]:
-        """For each home: the files that declare a lecture, by its number."""
-        tables: list[dict[int, list[str]]] = [{} for _ in self.roots]
-        for home, table in zip(self.roots, tables, strict=True):
-            for number, file in folders.declarations_in(home):
-                table.setdefault(number, []).append(file)
+        """For each root folder, the files that declare each lecture number."""
+        tables = []
+        for root in self.roots:
+            files_by_number: dict[int, list[str]] = {}
+            for number, file in folders.declarations_in(root):
+                files_by_number.setdefault(number, []).append(file)
+            tables.append(files_by_number)
         return tables
 
     @cached_property
-    def _found(self) -> set[int]:
-        parts = (
-            os.path.join(PROVIDED_COURSE_DIR, part)
-            for part in (folders.LECTURES_FOLDER, folders.COURSE_SETTINGS_FILE)
-        )
-        if not any(map(os.path.exists, parts)):
+    def _available_numbers(self) -> set[int]:
+        """The lectures that have a template or a declaration, even if course.toml omits them."""
+        markers = (folders.LECTURES_FOLDER, folders.COURSE_SETTINGS_FILE)
+        if not _contains_any(PROVIDED_COURSE_DIR, markers):
             warn(f"{PROVIDED_COURSE_DIR} has no lectures folder: copy it from the project again")
-        names = (folders.list_folder(os.path.join(home, "exercises")) for home in self.roots)
-        numbers = {folders.template_lecture_number(name) for home in names for name in home}
-        return {number for number in numbers if number is not None}.union(*self._declarations)
+        numbers = set()
+        for root, declarations in zip(self.roots, self._declarations, strict=True):
+            for name in folders.list_folder(os.path.join(root, "exercises")):
+                number = folders.template_lecture_number(name)
+                if number is not None:
+                    numbers.add(number)
+            numbers.update(declarations)
+        return numbers
 
     @cached_property
     def _numbers(self) -> tuple[int, ...]:
-        listed = self._settings.lectures if self._settings else None
-        return tuple(sorted(self._found if listed is None else set(listed)))
+        """The course's lectures in order: those that course.toml lists, or else all available."""
+        if self._settings is not None and self._settings.lectures is not None:
+            return tuple(sorted(set(self._settings.lectures)))
+        return tuple(sorted(self._available_numbers))
 
-    def _declaration(self, number: int) -> str:
-        files = self._declarations[0 if self.is_user_defined(number) else -1].get(number, [""])
+    def _declaration_file(self, number: int) -> str:
+        """Return the file that declares a lecture, or an empty string if there is none."""
+        root_index = 0 if self.is_user_defined(number) else -1  # the course's or the framework's
+        files = self._declarations[root_index].get(number, [])
         if len(files) > 1:
             raise UsageError(f"lecture {number} is declared twice: {' and '.join(files)}")
-        return files[0]
+        return files[0] if files else ""
 
-    def _read(self, number: int) -> Lecture:
-        declaration = self._declaration(number)
-        lecture = _declared(declaration) if declaration else Lecture()
-        paths = [os.path.join(home, _template(number)) for home in self.roots_of(number)]
-        template = next(filter(os.path.isfile, paths), "")
-        file = lecture.file or (f"exercise{number}" if template or lecture.file is None else "")
-        limits = zip(lecture.limits, DEFAULT_LIMITS, strict=True)
-        return lecture._replace(
-            number=number,
-            file=file,
-            title=lecture.title or docstring_title(template) or f"{file}.py",
-            limits=Limits(*(own or usual for own, usual in limits)),  # type: ignore[arg-type]
+    def _find_template(self, number: int) -> str:
+        """Return the path of a lecture's ``exerciseN.py``, or an empty string if there is none."""
+        for root in self.roots_of(number):
+            path = os.path.join(root, _relative_template_path(number))
+            if os.path.isfile(path):
+                return path
+        return ""
+
+    def _read_lecture(self, number: int) -> Lecture:
+        """Load a lecture's declaration, if any, and fill in its number, file, title and limits."""
+        declaration = self._declaration_file(number)
+        lecture = _load_declaration(declaration) if declaration else Lecture()
+        template = self._find_template(number)
+        file = lecture.file
+        # An empty name declares that there is no template, but an existing one overrides that.
+        if file is None or (not file and template):
+            file = f"exercise{number}"
+        limits = Limits(
+            rounds=lecture.limits.rounds or DEFAULT_LIMITS.rounds,
+            time=lecture.limits.time or DEFAULT_LIMITS.time,
+            messages=lecture.limits.messages or DEFAULT_LIMITS.messages,
         )
+        title = lecture.title or docstring_title(template) or f"{file}.py"
+        return lecture._replace(number=number, file=file, title=title, limits=limits)
 
 
-def _template(number: int) -> str:
+def _relative_template_path(number: int) -> str:
     return os.path.join("exercises", f"exercise{number}.py")
 
 
+def _contains_any(folder: Path | str, names: tuple[str, ...]) -> bool:
+    return any(os.path.exists(os.path.join(folder, name)) for name in names)
+
+
 def _path(*parts: str) -> Path:
-    from pathlib import Path  # `--list` is faster without it
+    """Build a `Path`. The import is lazy because ``--list`` starts faster without `pathlib`."""
+    from pathlib import Path
 
     return Path(*parts)
 
 
-_real = cache(os.path.realpath)
+_cached_realpath = cache(os.path.realpath)
 
 
-def _declared(file: str) -> Lecture:
-    """Return the lecture that a file declares. Raises `UsageError` for a mistake in it."""
+def _load_declaration(file: str) -> Lecture:
+    """Import a declaration and return its lecture. Raises `UsageError` for its first mistake."""
     from emulators.course.declaration_check import find_invalid_fields
 
     try:
@@ -293,26 +337,30 @@ def _declared(file: str) -> Lecture:
     except (Exception, SystemExit) as error:
         from emulators.course.course_errors import describe_course_error
 
-        raise UsageError(
-            describe_course_error(error) or f"{file} cannot be read: {error}"
-        ) from None
+        message = describe_course_error(error) or f"{file} cannot be read: {error}"
+        raise UsageError(message) from None
     if not isinstance(lecture, Lecture):
-        raise _flaw(file, "LECTURE", "a Lecture, as in LECTURE = Lecture(title=…)")
-    for name, words in find_invalid_fields(lecture):
-        raise _flaw(file, name, words)
+        raise _invalid_field_error(file, "LECTURE", "a Lecture, as in LECTURE = Lecture(title=…)")
+    for field, expected in find_invalid_fields(lecture):
+        raise _invalid_field_error(file, field, expected)
     return lecture
 
 
-def _flaw(file: str, name: str, words: str) -> UsageError:
+def _invalid_field_error(file: str, field: str, expected: str) -> UsageError:
+    """Return an error that says what a field must be, at the first line that assigns to it."""
     import re
 
     from emulators.course.course_errors import format_course_error
 
+    assignment = re.compile(rf"\b{field}\s*=")
     with open(file, encoding="utf-8", errors="replace") as source:
-        lines = [at for at, line in enumerate(source, 1) if re.search(rf"\b{name}\s*=", line)]
-    where = "" if len(lines) < 2 else ", here or further down,"
-    what = f"{name}{where} must be {words}"
-    return UsageError(format_course_error("declaration", file, next(iter(lines), 1), what))
+        line_numbers = [number for number, line in enumerate(source, 1) if assignment.search(line)]
+    if len(line_numbers) > 1:
+        message = f"{field}, here or further down, must be {expected}"
+    else:
+        message = f"{field} must be {expected}"
+    first_line = line_numbers[0] if line_numbers else 1
+    return UsageError(format_course_error("declaration", file, first_line, message))
 
 
 BUILTIN_COURSE = Course(PROVIDED_COURSE_DIR)
@@ -334,20 +382,24 @@ def default_exercises_folder() -> Path:
 
 @contextmanager
 def using_course(folder: Path | str, may_be_new: bool = False) -> Iterator[Course]:
-    """Context manager: work with the course in a folder. Raises `UsageError` if there is none."""
+    """Make the course in a folder the current one for the duration of a `with` block.
+
+    Raises `UsageError` if the folder does not contain a course, unless it `may_be_new`.
+    """
     global _current
-    parts = ("exercises", folders.LECTURES_FOLDER, folders.COURSE_SETTINGS_FILE)
-    if not may_be_new and not any(os.path.exists(os.path.join(folder, part)) for part in parts):
-        reason = (
-            "it has no exercises folder" if os.path.isdir(folder) else "there is no such folder"
-        )
-        raise UsageError(f"{folder} is not a course: {reason}")
-    course_before, folder_before = _current, folders.choose_course(os.fspath(folder))
+    markers = ("exercises", folders.LECTURES_FOLDER, folders.COURSE_SETTINGS_FILE)
+    if not may_be_new and not _contains_any(folder, markers):
+        if os.path.isdir(folder):
+            raise UsageError(f"{folder} is not a course: it has no exercises folder")
+        raise UsageError(f"{folder} is not a course: there is no such folder")
+    previous_course = _current
+    previous_folder = folders.choose_course(os.fspath(folder))
     _current = Course(*folders.course_roots())
     try:
         yield _current
     finally:
-        for own in folders.course_roots()[:-1]:
-            forget_modules_in(own)
-        folders.choose_course(folder_before)
-        _current = course_before
+        # The last root is the framework's, whose modules stay valid for the next course.
+        for root in folders.course_roots()[:-1]:
+            forget_modules_in(root)
+        folders.choose_course(previous_folder)
+        _current = previous_course

@@ -1,4 +1,4 @@
-"""Mistakes in the code of a course: where a declaration or a suite has raised an exception."""
+"""Explains an exception in a course's own code, by pointing to a line of a declaration or suite."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from emulators.base.errors import describe
 from emulators.base.source_locations import display_path
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
 
-_PARTS = {SUITES_FOLDER: "suite", LECTURES_FOLDER: "declaration"}
+_KIND_BY_FOLDER = {SUITES_FOLDER: "suite", LECTURES_FOLDER: "declaration"}
 SOLUTION_FOLDERS = ("tests/solutions/", "tests/mutants/")
 SOLUTION_IMPORT_MESSAGE = (
     "a suite runs in the same process as the submission, so not even a hidden case can import "
@@ -18,34 +18,44 @@ SOLUTION_IMPORT_MESSAGE = (
 
 
 def describe_course_error(error: BaseException, suite: str = "") -> str:
-    """Return ``your suite, line 13 …`` for the last line of a course's code that an exception has
-    passed through, or an empty text. `suite` is the file of one that may lie elsewhere.
+    """Describe an exception at the innermost line of course code in its traceback.
+
+    The result looks like ``your suite, line 13 of ...``, and is empty if no course code is
+    involved. `suite` is the path of a suite that may be outside the course's folders.
     """
-    lines = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
-    what = describe(error)
-    if isinstance(error, SyntaxError):
-        lines.append((error.filename or "", error.lineno or 0))
-        what = error.msg
-    if isinstance(error, ImportError) and f"{error.name}/".replace(".", "/").startswith(
-        SOLUTION_FOLDERS
-    ):
-        what = SOLUTION_IMPORT_MESSAGE
-    for file, line in reversed(lines):
-        if part := "suite" if suite and file == suite else course_file_kind(file):
-            return format_course_error(part, file, line, what)
+    locations = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
+    message = describe(error)
+    if isinstance(error, SyntaxError):  # The file never ran, so it is not in the traceback.
+        locations.append((error.filename or "", error.lineno or 0))
+        message = error.msg
+    if _is_solution_import(error):
+        message = SOLUTION_IMPORT_MESSAGE
+    for file, line in reversed(locations):
+        kind = "suite" if suite and file == suite else course_file_kind(file)
+        if kind:
+            return format_course_error(kind, file, line, message)
     return ""
 
 
+def _is_solution_import(error: BaseException) -> bool:
+    """Return whether an exception is a failed import from the solutions or the mutants."""
+    if not isinstance(error, ImportError) or error.name is None:
+        return False
+    folder = error.name.replace(".", "/") + "/"
+    return folder.startswith(SOLUTION_FOLDERS)
+
+
 def format_course_error(part: str, file: str, line: int, what: str) -> str:
-    """Return the words for a mistake in a line of a declaration or a suite."""
+    """Format the mistake `what` at a line of a file. `part` is "declaration" or "suite"."""
     return f"your {part}, line {line} of {display_path(file)}: {what}"
 
 
 def course_file_kind(file: str) -> str:
-    """Return ``suite`` or ``declaration`` for a file of such code, else an empty text."""
+    """Return "suite" or "declaration" for a file in that folder of a course, or an empty string."""
     path = os.path.realpath(file)
-    for home in course_roots():
-        for folder, part in _PARTS.items():
-            if path.startswith(os.path.join(os.path.realpath(home), folder, "")):
-                return part
+    for root in course_roots():
+        for folder, kind in _KIND_BY_FOLDER.items():
+            prefix = os.path.join(os.path.realpath(root), folder, "")  # ends with a separator
+            if path.startswith(prefix):
+                return kind
     return ""

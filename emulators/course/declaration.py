@@ -1,4 +1,4 @@
-"""Declaration of a lecture: one value that says all that the framework knows about it."""
+"""The types that declare a lecture. One `Lecture` holds all that the framework knows about it."""
 
 from __future__ import annotations
 
@@ -34,8 +34,8 @@ constant.
 DEFAULT_LIMITS = Limits(rounds=1000, time=100.0, messages=100_000)
 DEFAULT_DEVICES = 3
 NO_LECTURE = -1
-"""Stands for the number of the lecture where a file runs by itself."""
-_NOTHING: Mapping[str, Any] = MappingProxyType({})
+"""The lecture number of a file that runs on its own, outside any lecture."""
+_EMPTY: Mapping[str, Any] = MappingProxyType({})
 
 
 FaultCount = int | Callable[[int], int]
@@ -83,7 +83,7 @@ class Assumptions(NamedTuple):
     """The smallest and the largest number of devices to try. By default, the smallest numbers that
     suit the algorithm are tried.
     """
-    constants: Mapping[str, Sequence[Any]] = _NOTHING
+    constants: Mapping[str, Sequence[Any]] = _EMPTY
     """Values to try for constants of the exercise, as in `{"OPERATIONS": (2, 6)}`. Put the value
     with the shortest run first.
     """
@@ -95,7 +95,7 @@ class Assumptions(NamedTuple):
     """Whether all runs write to the same files. If so, a single process performs all runs,
     regardless of `--jobs` and `--cluster`.
     """
-    corners: Mapping[str, Corner] = _NOTHING
+    corners: Mapping[str, Corner] = _EMPTY
     """The corner cases of the workload, by name."""
     liars_keep_turn: bool = False
     """Whether a Byzantine device never fabricates a message out of turn, and only changes, omits or
@@ -152,7 +152,7 @@ class Algorithm(NamedTuple):
     """
     assumes: Assumptions | None = None
     """The bounds on the faults that the algorithm survives."""
-    laws: Mapping[str, str] = _NOTHING
+    laws: Mapping[str, str] = _EMPTY
     """The expected cost by measure, as in `{"messages": "at most n(n + 1)/2"}`.
 
     `sweep` compares it with the measured mean for n devices, and draws it as a thin line. There are
@@ -254,7 +254,7 @@ class Picture(NamedTuple):
     """
     message_marks: Callable[[Any], Mapping[str, Any] | None] | None = None
     """A function of a message that returns its annotations, with the keys `holds` and `dots`."""
-    sentences: Mapping[str, str] = _NOTHING
+    sentences: Mapping[str, str] = _EMPTY
     """The descriptions of steps that change an annotation, as in
     `{"knows": "{device} learns secret {value}"}`.
 
@@ -311,12 +311,12 @@ class Lecture(NamedTuple):
     """The declaration of a lecture, which specifies what the framework cannot infer from the
     template.
 
-    Assign it to `LECTURE_AUTHOR` in `lectures/lectureN.py`. Every field is optional.
+    Assign it to `LECTURE` in `lectures/lectureN.py`. Every field is optional.
     """
 
     title: str = ""
     """The title. The default is the first line of the template's docstring."""
-    algorithms: Mapping[str, Algorithm] = _NOTHING
+    algorithms: Mapping[str, Algorithm] = _EMPTY
     """Settings for individual classes and their subclasses, by class name."""
     promises: tuple[str, ...] = ()
     """The names of the properties that every algorithm must satisfy. `--check all` selects them, as
@@ -365,7 +365,7 @@ class Lecture(NamedTuple):
     """A function that returns how many devices the text of `--script` needs. The exercise receives
     that text as `RUNNER_SCRIPT`.
     """
-    commands: Mapping[str, Command] = _NOTHING
+    commands: Mapping[str, Command] = _EMPTY
     """The commands that the lecture adds, by name."""
     solutions: tuple[str, ...] = ()
     """Files and folders next to the declaration that would give away a solution. Students never
@@ -379,7 +379,7 @@ class Lecture(NamedTuple):
     """The number of the lecture. Do not set it: it comes from the file name of the declaration."""
     assumes: Assumptions = Assumptions()
     """The bounds on the faults that every algorithm survives."""
-    measures: Mapping[str, Measure] = _NOTHING
+    measures: Mapping[str, Measure] = _EMPTY
     """The lecture's own measures for `sweep`, by name. They replace general measures of the same
     name.
     """
@@ -404,14 +404,17 @@ class Lecture(NamedTuple):
     @property
     def fixed_size_algorithms(self) -> list[str]:
         """The algorithms that need a certain number of devices, and are offered first."""
-        return [name for name, known in self.algorithms.items() if known.requires]
+        return [name for name, algorithm in self.algorithms.items() if algorithm.requires]
 
     def algorithm(self, lineage: Sequence[str]) -> Algorithm:
-        """Return what holds for a class, given its name and then those of its base classes."""
-        name = next((name for name in lineage if name in self.algorithms), "")
-        declared = self.algorithms.get(name, Algorithm())
-        if name != lineage[0]:
-            declared = Algorithm(**{name: getattr(declared, name) for name in _INHERITED})
+        """Return the settings that apply to a class, with defaults filled in from the lecture.
+
+        `lineage` is the name of the class, followed by those of its base classes, nearest first.
+        """
+        nearest = next((name for name in lineage if name in self.algorithms), "")
+        declared = self.algorithms.get(nearest, Algorithm())
+        if nearest != lineage[0]:
+            declared = Algorithm(**{field: getattr(declared, field) for field in _INHERITED_FIELDS})
         promises = self.promises if declared.promises is None else declared.promises
         return declared._replace(
             promises=tuple(promise for promise in promises if promise not in declared.breaks),
@@ -423,7 +426,15 @@ class Lecture(NamedTuple):
         )
 
 
-_INHERITED = (
-    *("promises", "survives", "assumes", "devices", "in_rounds", "needs_clocks", "properties"),
-    *("laws", "workload"),
+_INHERITED_FIELDS = (
+    "promises",
+    "survives",
+    "assumes",
+    "devices",
+    "in_rounds",
+    "needs_clocks",
+    "properties",
+    "laws",
+    "workload",
 )
+"""The fields of `Algorithm` that an undeclared class takes from its nearest declared base class."""

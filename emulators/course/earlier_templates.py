@@ -1,4 +1,4 @@
-"""Earlier templates of a lecture, as `EARLIER` in a file original.py beside its declaration."""
+"""What a lecture records about its earlier templates, so that files based on them can be graded."""
 
 from __future__ import annotations
 
@@ -8,14 +8,17 @@ from importlib import import_module
 from types import MappingProxyType
 from typing import TYPE_CHECKING, NamedTuple
 
+from emulators.bootstrap.course_folders import template_lecture_number
 from emulators.course.catalog import current_course
 
 if TYPE_CHECKING:
+    from pathlib import Path
+
     from emulators.course.declaration import DeclaredProperties
 
 CURRENT_TEMPLATE, ORIGINAL = TEMPLATE_KINDS = ("ours", "original")
-"""What a file may rest on: the template of this course, or that of the original course."""
-_NOTHING: Mapping[str, str] = MappingProxyType({})
+"""The templates that a file can be based on: this course's, or the original course's."""
+_EMPTY: Mapping[str, str] = MappingProxyType({})
 
 
 class EarlierTemplates(NamedTuple):
@@ -26,20 +29,20 @@ class EarlierTemplates(NamedTuple):
     separated by spaces.
     """
 
-    left_open: Mapping[str, str] = _NOTHING
+    left_open: Mapping[str, str] = _EMPTY
     """The parts that were left for students to write, without a call to `todo`."""
-    given: Mapping[str, str] = _NOTHING
+    given: Mapping[str, str] = _EMPTY
     """The classes that were provided in full."""
-    mistaken: Mapping[str, str] = _NOTHING
+    mistaken: Mapping[str, str] = _EMPTY
     """The provided methods that contained a mistake. The mistake is not held against
     the student.
     """
-    not_asked: Mapping[str, str] = _NOTHING
+    not_asked: Mapping[str, str] = _EMPTY
     """The cases that the original course does not require, by name, each with the reason. A file
     that is based on the original template earns the points for these cases (except bonus points)
     once the cases that they need have passed.
     """
-    sentences: Mapping[str, str] = _NOTHING
+    sentences: Mapping[str, str] = _EMPTY
     """The cases that require less of a file based on the original template, by name, each with the
     sentence to show instead.
     """
@@ -54,11 +57,35 @@ class EarlierTemplates(NamedTuple):
 
 
 def earlier_templates(number: int) -> EarlierTemplates:
-    """Return what is known about the earlier templates of a lecture of the course."""
+    """Return the `EARLIER` value from a lecture's original.py, or else an empty one."""
     course = current_course()
     folder = course.declaration_path(number) if number in course else None
     if folder is None or not os.path.isfile(os.path.join(folder, "original.py")):
         return EarlierTemplates()
-    course.lecture(number)  # the package of that file
-    known: EarlierTemplates = import_module(f"{course.package_name(number)}.original").EARLIER
-    return known
+    course.lecture(number)  # This imports the package that contains original.py.
+    module = import_module(f"{course.package_name(number)}.original")
+    earlier: EarlierTemplates = module.EARLIER
+    return earlier
+
+
+def earlier_templates_for_file(file: Path) -> EarlierTemplates:
+    """Return the earlier templates of the lecture that a file is named after.
+
+    A file with another name could belong to any lecture, unless it is in the course's exercises
+    folder. It gets the fingerprints of all lectures, and the lowest number wins a conflict.
+    """
+    course = current_course()
+    number = template_lecture_number(file.name)
+    if number is not None:
+        return earlier_templates(number)
+    if file.parent == course.exercises_folder:
+        return EarlierTemplates()
+    per_lecture = [earlier_templates(lecture.number) for lecture in course.valid_lectures()]
+    left_open: dict[str, str] = {}
+    provided: dict[str, str] = {}
+    mistaken: dict[str, str] = {}
+    for earlier in reversed(per_lecture):
+        left_open.update(earlier.left_open)
+        provided.update(earlier.given)
+        mistaken.update(earlier.mistaken)
+    return EarlierTemplates(left_open=left_open, given=provided, mistaken=mistaken)

@@ -24,8 +24,9 @@ from emulators.inspection.syntax_trees import find_nodes
 def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[str]:
     """Return the parts of the harness that a file has changed. Raises SyntaxError and OSError.
 
-    `template` is what the file rests on, if that is known. We cannot restore the original course's
-    code, and its tasks often ask for changes to clients, so such a file has no harness.
+    `template` is the kind of template that the file is based on, if known. The original course's
+    code cannot be restored, and its tasks often ask for changes to clients, so a file that is based
+    on it has no harness.
     """
     course = current_course()
     if lecture not in course or not course[lecture].harness:
@@ -47,16 +48,17 @@ def can_restore_harness(lecture: int, file: Path) -> bool:
 def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
     """Return the tree of a file with the template's harness, or None if it already has that.
 
-    It is also None if that harness does not fit. Nobody may change the tree. Raises SyntaxError and
-    OSError.
+    It is also None if that harness does not fit. The tree is cached, so do not modify it. Raises
+    SyntaxError and OSError.
     """
     if not changed_harness_parts(lecture, file, template) or not can_restore_harness(lecture, file):
         return None
-    return _restored(current_course().roots, lecture, file, read_source(file))
+    return _restore_harness(current_course().roots, lecture, file, read_source(file))
 
 
-@lru_cache(maxsize=16)  # every run asks; `homes` tells the courses apart
-def _changed_harness(homes: tuple[str, ...], lecture: int, file: Path, source: bytes) -> list[str]:
+@lru_cache(maxsize=16)
+def _changed_harness(roots: tuple[str, ...], lecture: int, file: Path, source: bytes) -> list[str]:
+    """List the changed harness parts, cached for repeated runs. `roots` is only a cache key."""
     provided = load_provided_code(lecture, file)
     if provided is None:
         return []
@@ -65,7 +67,8 @@ def _changed_harness(homes: tuple[str, ...], lecture: int, file: Path, source: b
 
 
 @lru_cache(maxsize=16)
-def _harness_fits(homes: tuple[str, ...], lecture: int, file: Path, source: bytes) -> bool:
+def _harness_fits(roots: tuple[str, ...], lecture: int, file: Path, source: bytes) -> bool:
+    """Return whether a file has every name that its harness needs. `roots` is only a cache key."""
     provided = load_provided_code(lecture, file)
     if provided is None:
         return True
@@ -88,6 +91,7 @@ def _interface(provided: ProvidedCode) -> set[str]:
 
 
 def _identifiers(trees: list[ast.AST]) -> set[str]:
+    """Return every name that some code uses or defines, including attribute names."""
     names = {node.id for node in find_nodes(ast.Name, *trees)}
     names |= {node.attr for node in find_nodes(ast.Attribute, *trees)}
     return names.union(*map(_defined_names, trees))
@@ -102,11 +106,12 @@ def _defined_names(tree: ast.AST) -> set[str]:
 
 
 @lru_cache(maxsize=16)
-def _restored(homes: tuple[str, ...], lecture: int, file: Path, source: bytes) -> ast.Module:
+def _restore_harness(roots: tuple[str, ...], lecture: int, file: Path, source: bytes) -> ast.Module:
+    """Parse a file and undo its changes to the harness. `roots` is only a cache key."""
     provided = load_provided_code(lecture, file)
     assert provided is not None
     restorer = _Restorer(provided, FileParts(parse_source(source), provided.template_name))
-    for part in _changed_harness(homes, lecture, file, source):
+    for part in _changed_harness(roots, lecture, file, source):
         restorer.restore(part)
     restorer.restore_imports()
     return restorer.file.tree
@@ -121,7 +126,7 @@ class _Restorer:
         self._template = provided.template
 
     def restore(self, part: str) -> None:
-        """Undo every change to a part."""
+        """Undo every change to a part, and put the part back if the student has deleted it."""
         originals = self._template.definitions(part)
         owner, _, member = part.partition(".")
         if member and owner in self.file.classes_extending_template:
@@ -132,31 +137,34 @@ class _Restorer:
             return
         if member:
             definition = self.file.classes[owner]
-            definition.body += _copies(originals, definition)
+            definition.body += _copy_to_line(originals, definition)
         else:
             self._insert_before_use(part, originals)
 
     def restore_imports(self) -> None:
-        """Import what the harness needs, and the student's version of it did not."""
+        """Add the imports that the template's harness needs and the student's file lacks."""
         for name in sorted(self._provided.harness - self.file.bindings.keys()):
             for statement in self._template.definitions(name):
                 if isinstance(statement, (ast.Import, ast.ImportFrom)):
-                    self._insert_before_use(name, [_import_of(name, statement)])
+                    self._insert_before_use(name, [_single_import(name, statement)])
 
     def _undo(self, binding: Binding, originals: list[ast.stmt]) -> None:
+        """Neutralize a student's statement, so that the template's `originals` take effect."""
         statement = binding.statement
         original = originals[0] if originals else None
         if binding.is_patch or original is None:
-            self._replace(statement, _copies([ast.Pass()], statement))
+            self._replace(statement, _copy_to_line([ast.Pass()], statement))
         elif isinstance(statement, ast.ClassDef) and isinstance(original, ast.ClassDef):
-            header = _copies([original], statement)[0]
+            # Only the class header is restored here. Each member is a part of its own.
+            header = _copy_to_line([original], statement)[0]
             for field in ("bases", "keywords", "decorator_list"):
                 setattr(statement, field, getattr(header, field))
         else:
             # The statement stays, because it may bind other names as well.
-            self._replace(statement, [statement, *_copies(originals, statement)])
+            self._replace(statement, [statement, *_copy_to_line(originals, statement)])
 
     def _replace(self, old: ast.stmt, new: list[ast.stmt]) -> None:
+        """Replace a statement with a list of statements, wherever it is nested in the file."""
         for node in ast.walk(self.file.tree):
             for _, block in ast.iter_fields(node):
                 if isinstance(block, list) and old in block:
@@ -165,28 +173,33 @@ class _Restorer:
                     return
 
     def _insert_before_use(self, name: str, statements: list[ast.stmt]) -> None:
+        """Insert statements before the first top-level statement that reads `name`, if any."""
         body = self.file.tree.body
         for index, statement in enumerate(body):
             if any(name in names_read(inner) for inner in _statements_in(statement)):
-                body[index:index] = _copies(statements, statement)
+                body[index:index] = _copy_to_line(statements, statement)
                 return
 
 
 def _statements_in(statement: ast.stmt) -> list[ast.stmt]:
+    """Return a statement itself and, for a class, the statements of its body."""
     return [statement, *statement.body] if isinstance(statement, ast.ClassDef) else [statement]
 
 
-def _import_of(name: str, statement: ast.Import | ast.ImportFrom) -> ast.stmt:
-    """Return an import statement without its other names."""
-    single = copy.copy(statement)
-    single.names = [
-        alias for alias in statement.names if (alias.asname or alias.name).partition(".")[0] == name
-    ]
-    return single
+def _single_import(name: str, statement: ast.Import | ast.ImportFrom) -> ast.stmt:
+    """Return a copy of an import statement that binds only `name`."""
+    narrowed = copy.copy(statement)
+    narrowed.names = [alias for alias in statement.names if _bound_name(alias) == name]
+    return narrowed
 
 
-def _copies(statements: list[ast.stmt], location: ast.stmt) -> list[ast.stmt]:
-    """Return copies of some statements that lie entirely on the first line of another one."""
+def _bound_name(alias: ast.alias) -> str:
+    """Return the name that an import binds, which is ``os`` for ``import os.path``."""
+    return (alias.asname or alias.name).partition(".")[0]
+
+
+def _copy_to_line(statements: list[ast.stmt], location: ast.stmt) -> list[ast.stmt]:
+    """Copy statements, and give all their nodes the line number of `location`."""
     copies = copy.deepcopy(statements)
     line = location.lineno
     for statement in copies:

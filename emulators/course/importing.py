@@ -1,4 +1,7 @@
-"""Import of a course's code: the packages `lectures` and `tests.lectures`, wherever it lies."""
+"""Imports a course's code as the packages `lectures` and `tests.lectures`, wherever it is stored.
+
+Importing this module installs the import hook.
+"""
 
 from __future__ import annotations
 
@@ -9,21 +12,22 @@ from types import ModuleType
 
 from emulators.bootstrap.course_folders import LECTURES_FOLDER, SUITES_FOLDER, course_roots
 
-_FOLDERS = {"lectures": LECTURES_FOLDER, "tests.lectures": SUITES_FOLDER}
+_FOLDER_BY_PACKAGE = {"lectures": LECTURES_FOLDER, "tests.lectures": SUITES_FOLDER}
 
 
 class LectureFinder:
-    """Import hook that finds these packages and the modules in them, if Python does not."""
+    """An import hook that finds those two packages and their modules if Python does not."""
 
     def find_spec(
         self, name: str, path: object = None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        """Return an import spec for one of the packages, or for a module right inside it."""
+        """Return the import spec for one of the packages, or for a module directly inside it."""
         package = name.rpartition(".")[0]
-        if name in _FOLDERS or (name == "tests" and len(course_roots()) > 1):
+        # With a separate course, `tests.lectures` also needs its parent package to be importable.
+        if name in _FOLDER_BY_PACKAGE or (name == "tests" and len(course_roots()) > 1):
             return ModuleSpec(name, None, is_package=True)
-        if package in _FOLDERS:
-            folders = [os.path.join(home, _FOLDERS[package]) for home in course_roots()]
+        if package in _FOLDER_BY_PACKAGE:
+            folders = [os.path.join(root, _FOLDER_BY_PACKAGE[package]) for root in course_roots()]
             return PathFinder.find_spec(name, folders)
         return None
 
@@ -32,22 +36,25 @@ sys.meta_path.append(LectureFinder())
 
 
 def declaration_module_name(file: str) -> str:
-    """Return the name under which the file of a declaration is imported."""
+    """Return the module name for a declaration's file, such as ``lectures.lecture4``."""
     path = file.removesuffix(f"{os.sep}__init__.py").removesuffix(".py")
     return f"{LECTURES_FOLDER}.{os.path.basename(path)}"
 
 
 def import_declaration(file: str) -> ModuleType:
-    """Return the module in the file of a declaration. Raises what the file raises."""
+    """Import a declaration from its file, unless it is already loaded. Its exceptions propagate."""
     name = declaration_module_name(file)
-    known = sys.modules.get(name)
-    if known is not None and os.path.realpath(known.__file__ or "") == os.path.realpath(file):
-        return known
-    _forget(name)  # that of another course
+    loaded = sys.modules.get(name)
+    if loaded is not None and os.path.realpath(loaded.__file__ or "") == os.path.realpath(file):
+        return loaded
+    _forget_package(name)  # Another course may have a module of the same name.
+
     loader = SourceFileLoader(name, file)
+    spec = ModuleSpec(name, loader, origin=file)
     module = ModuleType(name)
-    module.__file__, module.__loader__ = file, loader
-    module.__spec__ = spec = ModuleSpec(name, loader, origin=file)
+    module.__file__ = file
+    module.__loader__ = loader
+    module.__spec__ = spec
     if loader.is_package(name):
         module.__path__ = spec.submodule_search_locations = [os.path.dirname(file)]
     module.__package__ = spec.parent
@@ -55,20 +62,25 @@ def import_declaration(file: str) -> ModuleType:
     try:
         loader.exec_module(module)
     except BaseException:
-        _forget(name)
+        _forget_package(name)
         raise
     return module
 
 
 def forget_modules_in(course: str) -> None:
-    """Let the next import of a course's code read the files again."""
-    inside = tuple(os.path.join(course, folder, "") for folder in _FOLDERS.values())
+    """Unload the declarations and suites in a course's folder, so that an import rereads them."""
+    prefixes = tuple(os.path.join(course, folder, "") for folder in _FOLDER_BY_PACKAGE.values())
     for name, module in list(sys.modules.items()):
-        file = getattr(module, "__file__", None) if name.rpartition(".")[0] in _FOLDERS else None
-        if file and file.startswith(inside):
-            _forget(name)
+        package = name.rpartition(".")[0]
+        if package in _FOLDER_BY_PACKAGE:
+            file = getattr(module, "__file__", None)
+            if file and file.startswith(prefixes):
+                _forget_package(name)
 
 
-def _forget(package: str) -> None:
-    for name in [name for name in sys.modules if f"{name}.".startswith(f"{package}.")]:
-        del sys.modules[name]
+def _forget_package(package: str) -> None:
+    """Remove a module and all its submodules from `sys.modules`."""
+    prefix = f"{package}."
+    for name in list(sys.modules):
+        if name == package or name.startswith(prefix):
+            del sys.modules[name]

@@ -1,8 +1,11 @@
-"""Layout of a network's picture: roles, places and channels of devices, as a lecture declares."""
+"""Lays out the picture of a network: the roles, positions and channels of its devices.
+
+A lecture controls the layout through the functions in its `Picture`. Positions are in a unit
+square, with y pointing down.
+"""
 
 from __future__ import annotations
 
-import contextlib
 import math
 import re
 from collections.abc import Callable, Iterable, Mapping, Sequence, Sized
@@ -21,151 +24,196 @@ if TYPE_CHECKING:
     from emulators.Device import Device
 
 Positions = tuple[tuple[float, float], ...]
-"""Where devices stand in a unit square."""
+"""The position of each device in a unit square. An empty tuple means the default layout."""
 MAX_DETAILED_DEVICES = 64
-"""With more devices than this the picture shows no roles and no partners."""
-_LEAST_TURN = 1 / 14
-"""The share of a ring that lies between two devices at least."""
-_Answer = TypeVar("_Answer")
+"""With more devices than this, the picture shows no roles and no partners."""
+_MIN_RING_GAP = 1 / 14
+"""The smallest distance between two devices on a ring, as a fraction of the full circle."""
+_INNER_CIRCLE_SCALE = 0.36
+"""The size of the circle of devices that are not on the ring, relative to the ring."""
+_CAMEL_CASE_WORD = r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+"
+_Result = TypeVar("_Result")
 
 
 class LectureLayout:
-    """Layout by a lecture's picture. A function of it that fails is left out, with a warning."""
+    """Computes a layout from a lecture's `Picture`.
+
+    The picture's functions run on students' devices and may fail. A function that fails is
+    ignored, with one warning.
+    """
 
     def __init__(self, picture: Picture) -> None:
         self.picture = picture
         self._warned: set[str] = set()
 
     def roles(self, devices: Sequence[Device]) -> dict[int, str]:
-        """Return the role of each device, such as master or client, if their classes differ."""
-        names = [type(device).__name__ for device in devices]
-        if len(set(names)) < 2 or len(names) > MAX_DETAILED_DEVICES:
+        """Return a label such as "client" or "node 12" by device index, if the classes differ."""
+        class_names = [type(device).__name__ for device in devices]
+        if len(set(class_names)) < 2 or len(class_names) > MAX_DETAILED_DEVICES:
             return {}
-        words = [re.findall(r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+", name) for name in names]
-        while all(len(name) > 1 and name[0] == words[0][0] for name in words):
-            words = [name[1:] for name in words]
         addresses = self._addresses(devices)
-        by_address = {names[index] for index in addresses}
-        return {  # the index of a node that has no address yet would be taken for one
-            index: " ".join([*name, str(addresses.get(index, ""))]).lower().strip()
-            for index, name in enumerate(words)
-            if index in addresses or names[index] not in by_address
-        }
+        addressed_classes = {class_names[index] for index in addresses}
+        roles = {}
+        for index, words in enumerate(_distinguishing_words(class_names)):
+            if index in addresses:
+                roles[index] = " ".join([*words, str(addresses[index])]).lower()
+            # A node without an address yet gets no label, or its index would be mistaken for one.
+            elif class_names[index] not in addressed_classes:
+                roles[index] = " ".join(words).lower()
+        return roles
 
     def partners(self, device: Device | None) -> tuple[int, ...] | None:
-        """Return the devices that a device deals with: those declared, or its `neighbors`."""
+        """Return a device's partners as the lecture declares them, or else its `neighbors`."""
         if device is None:
             return None
-        declared = self.picture.partners
-        found = self.call_or_warn("partners", lambda: declared(device)) if declared else None
-        if found is None:
-            found = variables_of(device).get("neighbors")
-        with contextlib.suppress(TypeError, ValueError):  # a student keeps something else there
-            return None if found is None else tuple(dict.fromkeys(map(int, found)))
-        return None
+        partners = None
+        if (get_partners := self.picture.partners) is not None:
+            partners = self.call_or_warn("partners", lambda: get_partners(device))
+        if partners is None:
+            partners = variables_of(device).get("neighbors")
+        if partners is None:
+            return None
+        try:
+            return tuple(dict.fromkeys(int(partner) for partner in partners))
+        except (TypeError, ValueError):  # A student may keep something else in `neighbors`.
+            return None
 
     def channels(self, devices: Sequence[Device]) -> tuple[tuple[int, int], ...] | None:
-        """Return the channels to draw: along a ring, or between partners; else None."""
+        """Return the pairs of devices to connect: along a ring, or as partners; None if unknown."""
         if ring := self._ring(devices):
-            return tuple(zip(ring, ring[1:] + ring[:1], strict=True))
-        known = [self.partners(device) for device in devices[: MAX_DETAILED_DEVICES + 1]]
-        if len(known) > MAX_DETAILED_DEVICES or None in known:
+            successors = ring[1:] + ring[:1]
+            return tuple(zip(ring, successors, strict=True))
+        partner_lists = [self.partners(device) for device in devices[: MAX_DETAILED_DEVICES + 1]]
+        if len(devices) > MAX_DETAILED_DEVICES:
             return None
-        pairs = {(min(a, b), max(a, b)) for a, others in enumerate(known) for b in others or ()}
-        return tuple(sorted((a, b) for a, b in pairs if 0 <= a < b < len(devices)))
+        channels = set()
+        for index, partners in enumerate(partner_lists):
+            if partners is None:
+                return None
+            for partner in partners:
+                if partner != index and 0 <= partner < len(devices):
+                    channels.add((min(index, partner), max(index, partner)))
+        return tuple(sorted(channels))
 
     def positions(self, devices: Sequence[Device]) -> Positions:
-        """Return positions for the devices: as declared, on a ring, or by role; or none."""
+        """Position the devices as declared, or else on a ring, or else by role, if any applies."""
         if declared := self.declared_positions(devices):
             return declared
-        if turns := self.ring_fractions(devices):
-            return _on_ring(turns, len(devices))
-        if not (ring := self._ring(devices)):
-            return self._by_roles(devices)
-        found = dict(zip(ring, circle(len(ring)), strict=True))
-        inside = [index for index in range(len(devices)) if index not in found]
-        share = 0.36 if len(inside) > 1 else 0.0
-        for index, (x, y) in zip(inside, circle(len(inside)), strict=True):
-            found[index] = (0.5 + share * (x - 0.5), 0.5 + share * (y - 0.5))
-        return tuple(found[index] for index in range(len(devices)))
+        if fractions := self.ring_fractions(devices):
+            return _place_at_ring_fractions(fractions, len(devices))
+        if ring := self._ring(devices):
+            return _place_evenly_on_ring(ring, len(devices))
+        return self._place_by_role(devices)
 
     def ring_fractions(self, devices: Sequence[Device]) -> dict[int, float]:
-        """Return how far round the ring each of its devices is, from 0 to 1, if it has a size."""
-        addresses, size_of = self._addresses(devices), self.picture.addresses
-        if size_of is None or len(devices) > MAX_DETAILED_DEVICES:
+        """Return how far around the ring each addressed device is, from 0 to 1, by device index.
+
+        The result is empty unless the lecture declares the size of the address space.
+        """
+        addresses = self._addresses(devices)
+        get_ring_size = self.picture.addresses
+        if get_ring_size is None or len(devices) > MAX_DETAILED_DEVICES:
             return {}
 
-        def checked() -> dict[int, float]:
-            return {at: place / size_of(devices[at]) % 1 for at, place in addresses.items()}
+        def compute_fractions() -> dict[int, float]:
+            return {
+                index: (address / get_ring_size(devices[index])) % 1
+                for index, address in addresses.items()
+            }
 
-        return self.call_or_warn("addresses", checked) or {}
+        return self.call_or_warn("addresses", compute_fractions) or {}
 
     def declared_positions(self, devices: Sequence[Device]) -> Positions:
-        """Return the positions that the lecture gives to the devices, or none."""
+        """Return the positions that the lecture declares, or an empty tuple."""
+        get_positions = self.picture.places
+        if get_positions is None:
+            return ()
 
-        def checked() -> Positions:
-            declared = self.picture.places(devices) if self.picture.places else ()
-            found = tuple((float(x), float(y)) for x, y in declared)
-            is_inside = all(0 <= x <= 1 and 0 <= y <= 1 for x, y in found)
-            if len(found) not in (0, len(devices)) or not is_inside:
+        def read_positions() -> Positions:
+            positions = tuple((float(x), float(y)) for x, y in get_positions(devices))
+            are_inside = all(0 <= x <= 1 and 0 <= y <= 1 for x, y in positions)
+            if len(positions) not in (0, len(devices)) or not are_inside:
                 raise ValueError("every device needs one place, with x and y from 0 to 1")
-            return found
+            return positions
 
-        return self.call_or_warn("places", checked) or ()
+        return self.call_or_warn("places", read_positions) or ()
 
     def chain(self, holder: object) -> list[tuple[str, str]]:
-        """Return the blocks that a device or a message holds, each with its parent."""
+        """Return the blockchain blocks that a device or a message holds, as (name, parent)."""
+        get_blocks = self.picture.chain
+        if get_blocks is None:
+            return []
 
-        def checked() -> list[tuple[str, str]]:
-            declared = self.picture.chain(holder) if self.picture.chain else ()
-            return [(str(name), str(parent)) for name, parent in declared]
+        def read_blocks() -> list[tuple[str, str]]:
+            return [(str(name), str(parent)) for name, parent in get_blocks(holder)]
 
-        return self.call_or_warn("chain", checked) or []
+        return self.call_or_warn("chain", read_blocks) or []
 
     def score(self, devices: Sequence[Device]) -> Score | None:
         """Return the score of a run so far, if the lecture keeps one."""
+        get_score = self.picture.score
+        if get_score is None:
+            return None
 
-        def checked() -> Score | None:
-            found: object = self.picture.score(devices) if self.picture.score else None
-            if found is None:
+        def read_score() -> Score | None:
+            score: object = get_score(devices)
+            if score is None:
                 return None
-            if not isinstance(found, Score) or found.tone not in (GOOD, OPEN, BAD):
+            if not isinstance(score, Score) or score.tone not in (GOOD, OPEN, BAD):
                 raise ValueError("it must be a Score(…), whose tone is good, open or bad")
-            return Score(round(found.points), round(found.most), str(found.reason), found.tone)
+            return Score(round(score.points), round(score.most), str(score.reason), score.tone)
 
-        return self.call_or_warn("score", checked)
+        return self.call_or_warn("score", read_score)
 
-    def _by_roles(self, devices: Sequence[Device]) -> Positions:
-        """Return positions with the most common role at the bottom, and the others on top."""
-        roles = self.roles(devices)
-        known = [roles.get(index, "") for index in range(len(devices) if roles else 0)]
-        common = max(known, key=known.count, default="")
-        if 2 * known.count(common) <= len(known):
+    def _place_by_role(self, devices: Sequence[Device]) -> Positions:
+        """Put the majority role on an arc at the bottom, and the rest on an arc at the top.
+
+        The result is empty unless more than half of the devices have the same role.
+        """
+        labels = self.roles(devices)
+        if not labels:
             return ()
-        found = {}
-        bottom = max(3.4, known.count(common) * min(0.3, 5.3 / len(known)))
-        for below, arc in ((True, bottom), (False, min(2.4, 6 - bottom))):
-            group = [index for index, role in enumerate(known) if (role == common) == below]
-            for number, index in enumerate(group):
-                angle = arc * ((number + 0.5) / len(group) - 0.5)
-                found[index] = 0.5 + 0.55 * math.sin(angle), 0.5 + (below - 0.5) * math.cos(angle)
-        return tuple(found[index] for index in sorted(found))
+        roles = [labels.get(index, "") for index in range(len(devices))]
+        commonest = max(roles, key=roles.count)
+        majority = [index for index, role in enumerate(roles) if role == commonest]
+        others = [index for index, role in enumerate(roles) if role != commonest]
+        if len(majority) <= len(others):
+            return ()
+        # In radians. Together the arcs span at most 6, a little less than the full circle.
+        bottom_arc = max(3.4, len(majority) * min(0.3, 5.3 / len(devices)))
+        top_arc = min(2.4, 6 - bottom_arc)
+        positions = _place_on_arc(majority, bottom_arc, y_radius=0.5)
+        positions |= _place_on_arc(others, top_arc, y_radius=-0.5)
+        return tuple(positions[index] for index in range(len(devices)))
 
     def _addresses(self, devices: Sequence[Device]) -> dict[int, int]:
-        def checked() -> dict[int, int]:
-            address = self.picture.address
-            found = map(address, devices[: MAX_DETAILED_DEVICES + 1]) if address else ()
-            return {index: int(place) for index, place in enumerate(found) if place is not None}
+        """Return the ring address of each device that has one, by device index."""
+        get_address = self.picture.address
+        if get_address is None:
+            return {}
 
-        return self.call_or_warn("address", checked) or {}
+        def read_addresses() -> dict[int, int]:
+            addresses = {}
+            for index, device in enumerate(devices[: MAX_DETAILED_DEVICES + 1]):
+                address = get_address(device)
+                if address is not None:
+                    addresses[index] = int(address)
+            return addresses
+
+        return self.call_or_warn("address", read_addresses) or {}
 
     def _ring(self, devices: Sequence[Device]) -> list[int]:
-        """Return the devices with an address in the order of a ring; none if only one has one."""
+        """Return the indices of the addressed devices in ring order, if there are at least two."""
         addresses = self._addresses(devices)
-        return sorted(addresses, key=addresses.__getitem__) if len(addresses) > 1 else []
+        if len(addresses) < 2:
+            return []
+        return sorted(addresses, key=lambda index: addresses[index])
 
-    def call_or_warn(self, name: str, question: Callable[[], _Answer]) -> _Answer | None:
-        """Return what a function of the picture answers; None, with a warning, if it fails."""
+    def call_or_warn(self, name: str, question: Callable[[], _Result]) -> _Result | None:
+        """Call `question`, which uses the picture's field `name`. If it fails, return None.
+
+        Only the first failure of each field causes a warning.
+        """
         try:
             return question()
         except Exception as error:
@@ -174,6 +222,21 @@ class LectureLayout:
                 mistake = describe_course_error(error) or f"your declaration: {describe(error)}"
                 warn(f"the picture is drawn without its {name}: {mistake}")
             return None
+
+
+def _distinguishing_words(class_names: Sequence[str]) -> list[list[str]]:
+    """Split class names into words, and drop the leading words that they all share.
+
+    GfsMaster and GfsChunkServer become ["Master"] and ["Chunk", "Server"]. No name loses its last
+    word.
+    """
+    split_names = [re.findall(_CAMEL_CASE_WORD, name) for name in class_names]
+    while all(len(words) > 1 for words in split_names):
+        first_words = {words[0] for words in split_names}
+        if len(first_words) != 1:
+            break
+        split_names = [words[1:] for words in split_names]
+    return split_names
 
 
 def row(devices: Sized) -> Positions:
@@ -186,36 +249,69 @@ def column(devices: Sized) -> Positions:
     return tuple((y, x) for x, y in row(devices))
 
 
-def _on_ring(turns: Mapping[int, float], count: int) -> Positions:
-    """Return places on a circle, clockwise from its top; other devices stand at the left edge."""
-    order = sorted(turns, key=turns.__getitem__)
-    apart = _apart([turns[index] for index in order], min(_LEAST_TURN, 1 / len(order)))
-    found = {
-        index: (0.5 + math.sin(math.tau * turn) / 2, 0.5 - math.cos(math.tau * turn) / 2)
-        for index, turn in zip(order, apart, strict=True)
-    }
-    others = [index for index in range(count) if index not in found]
-    found.update(
-        (index, (0.0, 1 - at / max(1, len(others) - 1))) for at, index in enumerate(others)
-    )
-    return tuple(found[index] for index in range(count))
+def _place_on_arc(
+    indices: Sequence[int], arc: float, y_radius: float
+) -> dict[int, tuple[float, float]]:
+    """Spread devices over `arc` radians of an ellipse: at the top if `y_radius` is negative."""
+    x_radius = 0.55
+    positions = {}
+    for rank, index in enumerate(indices):
+        angle = arc * ((rank + 0.5) / len(indices) - 0.5)
+        positions[index] = (0.5 + x_radius * math.sin(angle), 0.5 + y_radius * math.cos(angle))
+    return positions
 
 
-def _apart(turns: Sequence[float], gap: float) -> list[float]:
-    """Return sorted places on a ring, moved as little as leaves a gap between neighbors."""
-    groups = [[turn] for turn in turns]  # each has, by member, where that wants the first to be
-    at = 0
-    while 1 < len(groups) > at:
-        following = (at + 1) % len(groups)
-        group, shift = groups[at], (following == 0) - gap * len(groups[at])
-        if fmean(groups[following]) + shift < fmean(group):
-            group += [turn + shift for turn in groups.pop(following)]
-            at = 0
+def _place_evenly_on_ring(ring: Sequence[int], device_count: int) -> Positions:
+    """Space the devices of `ring` evenly on a circle, and the others on a smaller circle inside."""
+    positions = dict(zip(ring, circle(len(ring)), strict=True))
+    others = [index for index in range(device_count) if index not in positions]
+    scale = _INNER_CIRCLE_SCALE if len(others) > 1 else 0.0  # A single one goes in the center.
+    for index, (x, y) in zip(others, circle(len(others)), strict=True):
+        positions[index] = (0.5 + scale * (x - 0.5), 0.5 + scale * (y - 0.5))
+    return tuple(positions[index] for index in range(device_count))
+
+
+def _place_at_ring_fractions(fractions: Mapping[int, float], device_count: int) -> Positions:
+    """Put devices on a circle, clockwise from the top. The others go to the left edge."""
+    ring = sorted(fractions, key=lambda index: fractions[index])
+    gap = min(_MIN_RING_GAP, 1 / len(ring))
+    separated = _spread_apart([fractions[index] for index in ring], gap)
+    positions = {}
+    for index, fraction in zip(ring, separated, strict=True):
+        angle = math.tau * fraction
+        positions[index] = (0.5 + math.sin(angle) / 2, 0.5 - math.cos(angle) / 2)
+    others = [index for index in range(device_count) if index not in positions]
+    for rank, index in enumerate(others):
+        positions[index] = (0.0, 1 - rank / max(1, len(others) - 1))
+    return tuple(positions[index] for index in range(device_count))
+
+
+def _spread_apart(fractions: Sequence[float], gap: float) -> list[float]:
+    """Move sorted points on a ring of length 1 as little as possible to be at least `gap` apart.
+
+    This is the pool-adjacent-violators algorithm on a circle. Points that are too close merge into
+    a cluster, whose members are exactly `gap` apart. For each member, a cluster stores the start
+    position that would leave that member unmoved, so the mean is the least-squares start.
+    """
+    clusters = [[fraction] for fraction in fractions]
+    index = 0
+    while len(clusters) > 1 and index < len(clusters):
+        cluster = clusters[index]
+        next_index = (index + 1) % len(clusters)
+        shift = -gap * len(cluster)  # from the next cluster's start to the start of a merged one
+        if next_index == 0:
+            shift += 1  # The next cluster is one full turn ahead.
+        if fmean(clusters[next_index]) + shift < fmean(cluster):
+            cluster += [start + shift for start in clusters.pop(next_index)]
+            index = 0  # The merged cluster may now overlap an earlier one.
         else:
-            at += 1
-    found = [fmean(group) + gap * number for group in groups for number in range(len(group))]
-    wrapped = len(turns) - turns.index(groups[0][0])
-    return found[wrapped:] + found[:wrapped]
+            index += 1
+
+    spread = [fmean(cluster) + gap * rank for cluster in clusters for rank in range(len(cluster))]
+    # Points that were merged across the top of the ring are now last. Rotate them to the front.
+    wrapped_count = fractions.index(clusters[0][0])
+    split = len(fractions) - wrapped_count
+    return spread[split:] + spread[:split]
 
 
 def matrix(
@@ -228,18 +324,25 @@ def matrix(
     returned.
     """
     count = len(devices)
-    if not 3 < count <= MAX_DETAILED_DEVICES:
+    if not 4 <= count <= MAX_DETAILED_DEVICES:
         return ()
     try:
-        known = [set(partners(device) or ()) for device in devices]
+        partner_sets = [set(partners(device) or ()) for device in devices]
     except TypeError:
         return ()
-    for side in {math.isqrt(count), math.isqrt(count - 1) + 1}:
-        lines = [divmod(index, side) for index in range(count)]
-        if all(
-            others == {at for at, (a, b) in enumerate(lines) if a == line[0] or b == line[1]}
-            for others, line in zip(known, lines, strict=True)
-        ):
-            last = max(1, (count - 1) // side), max(1, side - 1)
-            return tuple((line / last[0], at / last[1]) for line, at in lines)
+    # If the count is not a square, a solution may have rounded its root either way.
+    root_rounded_down = math.isqrt(count)
+    root_rounded_up = math.isqrt(count - 1) + 1
+    for height in {root_rounded_down, root_rounded_up}:
+        cells = [divmod(index, height) for index in range(count)]
+        if partner_sets == [_in_same_row_or_column(cell, cells) for cell in cells]:
+            max_x = max(1, (count - 1) // height)
+            max_y = max(1, height - 1)
+            return tuple((x / max_x, y / max_y) for x, y in cells)
     return ()
+
+
+def _in_same_row_or_column(cell: tuple[int, int], cells: Sequence[tuple[int, int]]) -> set[int]:
+    """Return the indices of the grid cells that share a coordinate with `cell`."""
+    cell_x, cell_y = cell
+    return {index for index, (x, y) in enumerate(cells) if x == cell_x or y == cell_y}

@@ -10,8 +10,20 @@ CONTENTS_PAGE = "docs/README.md"
 BROWSER_HELP_PAGE = "docs/how-to/browser.md"
 
 _GUIDES = (
-    *("install", "devices", "check-your-work", "debug", "browser", "update", "faults"),
-    *("properties", "explore", "stress", "measure", "real-networks", "scripts", "present"),
+    "install",
+    "devices",
+    "check-your-work",
+    "debug",
+    "browser",
+    "update",
+    "faults",
+    "properties",
+    "explore",
+    "stress",
+    "measure",
+    "real-networks",
+    "scripts",
+    "present",
     "cluster",
 )
 _FOR_STUDENTS = (
@@ -25,7 +37,7 @@ _FOR_STUDENTS = (
     "lectures/pictures/experiment-04.svg",
 )
 """Patterns below `docs`. These pages link only to each other and to the list of lectures."""
-_ENTRY = re.compile(r"- \[.*?\]\((.*?)\)")
+_CONTENTS_ENTRY = re.compile(r"- \[.*?\]\((?P<target>.*?)\)")
 
 FORMER_PAGES = {
     "course-systems": "reference/course-systems.md",
@@ -72,9 +84,12 @@ PERMANENT_FORWARDING_PAGES = tuple(
 
 
 def files_for_students(home: Path) -> Iterator[tuple[str, Path]]:
-    """Return the pages, examples and pictures that students get, each with its path in `home`."""
-    files = [file for pattern in _FOR_STUDENTS for file in sorted((home / "docs").glob(pattern))]
-    for file in (*files, *(home / name for name in PERMANENT_FORWARDING_PAGES)):
+    """Yield the pages, examples and pictures that students get, each with its path in `home`."""
+    files = []
+    for pattern in _FOR_STUDENTS:
+        files += sorted((home / "docs").glob(pattern))
+    files += [home / page for page in PERMANENT_FORWARDING_PAGES]
+    for file in files:
         if file.is_file():
             yield file.relative_to(home).as_posix(), file
 
@@ -83,25 +98,31 @@ def contents_for_students(home: Path) -> str:
     """Return the manual's table of contents, reduced to the pages that students get."""
     pages = {name for name, _ in files_for_students(home)} | {"docs/lectures/README.md"}
     introduction, *sections = (home / CONTENTS_PAGE).read_text("utf-8").split("\n## ")
-    kept = [introduction]
+    reduced_sections = []
     for section in sections:
         heading, *lines = section.splitlines()
-        entries = [
-            line for line in lines if (entry := _ENTRY.match(line)) and f"docs/{entry[1]}" in pages
-        ]
+        entries = [line for line in lines if _linked_page(line) in pages]
         if entries:
-            kept.append("\n".join([heading, "", *entries, ""]))
-    return "\n## ".join(kept)
+            reduced_sections.append("\n".join([heading, "", *entries, ""]))
+    return "\n## ".join([introduction, *reduced_sections])
+
+
+def _linked_page(line: str) -> str | None:
+    """Return the page that a line of the table of contents links to, if it is an entry."""
+    match = _CONTENTS_ENTRY.match(line)
+    return f"docs/{match['target']}" if match else None
 
 
 def forwarding_page(path: str) -> str | None:
-    """Return the page that forwards from an earlier address, or None if `path` was not one."""
+    """Return the Markdown that points from a former page to its successor; None for other paths."""
     name = path.removeprefix("docs/").removesuffix(".md")
     if name not in FORMER_PAGES or path != f"docs/{name}.md":
         return None
-    sections = {"# This page has moved": FORMER_PAGES[name]}
-    sections |= {f"## {title}": target for title, target in _FORMER_SECTIONS.get(name, {}).items()}
-    return "\n".join(
-        f"{heading}\n\nSee [{target.partition('#')[0]}]({target}).\n"
-        for heading, target in sections.items()
-    )
+    targets = {"# This page has moved": FORMER_PAGES[name]}
+    for title, target in _FORMER_SECTIONS.get(name, {}).items():
+        targets[f"## {title}"] = target
+    sections = []
+    for heading, target in targets.items():
+        page, _, _ = target.partition("#")
+        sections.append(f"{heading}\n\nSee [{page}]({target}).\n")
+    return "\n".join(sections)

@@ -1,6 +1,7 @@
-"""Properties that can be asked of an algorithm of a lecture, and those that it promises.
+"""Looks up the properties that can be checked for an algorithm, and those that it promises.
 
-The `file` of these functions has the algorithm's class; without it, the lecture's template does.
+In these functions, `file` is the exercise file that defines the algorithm's class. It defaults to
+the lecture's template.
 """
 
 from __future__ import annotations
@@ -29,10 +30,11 @@ if TYPE_CHECKING:
     from emulators.course.declaration import DeclaredProperties
 
     ExerciseFileSource = Path | Callable[[], Path] | None
-    """An exercise file, or a function that finds it: most classes are known by their names."""
+    """An exercise file, or a function that finds it lazily, since a class name usually suffices."""
 
 
-def _lecture(number: int | None) -> Lecture:
+def _lecture_or_default(number: int | None) -> Lecture:
+    """Return a lecture of the current course, or an empty declaration if there is no such one."""
     return current_course().get(NO_LECTURE if number is None else number, Lecture())
 
 
@@ -40,14 +42,19 @@ def _lecture(number: int | None) -> Lecture:
 def algorithm_declaration(
     lecture: int | None, algorithm: str, file: ExerciseFileSource = None
 ) -> Algorithm:
-    """Return what a lecture declares for a class, by its name or by those of its base classes."""
-    known = _lecture(lecture)
-    if not known.algorithms or not algorithm or algorithm in known.algorithms:
-        return known.algorithm([algorithm])
+    """Return what a lecture declares for a class, or else for its nearest declared base class."""
+    declaration = _lecture_or_default(lecture)
+    if not declaration.algorithms or not algorithm or algorithm in declaration.algorithms:
+        return declaration.algorithm([algorithm])  # The base classes do not matter.
     from emulators.inspection.lineage import lineage_names
 
-    path = file() if callable(file) else file or current_course().template_path(known.number)
-    return known.algorithm(lineage_names(path, algorithm))
+    if callable(file):
+        path = file()
+    elif file is not None:
+        path = file
+    else:
+        path = current_course().template_path(declaration.number)
+    return declaration.algorithm(lineage_names(path, algorithm))
 
 
 def promised(lecture: int, algorithm: str, file: ExerciseFileSource = None) -> tuple[str, ...]:
@@ -58,40 +65,47 @@ def promised(lecture: int, algorithm: str, file: ExerciseFileSource = None) -> t
 def load_declared_properties(properties: DeclaredProperties) -> dict[str, PropertyFactory]:
     """Return the declared properties by name. Raises `UsageError` for a mistake in them."""
     try:
-        return factories_by_name(*(properties() if callable(properties) else properties))
+        declared = properties() if callable(properties) else properties
+        return factories_by_name(*declared)
     except UsageError:
         raise
     except Exception as error:
         from emulators.course.course_errors import describe_course_error
 
-        words = f"your declaration: its properties cannot be used: {error}"
-        raise UsageError(describe_course_error(error) or words) from None
+        fallback = f"your declaration: its properties cannot be used: {error}"
+        raise UsageError(describe_course_error(error) or fallback) from None
 
 
 @cached_while_files_unchanged
 def available_properties(
     lecture: int | None, algorithm: str = "", file: ExerciseFileSource = None, template: str = ""
 ) -> dict[str, PropertyFactory]:
-    """Return all properties that can be checked for an algorithm of a lecture.
+    """Return all properties that can be checked for an algorithm of a lecture, by name.
 
-    `template` says what the file rests on; by default the file is looked at.
+    A more specific definition replaces a general one of the same name. `template` is the kind of
+    template that the file is based on, which is detected by default.
     """
-    special = algorithm_declaration(lecture, algorithm, file).properties
-    here = load_declared_properties(_lecture(lecture).properties)
-    earlier = load_declared_properties(_of_original(lecture, file, template))
-    return {**GENERAL_PROPERTIES, **here, **load_declared_properties(special), **earlier}
+    declaration = algorithm_declaration(lecture, algorithm, file)
+    for_lecture = load_declared_properties(_lecture_or_default(lecture).properties)
+    for_template = load_declared_properties(_original_template_properties(lecture, file, template))
+    for_algorithm = load_declared_properties(declaration.properties)
+    return {**GENERAL_PROPERTIES, **for_lecture, **for_algorithm, **for_template}
 
 
-def _of_original(
+def _original_template_properties(
     lecture: int | None, file: ExerciseFileSource, template: str
 ) -> DeclaredProperties:
-    """Return the properties that are different for a file, if it is on the original template."""
-    if lecture is None or not (properties := earlier_templates(lecture).properties):
+    """Return the replacement properties that apply if a file is based on the original template."""
+    if lecture is None:
+        return ()
+    properties = earlier_templates(lecture).properties
+    if not properties:
         return ()
     if file is not None and not template:
         from emulators.course.template_detection import detect_template
 
-        template = detect_template(lecture, file() if callable(file) else file)
+        path = file() if callable(file) else file
+        template = detect_template(lecture, path)
     return properties if template == ORIGINAL else ()
 
 
@@ -102,84 +116,98 @@ def choose_properties(
     file: ExerciseFileSource = None,
     template: str = "",
 ) -> list[ChosenProperty]:
-    """Parse names of properties, such as ``mutual_exclusion,message_budget=18`` or ``all``.
+    """Resolve ``--check`` arguments, such as ``mutual_exclusion,message_budget=18`` or ``all``.
 
-    Raises `UsageError` for a name that does not exist, with what was probably meant.
+    Raises `UsageError` for an unknown name, with a suggestion.
     """
-    names = dict.fromkeys(_names(wanted, lecture, algorithm, file))
-    known = available_properties(lecture, algorithm, file, template) if names else {}
-    return [choose_property(name, known, partial(_unknown, known=known)) for name in names]
+    names = dict.fromkeys(_expand_names(wanted, lecture, algorithm, file))
+    if not names:
+        return []  # A plain run does not need to load any properties.
+    available = available_properties(lecture, algorithm, file, template)
+    describe_unknown = partial(_describe_unknown_property, available=available)
+    return [choose_property(name, available, describe_unknown) for name in names]
 
 
-def _names(
-    wanted: Iterable[str], lecture: int, algorithm: str, file: ExerciseFileSource
+def _expand_names(
+    arguments: Iterable[str], lecture: int, algorithm: str, file: ExerciseFileSource
 ) -> Iterator[str]:
-    for text in wanted:
-        for name in map(str.strip, text.split(",")):
+    """Split comma-separated property names, and replace ``all`` with the promised ones."""
+    for argument in arguments:
+        for name in map(str.strip, argument.split(",")):
             if name == "all":
-                yield from _all(lecture, algorithm, file)
+                yield from _require_promises(lecture, algorithm, file)
             else:
                 yield name
 
 
-def _all(lecture: int, algorithm: str, file: ExerciseFileSource) -> tuple[str, ...]:
+def _require_promises(lecture: int, algorithm: str, file: ExerciseFileSource) -> tuple[str, ...]:
+    """Return the properties that ``--check all`` selects. Raises `UsageError` if there are none."""
     names = promised(lecture, algorithm, file)
-    if not names:
-        who, option = f"lecture {lecture} names no", f" --lecture {lecture}"
-        if lecture == NO_LECTURE:
-            who, option = "no lecture names", ""
-        raise UsageError(
-            f"--check all: {who} properties for {algorithm}; --check list{option} shows the ones "
-            "that you can check"
-        )
-    return names
+    if names:
+        return names
+    if lecture == NO_LECTURE:
+        problem = f"no lecture names properties for {algorithm}"
+        command = "--check list"
+    else:
+        problem = f"lecture {lecture} names no properties for {algorithm}"
+        command = f"--check list --lecture {lecture}"
+    raise UsageError(f"--check all: {problem}; {command} shows the ones that you can check")
 
 
-def _of_lectures() -> Iterator[tuple[int, dict[str, PropertyFactory]]]:
+def _properties_by_lecture() -> Iterator[tuple[int, dict[str, PropertyFactory]]]:
+    """Yield the number and the properties of each lecture that declares any."""
     for lecture in current_course().valid_lectures():
-        with contextlib.suppress(UsageError):  # said to whoever uses that lecture
-            if own := load_declared_properties(lecture.properties):
-                yield lecture.number, own
+        with contextlib.suppress(UsageError):  # It is reported when that lecture is used.
+            if properties := load_declared_properties(lecture.properties):
+                yield lecture.number, properties
 
 
-def _unknown(name: str, known: dict[str, PropertyFactory]) -> str:
-    elsewhere = [lecture for lecture, own in _of_lectures() if name in own]
-    hint = closest_match(name, known)
-    text = f"--check: there is no property {name!r}"
-    if elsewhere:
-        text = f"--check: {name} is a property of lecture {', '.join(map(str, elsewhere))}"
-    elif hint:
-        text += f"; did you mean {hint}?"
-    return f"{text}; choose from {', '.join(known)}"
+def _describe_unknown_property(name: str, available: dict[str, PropertyFactory]) -> str:
+    """Return an error message that names the lectures with this property, or a similar name."""
+    lectures = [
+        str(number) for number, properties in _properties_by_lecture() if name in properties
+    ]
+    if lectures:
+        problem = f"{name} is a property of lecture {', '.join(lectures)}"
+    else:
+        problem = f"there is no property {name!r}"
+        if suggestion := closest_match(name, available):
+            problem += f"; did you mean {suggestion}?"
+    return f"--check: {problem}; choose from {', '.join(available)}"
 
 
 def print_properties(
     lecture: int | None, algorithm: str | None, file: ExerciseFileSource = None
 ) -> None:
-    """Print the properties of all lectures, or of one."""
+    """Print the properties of one lecture, or of all lectures if `lecture` is None."""
     if lecture is None:
-        _print_all()
+        _print_all_properties()
         return
-    current_course().lecture(lecture)
-    stars = promised(lecture, algorithm, file) if algorithm else ()
-    _print(available_properties(lecture, algorithm or "", file), stars)
-    if stars:
+    current_course().lecture(lecture)  # This raises `UsageError` for an unknown lecture.
+    promises = promised(lecture, algorithm, file) if algorithm else ()
+    _print_property_table(available_properties(lecture, algorithm or "", file), starred=promises)
+    if promises:
         print(f"* what {algorithm} promises: --check all")
 
 
-def _print_all() -> None:
+def _print_all_properties() -> None:
+    """Print the general properties, followed by those of each lecture."""
     from emulators.properties.linearizability.sequential_objects import SPECIFICATIONS
 
     print("For any program:")
-    _print(GENERAL_PROPERTIES)
+    _print_property_table(GENERAL_PROPERTIES)
     print(f"  {'FILE.py:NAME':21} Your own property, from a file.")
     print(f"  {'linearizable=OBJECT':21} For a {', '.join(SPECIFICATIONS)}, or FILE.py:NAME.")
-    for lecture, own in _of_lectures():
+    for lecture, properties in _properties_by_lecture():
         print(f"For lecture {lecture}:")
-        _print(own)
+        _print_property_table(properties)
 
 
-def _print(offers: dict[str, PropertyFactory], stars: tuple[str, ...] = ()) -> None:
-    for name, offer in offers.items():
-        number = "=N" if offer.numbered else ""
-        print(f"{'*' if name in stars else ' '} {name + number:21} {offer.kind.sentence}")
+def _print_property_table(
+    properties: dict[str, PropertyFactory], starred: tuple[str, ...] = ()
+) -> None:
+    """Print a line with the name and the description of each property."""
+    for name, factory in properties.items():
+        marker = "*" if name in starred else " "
+        usage = f"{name}=N" if factory.numbered else name
+        print(f"{marker} {usage:21} {factory.kind.sentence}")

@@ -1,7 +1,8 @@
 """The code that a template provides, and the changes that a student has made to it.
 
-Files are compared part by part, without running them. A part is unchanged if the current template
-or that of an earlier release has it in the same form.
+Files are compared part by part, without running them. A part is a top-level name such as `Client`,
+or a member such as `Client.run`. It is unchanged if the current template or that of an earlier
+release has it in the same form.
 """
 
 from __future__ import annotations
@@ -47,7 +48,7 @@ class ProvidedCode:
         self.template = self.parse_parts(read_source(template))
 
     def parse_parts(self, source: bytes) -> FileParts:
-        """Return the parts of a file that rests on this template. Raises SyntaxError."""
+        """Return the parts of a file that is based on this template. Raises SyntaxError."""
         return split_into_parts(source, self.template_name)
 
     # -- what has changed
@@ -105,10 +106,11 @@ class ProvidedCode:
         return not is_task and not any(_calls_base(node, member) for node in file.definitions(part))
 
     def _is_deleted(self, part: str, file: FileParts) -> bool:
+        """Return whether a file has deleted a part of the template that it should still have."""
         if part in file.bindings or not self.template.definitions(part) or self._is_import(part):
             return False
         if self._earlier and ABSENT_FINGERPRINT in self._earlier.get(part, [ABSENT_FINGERPRINT]):
-            return False  # the file may rest on a release that did not have it
+            return False  # the file may be based on a release that did not have it
         owner = _owner(part)
         if part != owner:
             return owner in file.classes and owner not in file.classes_extending_template
@@ -161,9 +163,11 @@ class ProvidedCode:
             return False
         definition = self.template.classes.get(name)
         if definition is None:
-            functions = [n for n in self.template.definitions(name) if isinstance(n, FunctionNode)]
+            functions = self._functions_named(name)
             return bool(functions) and not any(map(is_left_to_student, functions))
-        methods = [m for m in methods_of(definition) if m.name not in _DISPLAY_METHODS]
+        methods = [
+            method for method in methods_of(definition) if method.name not in _DISPLAY_METHODS
+        ]
         if any(map(is_left_to_student, methods)):
             return False
         ancestors = lineage_names(self._path, name)
@@ -183,10 +187,13 @@ class ProvidedCode:
         return used
 
     def _is_dependency(self, name: str) -> bool:
-        functions = [
-            node for node in self.template.definitions(name) if isinstance(node, FunctionNode)
-        ]
-        return name not in self.template.classes and not any(map(is_left_to_student, functions))
+        """Return whether a top-level name is neither a class nor a function left to students."""
+        if name in self.template.classes:
+            return False
+        return not any(map(is_left_to_student, self._functions_named(name)))
+
+    def _functions_named(self, name: str) -> list[FunctionNode]:
+        return [node for node in self.template.definitions(name) if isinstance(node, FunctionNode)]
 
     def _is_import(self, part: str) -> bool:
         return any(binding.is_import for binding in self.template.bindings[part])
@@ -211,7 +218,7 @@ class ProvidedCode:
 
 
 def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
-    """Return the provided code that a file rests on, or None if there is nothing to compare."""
+    """Return the provided code that a file is based on, or None if nothing can be compared."""
     if lecture not in current_course():
         return None
     template = provided_template_path(lecture, file)
@@ -224,6 +231,7 @@ def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
 
 
 def _earlier_parts(folder: Path | None) -> dict[str, list[str]]:
+    """Read the fingerprints that each part had in released templates from a lecture's folder."""
     if folder is None or not (folder / EARLIER_PARTS_FILE).is_file():
         return {}
     table = json.loads((folder / EARLIER_PARTS_FILE).read_bytes())
@@ -232,23 +240,28 @@ def _earlier_parts(folder: Path | None) -> dict[str, list[str]]:
 
 @lru_cache(maxsize=64)
 def _members_of(definition: ast.ClassDef) -> list[str]:
+    """Return the names of the members that a class defines."""
     parts = FileParts(ast.Module([definition], []), "")
     return [_member(part) for part in parts.members(definition.name)]
 
 
 def _owner(part: str) -> str:
+    """Return the top-level name of a part: ``Client`` for both ``Client`` and ``Client.run``."""
     return part.partition(".")[0]
 
 
 def _member(part: str) -> str:
+    """Return ``run`` for the part ``Client.run``, and an empty string for a top-level part."""
     return part.partition(".")[2]
 
 
 def _is_listed(part: str, names: Collection[str]) -> bool:
+    """Return whether a part, or the class that it belongs to, is among the names."""
     return part in names or _owner(part) in names
 
 
 def _names_read_by(file: FileParts, parts: Iterable[str]) -> set[str]:
+    """Return the names that the definitions of these parts read."""
     statements = [statement for part in parts for statement in file.definitions(part)]
     return {name for statement in statements for name in names_read(statement)}
 

@@ -1,4 +1,4 @@
-"""Templates as they were given, also where a student has worked in the template's own file."""
+"""Recovers a template as it was provided, even if a student has edited the template's own file."""
 
 from __future__ import annotations
 
@@ -14,55 +14,63 @@ from emulators.course.catalog import current_course
 from emulators.course.manifest import MANIFEST_NAME, Manifest, decode_manifest, normalize_text
 
 TEMPLATE_MANIFEST = f"{LECTURES_FOLDER}/given_templates.json"
-"""Does for a checkout of the project what the record of given files does for a handout."""
+"""Stores the templates in a checkout of the project, which lacks the manifest of a handout."""
 
 
 def provided_template_text(name: str, file: Path | str, homes: Sequence[str]) -> bytes | None:
-    """Return a template that `file` may have overwritten, or None if it is not known."""
-    if (text := _recorded(Path(homes[0], MANIFEST_NAME), name)) is not None:
+    """Return the unedited text of the template `name`, or None if it cannot be recovered.
+
+    The text comes from a manifest or a template file in the course's root folders, `homes`. The
+    student's `file` is never used, even if it is in the template's place.
+    """
+    text = _text_from_manifest(Path(homes[0], MANIFEST_NAME), name)
+    if text is not None:
         return text
-    for home in homes:
-        if (text := _recorded(Path(home, TEMPLATE_MANIFEST), name)) is not None:
+    for root in homes:
+        text = _text_from_manifest(Path(root, TEMPLATE_MANIFEST), name)
+        if text is not None:
             return text
         with suppress(OSError, ValueError):
-            template = Path(home, "exercises", name)
+            template = Path(root, "exercises", name)
             if not template.samefile(file):
                 return template.read_bytes()
     return None
 
 
 def provided_template_path(lecture: int, file: Path) -> Path:
-    """Return the path of a lecture's template, or of a copy if `file` has overwritten it."""
+    """Return the path of a lecture's template, or of a clean copy if `file` has overwritten it."""
     course = current_course()
     template = course.template_path(lecture)
     with suppress(OSError):
         if template.samefile(file):
             text = provided_template_text(template.name, file, course.roots_of(lecture))
             if text is not None and normalize_text(text) != normalize_text(file.read_bytes()):
-                return _copy(template.name, text)
+                return _write_temporary_copy(template.name, text)
     return template
 
 
-def _recorded(record: Path, name: str) -> bytes | None:
+def _text_from_manifest(manifest_path: Path, name: str) -> bytes | None:
+    """Return the text of an exercise file from a manifest, or None if either is unavailable."""
     try:
-        kept = _decoded(record.read_bytes()).files.get(f"exercises/{name}")
+        manifest = _decode_cached(manifest_path.read_bytes())
     except (OSError, ValueError, UsageError):
         return None
-    return None if kept is None else kept.text
+    entry = manifest.files.get(f"exercises/{name}")
+    return None if entry is None else entry.text
 
 
 @lru_cache(maxsize=4)
-def _decoded(content: bytes) -> Manifest:
+def _decode_cached(content: bytes) -> Manifest:
     return decode_manifest(content, MANIFEST_NAME, remedy="")
 
 
 @cache
-def _copy(name: str, text: bytes) -> Path:
-    """Write a template into a folder that lasts as long as this process."""
+def _write_temporary_copy(name: str, text: bytes) -> Path:
+    """Write a template into a temporary folder that is removed when this process exits."""
     from emulators.base.files import temporary_folder
 
-    folders = ExitStack()
-    atexit.register(folders.close)
-    copy = folders.enter_context(temporary_folder("template-")) / name
+    cleanup = ExitStack()
+    atexit.register(cleanup.close)
+    copy = cleanup.enter_context(temporary_folder("template-")) / name
     copy.write_bytes(text)
     return copy

@@ -1,11 +1,11 @@
-"""Roles: the classes of devices that are parts of an algorithm, and do not run by themselves."""
+"""Finds roles: the device classes that are part of an algorithm, and cannot run on their own."""
 
 from __future__ import annotations
 
 import ast
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeGuard
 
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Lecture
@@ -19,85 +19,105 @@ if TYPE_CHECKING:
 
 
 def roles_in(lecture: Lecture, path: Path | str) -> dict[str, str]:
-    """Return the roles in an exercise file, each with the first algorithm that it is a part of.
+    """Map each role in an exercise file to the algorithm that it belongs to.
 
-    The lecture declares them, or a `System` of the file. A class that extends a role has that role.
-    Raises SyntaxError and OSError.
+    A role is declared by the lecture, or listed by a `System` in the file. A subclass of a role is
+    a role too. Raises SyntaxError and OSError.
     """
-    roles = {role: whole for whole, known in lecture.algorithms.items() for role in known.roles}
-    for whole, table in role_tables(path).items():
-        for key in table.keys if isinstance(table, ast.Dict) else ():
-            if isinstance(key, ast.Name):
-                roles.setdefault(key.id, whole)
-    for name, extended in find_bases(path).items() if roles else ():
-        for base in filter(roles.__contains__, extended):
-            roles.setdefault(name, roles[base])
+    roles = {
+        role: name for name, algorithm in lecture.algorithms.items() for role in algorithm.roles
+    }
+    for system, table in role_tables(path).items():
+        if isinstance(table, ast.Dict):
+            for key in table.keys:
+                if isinstance(key, ast.Name):
+                    roles.setdefault(key.id, system)
+    if not roles:
+        return roles
+    for name, bases in find_bases(path).items():
+        for base in bases:
+            if base in roles:
+                roles.setdefault(name, roles[base])
     return roles
 
 
 def algorithms_and_parts(lecture: Lecture, path: Path | str) -> tuple[list[str], list[str]]:
-    """Return the device classes of a file that can be run, and those that are only parts.
+    """Return the device classes of a file that can be run, and those that are only roles or bases.
 
     Raises SyntaxError and OSError.
     """
-    bases = (name for name, known in lecture.algorithms.items() if known.only_extended)
-    parts = [*roles_in(lecture, path), *bases]
-    return [name for name in find_algorithms(path) if name not in parts], parts
+    parts = list(roles_in(lecture, path))
+    parts += [name for name, algorithm in lecture.algorithms.items() if algorithm.only_extended]
+    algorithms = [name for name in find_algorithms(path) if name not in parts]
+    return algorithms, parts
 
 
 def default_algorithm(lecture: Lecture, algorithms: Sequence[str]) -> str:
-    """Return with which of the algorithms of its file a lecture begins, or an empty text."""
-    return next(
-        (name for name in (*lecture.fixed_size_algorithms, *algorithms) if name in algorithms), ""
-    )
+    """Return the algorithm of a file that runs by default, or an empty string if it has none."""
+    for name in lecture.fixed_size_algorithms:
+        if name in algorithms:
+            return name
+    return algorithms[0] if algorithms else ""
 
 
 def role_tables(path: Path | str) -> Mapping[str, ast.expr]:
-    """Return what the classes of a file assign to `roles`. Raises SyntaxError and OSError."""
+    """Return the expression that each class assigns to `roles`. Raises SyntaxError and OSError."""
     source = read_source(path)
-    return _role_tables(source) if b"roles" in source else {}
+    if b"roles" not in source:  # There is no need to parse the file.
+        return {}
+    return _parse_role_tables(source)
 
 
 @lru_cache(maxsize=16)
-def _role_tables(source: bytes) -> Mapping[str, ast.expr]:
+def _parse_role_tables(source: bytes) -> Mapping[str, ast.expr]:
+    """Find ``roles = ...``, with or without a type hint, in each top-level subclass."""
     tables = {}
-    for made in cached_syntax_tree(source).body:
-        for line in made.body if isinstance(made, ast.ClassDef) and made.bases else ():
-            match line:
-                case ast.Assign([ast.Name("roles")], table) | ast.AnnAssign(
-                    ast.Name("roles"), value=ast.expr() as table
-                ):
-                    tables[made.name] = table  # type: ignore[attr-defined]
+    for definition in cached_syntax_tree(source).body:
+        if not isinstance(definition, ast.ClassDef) or not definition.bases:
+            continue
+        for statement in definition.body:
+            match statement:
+                case ast.Assign(targets=[ast.Name("roles")], value=table):
+                    tables[definition.name] = table
+                case ast.AnnAssign(target=ast.Name("roles"), value=ast.expr() as table):
+                    tables[definition.name] = table
     return tables
 
 
 def reevaluate_roles(modules: Iterable[ModuleType]) -> None:
-    """Evaluate the `roles` of each `System` again, because constants have been changed."""
+    """Recompute the `roles` of each `System` in the modules, after their constants have changed.
+
+    A table such as ``roles = {Server: SERVERS}`` was evaluated when its class was defined, so it
+    still has the old values. Its expression is taken from the source and evaluated again.
+    """
     for module in modules:
-        for name, made in vars(module).items():
-            if is_system(made) and made.__module__ == module.__name__ and module.__file__:
+        for name, value in vars(module).items():
+            if is_system(value) and value.__module__ == module.__name__ and module.__file__:
                 table = role_tables(module.__file__).get(name)
                 if table is not None:
                     code = compile(ast.Expression(table), module.__file__, "eval")
-                    made.roles = eval(code, vars(module), dict(vars(made)))
+                    value.roles = eval(code, vars(module), dict(vars(value)))
 
 
-def is_system(kind: object) -> bool:
-    """Return whether an algorithm is a `System`."""
+def is_system(kind: object) -> TypeGuard[type[System]]:
+    """Return whether a value is a subclass of `System`."""
     return isinstance(kind, type) and issubclass(kind, System)
 
 
 def devices_with_roles(kind: object, devices: int, names: Iterable[str]) -> list[int]:
-    """Return the devices of an algorithm whose class has one of these names, or extends one.
+    """Return the indices of the devices whose class, or one of its bases, has one of the `names`.
 
-    Raises `UsageError` if there is none.
+    `kind` is the algorithm's class, and `devices` is the number of devices. Raises `UsageError` if
+    there are names but no device matches.
     """
-    classes = kind.classes(devices) if is_system(kind) else [kind] * devices  # type: ignore[attr-defined]
+    classes: Sequence[object] = kind.classes(devices) if is_system(kind) else [kind] * devices
     wanted = set(names)
-    lineages = ({base.__name__ for base in getattr(role, "__mro__", ())} for role in classes)
-    found = [index for index, lineage in enumerate(lineages) if lineage & wanted]
-    if wanted and not found:
+    indices = []
+    for index, device_class in enumerate(classes):
+        if any(base.__name__ in wanted for base in getattr(device_class, "__mro__", ())):
+            indices.append(index)
+    if wanted and not indices:
         raise UsageError(
             f"the victims must be {', '.join(sorted(wanted))}, but there is no such device"
         )
-    return found
+    return indices

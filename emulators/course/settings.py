@@ -1,4 +1,4 @@
-"""Settings of a course, from its file course.toml: the title, and which lectures it has."""
+"""Reads course.toml, which sets the title of a course and selects its lectures."""
 
 from __future__ import annotations
 
@@ -11,23 +11,26 @@ from emulators.base.usage_error import UsageError
 
 
 class CourseSettings(NamedTuple):
-    """What course.toml says. Without `lectures`, a course has all that are found."""
+    """The contents of course.toml. If `lectures` is None, the course has all available lectures."""
 
     title: str = ""
     lectures: list[int] | None = None
 
 
 def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
-    """Return the settings of a course in which some lectures were `found`. Raises `UsageError`."""
+    """Read and validate course.toml, given the lecture numbers that exist. Raises `UsageError`."""
     values = read_toml(file, "settings of a course")
     for key in values.keys() - CourseSettings._fields:
         raise UsageError(f"{file}: there is no key {key}; the keys are title and lectures")
-    title, lectures = values.get("title", ""), values.get("lectures", [])
+    title = values.get("title", "")
     if not isinstance(title, str):
         raise UsageError(f'{file}: title must be a string, as in title = "Distributed systems"')
+    if "lectures" not in values:
+        return CourseSettings(title)
+    lectures = values["lectures"]
     if not isinstance(lectures, list) or any(type(number) is not int for number in lectures):
         raise UsageError(f"{file}: lectures must be a list of numbers, as in lectures = [0, 42]")
     for number in lectures:
         if number not in found:
             raise UsageError(f"{file}: lecture {number} has no file exercises/exercise{number}.py")
-    return CourseSettings(title, values.get("lectures"))
+    return CourseSettings(title, lectures)

@@ -1,9 +1,9 @@
-"""The one place that decides which template a file rests on: ours, or the original course's.
+"""Detects whether a file is based on the current template or on the original course's.
 
-Each class of a template has traits: the names that it defines, and the shapes of its statements
-without any name. A trait that a file has kept speaks for that template, and one that it has lost
-speaks a third as much against it. So no single name decides, nor a comment, nor what was added. A
-file that resembles neither template is judged by our rules.
+Each class of a template has *traits*: the names that it defines, and the shapes of its statements
+with all names removed. A trait that a file has kept is evidence for that template, and a trait that
+it has lost counts a third as much against it. So no single name decides, and neither do comments or
+added code. A file that resembles neither template is treated as based on the current one.
 
 The original course's templates may not be distributed, so their traits are stored as hashes.
 tests/contract/make_original_traits.py writes them.
@@ -14,8 +14,7 @@ from __future__ import annotations
 import ast
 import json
 import zlib
-from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Mapping
 from functools import lru_cache
 from pathlib import Path
 
@@ -26,11 +25,15 @@ from emulators.inspection.fingerprints import is_noop_or_print
 from emulators.inspection.source import cached_syntax_tree
 
 Traits = Mapping[str, set[str]]
-"""Hashed traits by the name of their class; those outside of classes are under the empty name."""
+"""Hashed traits by class name. Traits outside any class are under the empty name."""
 TRAITS_FILE = "original.json"
-"""The file beside a declaration that has the traits of each edition of the original template."""
-_LEAST_NODES = 6
-"""A shorter statement could be anybody's."""
+"""The file next to a declaration that has the traits of each edition of the original template."""
+_MIN_STATEMENT_NODES = 6
+"""A statement with fewer syntax nodes is too common to be a trait."""
+_RETAINED_TRAIT_WEIGHT = 3
+_CLEAR_LINE_OVERLAP = 0.75
+"""A file with more than this fraction of the current template's lines is clearly based on it."""
+_LEAF_NODES = (ast.JoinedStr, ast.Name, ast.Constant)
 
 
 def has_original_template(lecture: int) -> bool:
@@ -39,42 +42,42 @@ def has_original_template(lecture: int) -> bool:
 
 
 def detect_template(lecture: int, file: Path) -> str:
-    """Return `ORIGINAL` for a file on the template of the original course, or else `CURRENT_TEMPLATE`."""
-    known = _traits_file(lecture)
-    if known is None:
+    """Return `ORIGINAL` if a file is based on the original template, or else `CURRENT_TEMPLATE`."""
+    traits_file = _traits_file(lecture)
+    if traits_file is None:
         return CURRENT_TEMPLATE
     try:
-        files = (file, provided_template_path(lecture, file), known)
-        return _template_of(*(path.read_bytes() for path in files))
+        template = provided_template_path(lecture, file)
+        return _classify_source(file.read_bytes(), template.read_bytes(), traits_file.read_bytes())
     except (OSError, SyntaxError, ValueError, RecursionError):
         return CURRENT_TEMPLATE
 
 
-@lru_cache(maxsize=16)  # every case asks, and every run
-def _template_of(file: bytes, template: bytes, editions: bytes) -> str:
-    lines = set(template.splitlines())
-    if 4 * len(lines.intersection(file.splitlines())) > 3 * len(lines):
-        return CURRENT_TEMPLATE  # the usual file, which then need not be taken apart
-    ours, original = similarity_scores(file, template, editions)
-    return ORIGINAL if original > max(ours, 0) else CURRENT_TEMPLATE
+@lru_cache(maxsize=16)  # Every test case and every run asks again.
+def _classify_source(source: bytes, template: bytes, editions: bytes) -> str:
+    """Decide which template a source is based on. `editions` is the content of `TRAITS_FILE`."""
+    template_lines = set(template.splitlines())
+    shared_lines = template_lines.intersection(source.splitlines())
+    if len(shared_lines) > _CLEAR_LINE_OVERLAP * len(template_lines):
+        return CURRENT_TEMPLATE  # This is the usual case, and it needs no parsing.
+    current_score, original_score = similarity_scores(source, template, editions)
+    return ORIGINAL if original_score > max(current_score, 0) else CURRENT_TEMPLATE
 
 
 def count_added_statements(lecture: int, tree: ast.Module) -> int:
-    """Count the shapes of the statements in a file that no template of the lecture has."""
-    ours = _traits_of_source(current_course().template_path(lecture).read_bytes())
-    known = _traits_file(lecture)
-    editions = json.loads(known.read_bytes()) if known else []
-    given = set().union(*ours.values())
-    given.update(trait for edition in editions for trait in " ".join(edition.values()).split())
-    statements = (node for node in ast.walk(tree) if isinstance(node, ast.stmt))
-    shapes = {
-        _hashed(trait)
-        for statement in statements
-        if not is_noop_or_print(statement)
-        for trait in _traits_of(statement)
-        if " " in trait  # any other is a name
-    }
-    return len(shapes - given)
+    """Count the distinct statement shapes in a file that no template of the lecture has."""
+    current = _traits_of_source(current_course().template_path(lecture).read_bytes())
+    provided: set[str] = set()
+    for template in (current, *_original_editions(lecture)):
+        provided.update(*template.values())
+
+    shapes = set()
+    for node in ast.walk(tree):
+        if isinstance(node, ast.stmt) and not is_noop_or_print(node):
+            trait = _trait_of(node)
+            if trait is not None and " " in trait:  # A trait without a space is a name.
+                shapes.add(_hash_trait(trait))
+    return len(shapes - provided)
 
 
 def classes_with_removed_code(lecture: int, file: Path, names: Iterable[str]) -> list[str]:
@@ -83,42 +86,77 @@ def classes_with_removed_code(lecture: int, file: Path, names: Iterable[str]) ->
     Added code does not count, because the original course's tasks often ask for it.
     Raises SyntaxError and OSError.
     """
-    known = _traits_file(lecture)
-    editions = json.loads(known.read_bytes()) if known else []
-    kept = _traits_of_source(file.read_bytes())
+    editions = _original_editions(lecture)
+    file_traits = _traits_of_source(file.read_bytes())
     shortened = []
     for name in names:
-        versions = [set(edition[name].split()) for edition in editions if name in edition]
-        if versions and name in kept and set.intersection(*versions) - kept[name]:
+        versions = [edition[name] for edition in editions if name in edition]
+        if not versions or name not in file_traits:
+            continue
+        in_every_edition = set.intersection(*versions)
+        if not in_every_edition.issubset(file_traits[name]):
             shortened.append(name)
     return shortened
 
 
 def _traits_file(lecture: int) -> Path | None:
+    """Return the path of a lecture's `TRAITS_FILE`, or None if it has none."""
     course = current_course()
     folder = course.declaration_path(lecture) if lecture in course else None
-    return folder / TRAITS_FILE if folder is not None and (folder / TRAITS_FILE).is_file() else None
+    if folder is None:
+        return None
+    file = folder / TRAITS_FILE
+    return file if file.is_file() else None
+
+
+def _original_editions(lecture: int) -> list[Traits]:
+    """Return the traits of each edition of a lecture's original template, if it had one."""
+    file = _traits_file(lecture)
+    return [] if file is None else _parse_editions(file.read_bytes())
+
+
+def _parse_editions(content: bytes) -> list[Traits]:
+    """Parse a `TRAITS_FILE`, which has space-separated hashes by class name for each edition."""
+    return [
+        {name: set(hashes.split()) for name, hashes in edition.items()}
+        for edition in json.loads(content)
+    ]
 
 
 def similarity_scores(file: bytes, template: bytes, editions: bytes) -> tuple[int, int]:
-    """Return how much a file resembles our template, and the nearest edition of the original."""
-    tree, ours = cached_syntax_tree(file), _traits_of_source(template)
-    imported = {node.name for node in ast.walk(tree) if isinstance(node, ast.alias)}
-    bases = (base for node in tree.body for base in getattr(node, "bases", ()))
-    imported |= {base.attr for base in bases if isinstance(base, ast.Attribute)}
-    kept = {**_traits_of_source(file), **{name: ours[name] for name in imported & ours.keys()}}
-    kept[""] = kept[""] | set(map(_hashed, imported))
-    originals = (
-        {name: set(hashes.split()) for name, hashes in edition.items()}
-        for edition in json.loads(editions)
-    )
-    return _resemblance(kept, ours), max(_resemblance(kept, original) for original in originals)
+    """Score a file against the current template, and against the closest original edition.
+
+    The arguments are the contents of the file, the current template and the `TRAITS_FILE`.
+    """
+    imported = _imported_names(cached_syntax_tree(file))
+    current = _traits_of_source(template)
+    traits = dict(_traits_of_source(file))
+    # Importing a class or a name from the current template counts as keeping it.
+    for name in imported & current.keys():
+        traits[name] = current[name]
+    traits[""] = traits[""] | {_hash_trait(name) for name in imported}
+    original_score = max(_similarity(traits, edition) for edition in _parse_editions(editions))
+    return _similarity(traits, current), original_score
 
 
-def _resemblance(file: Traits, template: Traits) -> int:
-    """Count the traits that were kept and lost. A class that is gone says nothing."""
-    pairs = [(template[name], file[name]) for name in template if name in file]
-    return sum(3 * len(given & kept) - len(given - kept) for given, kept in pairs)
+def _imported_names(tree: ast.Module) -> set[str]:
+    """Return the names that a file imports, or extends through a module as in ``module.Base``."""
+    names = {node.name for node in ast.walk(tree) if isinstance(node, ast.alias)}
+    for statement in tree.body:
+        if isinstance(statement, ast.ClassDef):
+            names.update(base.attr for base in statement.bases if isinstance(base, ast.Attribute))
+    return names
+
+
+def _similarity(file: Traits, template: Traits) -> int:
+    """Score the template's traits that a file has kept and lost. Deleted classes do not count."""
+    score = 0
+    for name, traits in template.items():
+        if name in file:
+            retained = traits & file[name]
+            lost = traits - file[name]
+            score += _RETAINED_TRAIT_WEIGHT * len(retained) - len(lost)
+    return score
 
 
 @lru_cache(maxsize=32)
@@ -127,39 +165,46 @@ def _traits_of_source(source: bytes) -> Traits:
 
 
 def extract_traits(tree: ast.Module) -> Traits:
-    """Return the traits of a file."""
-    found: dict[str, set[str]] = defaultdict(set, {"": set()})
+    """Return the hashed traits of each class in a file, and those outside classes under ""."""
+    traits: dict[str, set[str]] = {"": set()}
     for statement in tree.body:
-        texts = (text for node in ast.walk(statement) for text in _traits_of(node))
-        owner = statement.name if isinstance(statement, ast.ClassDef) else ""
-        found[owner] |= set(map(_hashed, texts))
-    return dict(found)
+        class_name = statement.name if isinstance(statement, ast.ClassDef) else ""
+        hashes = traits.setdefault(class_name, set())
+        for node in ast.walk(statement):
+            trait = _trait_of(node)
+            if trait is not None:
+                hashes.add(_hash_trait(trait))
+    return traits
 
 
-def _hashed(trait: str) -> str:
+def _hash_trait(trait: str) -> str:
+    """Hash a trait to four hexadecimal digits, the form in which `TRAITS_FILE` stores it."""
     return f"{zlib.crc32(trait.encode()) & 0xFFFF:04x}"
 
 
-def _traits_of(node: ast.AST) -> Iterator[str]:
+def _trait_of(node: ast.AST) -> str | None:
+    """Return the method, attribute or constant that a node defines, or its shape as a statement."""
     match node:
         case ast.FunctionDef(name=name) | ast.Attribute(attr=name, ctx=ast.Store()):
-            yield name.strip("_")
+            return name.strip("_")
         case ast.Name(id=name, ctx=ast.Store()) if name.isupper():
-            yield name
-        case ast.Expr(ast.Call(ast.Name("todo"))):  # it is meant to go
-            pass
-        case ast.stmt() if len(kinds := _shape(node, [])) >= _LEAST_NODES:
-            yield " ".join(kinds)
+            return name
+        case ast.Expr(ast.Call(ast.Name("todo"))):  # Students are supposed to remove it.
+            return None
+        case ast.stmt():
+            node_types = _node_types(node)
+            if len(node_types) >= _MIN_STATEMENT_NODES:
+                return " ".join(node_types)
+    return None
 
 
-def _shape(node: ast.AST, kinds: list[str]) -> list[str]:
-    """Add the kinds of the nodes of a statement to a list, without the statements inside it."""
-    if not (isinstance(node, ast.Call) and not node.args and not node.keywords):
-        kinds.append(type(node).__name__)  # self.index() is self.index
-    for part in () if isinstance(node, _LEAVES) else ast.iter_child_nodes(node):
-        if not isinstance(part, (ast.stmt, ast.expr_context)):
-            _shape(part, kinds)
-    return kinds
-
-
-_LEAVES = (ast.JoinedStr, ast.Name, ast.Constant)
+def _node_types(node: ast.AST) -> list[str]:
+    """List the types of a node and its descendants in preorder, leaving out nested statements."""
+    # A call without arguments is skipped, so that `self.index()` has the shape of `self.index`.
+    is_bare_call = isinstance(node, ast.Call) and not node.args and not node.keywords
+    types = [] if is_bare_call else [type(node).__name__]
+    if not isinstance(node, _LEAF_NODES):
+        for child in ast.iter_child_nodes(node):
+            if not isinstance(child, (ast.stmt, ast.expr_context)):
+                types += _node_types(child)
+    return types

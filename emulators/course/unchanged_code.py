@@ -1,9 +1,10 @@
-"""Given code: the functions of an exercise file that are still as the template has them."""
+"""Finds the functions of an exercise file that are still the same as in the template."""
 
 from __future__ import annotations
 
 import ast
 import os
+from collections import deque
 from functools import lru_cache
 from types import CodeType
 
@@ -14,53 +15,63 @@ from emulators.inspection.syntax_trees import first_line
 
 
 class UnchangedCode:
-    """Tells given code from a student's own, in the runs of a lecture.
-
-    It reads no file before it is asked.
-    """
+    """Distinguishes a lecture's provided code from a student's own. Files are read on demand."""
 
     def __init__(self, lecture: int) -> None:
-        self._course, self._lecture = current_course(), lecture
-        self._lines: dict[str, list[range]] = {}
+        self._course = current_course()
+        self._lecture = lecture
+        self._unchanged_lines: dict[str, list[range]] = {}  # by file
 
     def is_provided(self, code: CodeType) -> bool:
-        """Return whether code is, or lies in, a function that is as in a template.
+        """Return whether code belongs to a function that is unchanged from the template.
 
-        Comments, docstrings and type hints make no difference. Where the template is not known,
-        nothing is.
+        Comments, docstrings and type hints are ignored. If the template is unknown, no code counts
+        as provided.
         """
-        return code.co_name != "<module>" and self.is_provided_line(
-            code.co_filename, code.co_firstlineno
-        )
+        if code.co_name == "<module>":
+            return False
+        return self.is_provided_line(code.co_filename, code.co_firstlineno)
 
     def is_provided_line(self, file: str, line: int) -> bool:
-        """Return whether a line of a file lies in a function that is as in a template."""
-        if file not in self._lines:
-            lecture = self._course.get(self._lecture)
-            names = {os.path.basename(file), *([f"{lecture.file}.py"] if lecture else [])}
-            given = {digest for name in names for digest in self._digests(name, file)}
-            functions = _functions(current_source_text(file)) if given else []
-            self._lines[file] = [lines for lines, digest in functions if digest in given]
-        return any(line in lines for lines in self._lines[file])
+        """Return whether a line is inside a function that is unchanged from the template."""
+        if file not in self._unchanged_lines:
+            self._unchanged_lines[file] = self._find_unchanged_lines(file)
+        return any(line in lines for lines in self._unchanged_lines[file])
 
-    def _digests(self, name: str, file: str) -> list[str]:
-        """Return the digests of the functions of a template, which `file` may have overwritten."""
+    def _find_unchanged_lines(self, file: str) -> list[range]:
+        """Return the line ranges of a file's functions that a template has in the same form."""
+        provided = self._template_fingerprints(file)
+        if not provided:
+            return []
+        functions = _fingerprint_functions(current_source_text(file))
+        return [lines for lines, fingerprint in functions if fingerprint in provided]
+
+    def _template_fingerprints(self, file: str) -> set[str]:
+        """Fingerprint the functions of the lecture's template, and of one named like `file`."""
         from emulators.course.provided_templates import provided_template_text
 
-        text = provided_template_text(name, file, self._course.roots)
-        return [digest for _, digest in _functions(text)] if text else []
+        template_names = {os.path.basename(file)}
+        lecture = self._course.get(self._lecture)
+        if lecture is not None:
+            template_names.add(f"{lecture.file}.py")
+        fingerprints: set[str] = set()
+        for name in template_names:
+            if text := provided_template_text(name, file, self._course.roots):
+                fingerprints.update(fingerprint for _, fingerprint in _fingerprint_functions(text))
+        return fingerprints
 
 
 @lru_cache(maxsize=16)
-def _functions(source: str | bytes) -> list[tuple[range, str]]:
-    """Return the lines and a digest of each function and method in a file."""
-    waiting = [*syntax_tree_or_empty(source).body]
-    found = []
-    for node in waiting:
+def _fingerprint_functions(source: str | bytes) -> list[tuple[range, str]]:
+    """Return the line range and the fingerprint of each top-level function and each method."""
+    functions = []
+    pending = deque(syntax_tree_or_empty(source).body)
+    while pending:
+        node = pending.popleft()
         if isinstance(node, ast.ClassDef):
-            waiting += node.body
+            pending.extend(node.body)
         elif isinstance(node, ast.FunctionDef):
             first = first_line(node)
-            digest = exact_fingerprint(node)
-            found.append((range(first, (node.end_lineno or first) + 1), digest))
-    return found
+            last = node.end_lineno or first
+            functions.append((range(first, last + 1), exact_fingerprint(node)))
+    return functions

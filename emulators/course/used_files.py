@@ -1,11 +1,11 @@
-"""Dependencies of a result: the files that its process has imported, read or listed.
+"""Tracks the files that a result depends on: those that its process has imported, read or listed.
 
-They are observed with an audit hook (PEP 578), since no reading of source code can find them all.
-Kept grades, resumed sweeps, handouts and clusters rely on this one answer.
+They are observed with an audit hook (PEP 578), because no analysis of source code can find them
+all. Cached grades, resumed sweeps, handouts and clusters all rely on this.
 
-Python raises no event when a program only tests whether a file exists. So all of tests/lectures is
-part of a grade's key, a sweep's worker wraps the functions that test for files, and a cluster's
-worker is given the names of the files around a program.
+Python raises no audit event when a program only tests whether a file exists. To make up for that,
+all of tests/lectures is part of a grade's cache key, a sweep's worker wraps the functions that test
+for files, and a cluster's worker is given the names of the files around a program.
 """
 
 from __future__ import annotations
@@ -19,33 +19,35 @@ from functools import wraps
 from importlib.util import source_from_cache
 from pathlib import Path
 from traceback import walk_stack
+from types import FrameType
 from typing import Any
 
 from emulators.base.source_locations import is_library_file
 from emulators.bootstrap.file_locations import PACKAGE_DIR
 
 FileUse = tuple[str, str]
-"""The absolute path of a file or folder, and the `path_fingerprint` that it had when it was used."""
+"""The absolute path of a file or folder, and its `path_fingerprint` at the time it was used."""
 
-_EVENTS = frozenset({"open", "os.listdir", "os.scandir"})
-_WRITING = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
-_OF_THE_SYSTEM = ("/dev", "/etc", "/proc", "/sys", "/usr/lib", "/usr/share")
-_TESTS_OF_EXISTENCE = (
+_FILE_EVENTS = frozenset({"open", "os.listdir", "os.scandir"})
+_WRITE_FLAGS = os.O_WRONLY | os.O_CREAT | os.O_TRUNC
+_SYSTEM_FOLDERS = ("/dev", "/etc", "/proc", "/sys", "/usr/lib", "/usr/share")
+_EXISTENCE_TESTS = (
     (os.path, ("exists", "isfile", "isdir")),
     (Path, ("exists", "is_file", "is_dir")),
 )
-_CACHE = "__pycache__"
+_BLOCK_SIZE = 2**20
 
 
 def path_fingerprint(path: str | os.PathLike[str]) -> str:
-    """Return a hash of a file's bytes, or of the names in a folder; an empty text for all else."""
+    """Hash a file's bytes or the names in a folder. Anything else gives an empty string."""
     digest = hashlib.sha256()
     try:
         if os.path.isdir(path):
-            digest.update(ascii(sorted(set(os.listdir(path)) - {_CACHE})).encode())
+            names = sorted(name for name in os.listdir(path) if name != "__pycache__")
+            digest.update(ascii(names).encode())
         elif os.path.isfile(path):
             with open(path, "rb") as file:
-                while block := file.read(2**20):
+                while block := file.read(_BLOCK_SIZE):
                     digest.update(block)
         else:
             return ""
@@ -57,70 +59,94 @@ def path_fingerprint(path: str | os.PathLike[str]) -> str:
 def changed_paths(
     uses: Iterable[FileUse], now: Callable[[str], str] = path_fingerprint
 ) -> list[str]:
-    """Return the paths that are not as they were used, here and now."""
-    return sorted({path for path, then in uses if now(path) != then})
+    """Return the paths that have changed since their use. `now` computes a current fingerprint."""
+    return sorted({path for path, fingerprint in uses if now(path) != fingerprint})
 
 
 class FileUseTracker:
-    """The files that this process uses from now on, also those that it looks for in vain.
+    """Records the files that this process uses from now on, including missing ones that it tries.
 
-    Left out are Python, its packages, the framework, the `ignored` folders, what the process
-    writes itself, and what code in the folder of a `submission` opens. The hook stays until the
-    process ends, so this is for worker processes.
+    It leaves out Python and its packages, the framework, the `ignored` folders, files that the
+    process writes itself, and files opened by code in the `submission` folder. An audit hook cannot
+    be removed, so use this only in worker processes.
     """
 
     def __init__(self, ignored: Sequence[str] = (), submission: str = "") -> None:
-        folders = (PACKAGE_DIR, *_OF_THE_SYSTEM, *ignored)
-        self._ignored = tuple(
-            os.path.join(spelled(folder), "")
-            for folder in folders
-            for spelled in (os.path.abspath, os.path.realpath)
+        # A folder can be reached both with and without resolving symbolic links.
+        self._ignored_prefixes = tuple(
+            os.path.join(spelling, "")
+            for folder in (PACKAGE_DIR, *_SYSTEM_FOLDERS, *ignored)
+            for spelling in (os.path.abspath(folder), os.path.realpath(folder))
         )
-        self._submission = submission and os.path.realpath(submission) + os.sep
-        self._fingerprints: dict[str, str | None] = {}  # None for what does not count
+        self._submission_prefix = os.path.realpath(submission) + os.sep if submission else ""
+        self._fingerprints: dict[str, str | None] = {}  # None marks a path that is left out.
 
-        def hook(event: str, arguments: tuple[Any, ...]) -> None:
-            if event in _EVENTS and type(arguments[0]) is not int:
-                self._note(event, arguments)
+        def audit_hook(event: str, arguments: tuple[Any, ...]) -> None:
+            # An integer is a file descriptor, which has no path.
+            if event in _FILE_EVENTS and type(arguments[0]) is not int:
+                self._record_event(event, arguments)
 
-        sys.addaudithook(hook)
+        sys.addaudithook(audit_hook)
 
     def uses(self) -> list[FileUse]:
-        """Return what has been used so far."""
-        return [(path, then) for path, then in [*self._fingerprints.items()] if then is not None]
+        """Return the paths that have been used so far, with their fingerprints."""
+        snapshot = list(self._fingerprints.items())  # The hook may add entries at any time.
+        return [(path, fingerprint) for path, fingerprint in snapshot if fingerprint is not None]
 
     def watch_existence(self) -> None:
-        """Also note the paths that `os.path` and `pathlib` find missing; Python has no event."""
-        for owner, names in _TESTS_OF_EXISTENCE:
+        """Patch `os.path` and `pathlib` to also record the paths that they find to be missing."""
+        for owner, names in _EXISTENCE_TESTS:
             for name in names:
-                setattr(owner, name, self._noting(getattr(owner, name)))
+                setattr(owner, name, self._wrap_existence_test(getattr(owner, name)))
 
-    def _noting(self, test: Callable[..., bool]) -> Callable[..., bool]:
+    def _wrap_existence_test(self, test: Callable[..., bool]) -> Callable[..., bool]:
+        """Wrap a function like `os.path.exists`, so that a missing path counts as a failed read."""
+
         @wraps(test)
-        def noting(path: Any, **options: Any) -> bool:
-            if not (holds := test(path, **options)) and not os.path.lexists(path):
-                self._note("open", (path, "r", os.O_RDONLY))
-            return holds
+        def recording_test(path: Any, **options: Any) -> bool:
+            result = test(path, **options)
+            if not result and not os.path.lexists(path):
+                self._record_event("open", (path, "r", os.O_RDONLY))
+            return result
 
-        return noting
+        return recording_test
 
     def reset(self) -> None:
-        """Begin again."""
+        """Forget all files that have been recorded so far."""
         self._fingerprints.clear()
 
-    def _note(self, event: str, arguments: tuple[Any, ...]) -> None:
-        if event != "open" and "importlib" in str(sys._getframe(2).f_globals.get("__name__")):
-            return  # an import looks into every folder of the search path
-        files = (frame.f_code.co_filename for frame, _ in walk_stack(sys._getframe(2)))
-        if self._submission and any(file.startswith(self._submission) for file in files):
+    def _record_event(self, event: str, arguments: tuple[Any, ...]) -> None:
+        """Record the path of an audit event. For "open", the arguments are path, mode and flags."""
+        caller = sys._getframe(2)  # Frame 1 is the audit hook or the wrapped existence test.
+        if event != "open" and "importlib" in str(caller.f_globals.get("__name__")):
+            return  # An import lists every folder on the search path.
+        if self._is_called_by_submission(caller):
             return
-        with contextlib.suppress(OSError, TypeError, ValueError):  # the call itself will say so
-            path = str.__str__(os.path.abspath(os.fsdecode(arguments[0] or os.curdir)))
-            if event == "open" and arguments[2] & _WRITING:
-                self._fingerprints |= dict.fromkeys([path, os.path.dirname(path)])
-                return
-            path = source_from_cache(path) if path.endswith(".pyc") else path
-            if path not in self._fingerprints:
-                self._fingerprints[path] = None  # `path_fingerprint` opens it, too
-                is_given = is_library_file(path) or (path + os.sep).startswith(self._ignored)
-                self._fingerprints[path] = None if is_given else path_fingerprint(path)
+        with contextlib.suppress(OSError, TypeError, ValueError):  # The call itself will raise it.
+            path = os.path.abspath(os.fsdecode(arguments[0] or os.curdir))
+            path = str.__str__(path)  # This converts a subclass of str to a plain str.
+            if event == "open" and arguments[2] & _WRITE_FLAGS:
+                # Output is not a dependency, and neither is the folder whose listing it changes.
+                self._fingerprints[path] = None
+                self._fingerprints[os.path.dirname(path)] = None
+            else:
+                self._record_read(path)
+
+    def _is_called_by_submission(self, caller: FrameType) -> bool:
+        """Return whether any frame from `caller` outward runs code in the submission's folder."""
+        if not self._submission_prefix:
+            return False
+        files = (frame.f_code.co_filename for frame, _ in walk_stack(caller))
+        return any(file.startswith(self._submission_prefix) for file in files)
+
+    def _record_read(self, path: str) -> None:
+        """Fingerprint a path on its first use. Reading a .pyc file counts as reading its source."""
+        if path.endswith(".pyc"):
+            path = source_from_cache(path)
+        if path in self._fingerprints:
+            return
+        # Mark the path first, because `path_fingerprint` opens it and triggers the hook again.
+        self._fingerprints[path] = None
+        is_ignored = is_library_file(path) or (path + os.sep).startswith(self._ignored_prefixes)
+        if not is_ignored:
+            self._fingerprints[path] = path_fingerprint(path)

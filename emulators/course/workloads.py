@@ -1,4 +1,4 @@
-"""The workload that a lecture declares, loaded and checked when it is first needed."""
+"""Loads and validates the workload that a lecture declares, when it is first needed."""
 
 from __future__ import annotations
 
@@ -13,70 +13,76 @@ from emulators.course.declaration import Algorithm
 from emulators.scenarios.workload import ClientRequest, Workload
 from emulators.stand_ins.provided_programs import install_stand_ins
 
-_DEVICES = 'a tuple of class names, such as ("Server",), or a function'
+_DEVICE_SELECTOR_FORMS = 'a tuple of class names, such as ("Server",), or a function'
 
 
 def load_workload(algorithm: Algorithm) -> Workload:
-    """Return the workload of an algorithm, which may be empty. Raises `UsageError`."""
-    declared = algorithm.workload
+    """Return the workload of an algorithm, which may be empty. Raises `UsageError` if invalid."""
+    declared = algorithm.workload or Workload()
     try:
-        workload = declared() if callable(declared) else declared or Workload()
+        workload = declared() if callable(declared) else declared
     except Exception as error:
-        words = f"your declaration: its workload cannot be used: {error}"
-        raise UsageError(describe_course_error(error) or words) from None
-    for flaw in _flaws(workload):
-        raise UsageError(f"your declaration: {flaw}")
-    deeds = (request.do for request in workload.requests.values())
-    for function in (*deeds, workload.stop, workload.idle, workload.finish):
-        install_stand_ins(getattr(function, "func", function))  # it runs in a device
+        fallback = f"your declaration: its workload cannot be used: {error}"
+        raise UsageError(describe_course_error(error) or fallback) from None
+    for mistake in _find_workload_mistakes(workload):
+        raise UsageError(f"your declaration: {mistake}")
+
+    # These functions run inside a device, so they need the stand-ins for `time` and the like.
+    actions = [request.do for request in workload.requests.values()]
+    for function in (*actions, workload.stop, workload.idle, workload.finish):
+        install_stand_ins(getattr(function, "func", function))  # unwraps a `functools.partial`
     return workload
 
 
-def _flaws(workload: object) -> Iterator[str]:
+def _find_workload_mistakes(workload: object) -> Iterator[str]:
+    """Yield a message for what is wrong with a declared workload, if anything."""
     if not isinstance(workload, Workload):
         yield "workload must be a Workload(…), or a function that returns one"
-    elif not _are_devices(workload.clients):
-        yield f"the clients of a workload must be {_DEVICES}"
-    elif not _is_table(workload.requests):
+    elif not _is_device_selector(workload.clients):
+        yield f"the clients of a workload must be {_DEVICE_SELECTOR_FORMS}"
+    elif not _is_mapping(workload.requests):
         yield 'requests must be a dictionary, such as {"submit": ClientRequest(…)}'
-    elif not _is_table(workload.constants) or not _are_names(workload.waives):
+    elif not _is_mapping(workload.constants) or not _are_names(workload.waives):
         yield 'constants must be a dictionary, and waives a tuple of names, such as ("fairness",)'
-    elif type(workload.quiet_after or 0) not in (int, float):
+    elif workload.quiet_after and type(workload.quiet_after) not in (int, float):
         yield "quiet_after must be a number of virtual seconds"
     else:
-        for name in ("stop", "idle", "finish"):
-            if not _takes(getattr(workload, name), 1):
-                yield f"{name} of a workload must be a function that takes a device"
+        for field in ("stop", "idle", "finish"):
+            if not _accepts_arguments(getattr(workload, field), count=1):
+                yield f"{field} of a workload must be a function that takes a device"
         for name, request in workload.requests.items():
-            yield from (f"request {name!r}: {flaw}" for flaw in _flaws_of_request(name, request))
+            for mistake in _find_request_mistakes(name, request):
+                yield f"request {name!r}: {mistake}"
 
 
-def _flaws_of_request(name: object, request: object) -> Iterator[str]:
+def _find_request_mistakes(name: object, request: object) -> Iterator[str]:
+    """Yield a message for what is wrong with one entry of `Workload.requests`, if anything."""
     if not isinstance(name, str) or not name.isidentifier():
         yield "its name must be one word, since it is typed"
     if not isinstance(request, ClientRequest) or not callable(request.do):
         yield "it must be a ClientRequest(function), whose function takes the device and the values"
-    elif request.to is not None and not _are_devices(request.to):
-        yield f"to must be {_DEVICES}"
-    elif not _is_table(request.values) or not all(map(_suggests, request.values.values())):
+    elif request.to is not None and not _is_device_selector(request.to):
+        yield f"to must be {_DEVICE_SELECTOR_FORMS}"
+    elif not _is_mapping(request.values) or not all(map(_are_suggestions, request.values.values())):
         yield 'values must have suggestions for each name, such as {"key": ("x", "y")}'
-    elif not _fits(request.words, request.values):
+    elif not _has_valid_placeholders(request.words, request.values):
         yield "words must be a string with only the names of its values in braces"
     else:
+        parameters = ["device", *map(str, request.values)]
         for field in ("do", "refuses"):
-            if not _takes(getattr(request, field), 1 + len(request.values)):
-                wanted = ", ".join(["device", *map(str, request.values)])
-                yield f"{field} must be a function that takes ({wanted})"
+            if not _accepts_arguments(getattr(request, field), count=len(parameters)):
+                yield f"{field} must be a function that takes ({', '.join(parameters)})"
 
 
-def _takes(function: Any, count: int) -> bool:
-    """Return whether a function, if there is one, can be called with so many arguments."""
+def _accepts_arguments(function: Any, count: int) -> bool:
+    """Return whether an optional function can be called with `count` positional arguments."""
+    if function is None:
+        return True
     try:
-        if function is not None:
-            signature(function).bind(*range(count))
+        signature(function).bind(*range(count))
     except TypeError:
         return False
-    except ValueError:  # built into Python
+    except ValueError:  # Some built-in functions have no signature to check.
         pass
     return True
 
@@ -85,22 +91,30 @@ def _are_names(value: object) -> bool:
     return isinstance(value, (tuple, list)) and all(isinstance(name, str) for name in value)
 
 
-def _is_table(value: object) -> bool:
+def _is_mapping(value: object) -> bool:
+    """Check a field that is typed as a mapping. Inline, mypy would call the check redundant."""
     return isinstance(value, Mapping)
 
 
-def _are_devices(value: object) -> bool:
+def _is_device_selector(value: object) -> bool:
+    """Return whether a value is a sequence of class names, or a function that is not a class."""
     return _are_names(value) or (callable(value) and not isinstance(value, type))
 
 
-def _suggests(row: object) -> bool:
-    are_values = isinstance(row, Sequence) and {*map(type, row)} in ({int}, {float}, {str})
-    return are_values or callable(row)
+def _are_suggestions(value: object) -> bool:
+    """Return whether a value is a function, or a non-empty sequence of ints, floats or strings."""
+    if callable(value):
+        return True
+    if not isinstance(value, Sequence):
+        return False
+    item_types = {type(item) for item in value}
+    return len(item_types) == 1 and item_types <= {int, float, str}
 
 
-def _fits(words: str, values: Mapping[str, object]) -> bool:
+def _has_valid_placeholders(text: str, values: Mapping[str, object]) -> bool:
+    """Return whether a format string uses only the names in `values`, without format specs."""
     try:
-        fields = [*Formatter().parse(words)]
+        fields = list(Formatter().parse(text))
     except (TypeError, ValueError):
         return False
-    return all(name is None or (name in values and not form) for _, name, form, _ in fields)
+    return all(name in values and not spec for _, name, spec, _ in fields if name is not None)

@@ -17,7 +17,7 @@ from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import earlier_templates
 from emulators.course.template_detection import has_original_template
-from emulators.course.unfinished import has_provided_mistake, is_unchanged_class
+from emulators.course.unchanged_classes import has_provided_mistake, is_unchanged_class
 from emulators.grading.classes.given_classes import BriefTest, unchanged_classes
 from emulators.grading.classes.stand_ins import with_stand_ins
 from emulators.grading.error_verdicts import (

@@ -19,13 +19,8 @@ from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.earlier_templates import ORIGINAL
 from emulators.course.property_registry import promised
 from emulators.course.template_detection import detect_template
-from emulators.course.unfinished import (
-    UNTOUCHED,
-    find_duplicated_class,
-    has_unfinished_parts,
-    is_unchanged_class,
-    open_parts,
-)
+from emulators.course.unchanged_classes import find_duplicated_class, is_unchanged_class
+from emulators.course.unfinished import UNTOUCHED, has_unfinished_parts, open_parts
 from emulators.grading.classes.matching import match_best_classes, written_by_student
 from emulators.grading.classes.stand_ins import with_stand_ins
 from emulators.grading.coverage import Coverage

@@ -1,4 +1,4 @@
-"""Plan of an update: what becomes of each file, decided before any is changed."""
+"""Plans an update: decides what happens to each file before any file is changed."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ UpdateAction = Literal[
 
 
 class FileOutcome(NamedTuple):
-    """What becomes of a file, and what the student has to know about it."""
+    """What an update does with the file `name`, and a `note` about it for the student."""
 
     action: UpdateAction
     name: str
@@ -29,7 +29,7 @@ class FileOutcome(NamedTuple):
 
     @property
     def needs_manual_merge(self) -> bool:
-        """Whether a new version lies beside the file, to be merged by hand."""
+        """Whether a new version is saved next to the file, for the student to merge by hand."""
         return self.action in ("beside", "waiting")
 
     @property
@@ -44,112 +44,147 @@ class FileOutcome(NamedTuple):
 
 
 class UpdatePlan:
-    """The changes that bring a folder, which was `given` some files, up to those of a source."""
+    """The changes that update a `folder` to the files of a `source`.
+
+    `given` is the manifest of what the folder received before. Creating a plan writes nothing.
+
+    - `outcomes`: What happens to each affected file, for the report to the student.
+    - `changes`: The new content by path, or None to remove a file. If they are applied in this
+      order, an interruption at any point loses no work.
+    """
 
     def __init__(self, folder: StudentFolder, given: Manifest, source: UpdateSource) -> None:
         self.outcomes: list[FileOutcome] = []
         self.changes: dict[str, bytes | None] = {}
-        """New contents, or None to remove a file. In this order they may stop at any point."""
         self._folder = folder
-        files = {name: file for name, file in given.files.items() if name in source.manifest.files}
-        for name, content in sorted(source.contents.items()):
-            beside = self._bring(name, given.files.get(name), content)
-            files[name] = source.manifest.files[name]._replace(beside=beside)
-        spellings = {name.casefold(): name for name in source.manifest.files}
-        for name in sorted(given.files.keys() - source.manifest.files.keys()):
-            if not self._is_same_file(name, spellings.get(name.casefold())):
-                files |= self._withdraw(name, given.files[name])
-        record = encode_manifest(source.manifest._replace(files=files))
-        if content_digest(record) != folder.digest(MANIFEST_NAME):
-            self.changes[MANIFEST_NAME] = record
+        old_entries = given.files
+        new_entries = source.manifest.files
 
-    def _bring(self, name: str, old: ProvidedFile | None, new: bytes) -> str:
-        """Plan for a file of the source. Return where its new version waits, if it does."""
-        own, is_link = self._folder.content(name), self._folder.is_link(name)
+        # A file that the source lists but does not contain keeps its old entry.
+        entries = {name: entry for name, entry in old_entries.items() if name in new_entries}
+        for name, content in sorted(source.contents.items()):
+            side_copy = self._plan_file(name, old_entries.get(name), content)
+            entries[name] = new_entries[name]._replace(beside=side_copy)
+
+        new_spellings = {name.casefold(): name for name in new_entries}
+        for name in sorted(old_entries.keys() - new_entries.keys()):
+            if self._is_same_file(name, new_spellings.get(name.casefold())):
+                continue  # Only the case of its name has changed, so it must not be removed.
+            if entry := self._plan_withdrawal(name, old_entries[name]):
+                entries[name] = entry
+
+        # The manifest comes last, so that the same command can finish an interrupted update.
+        manifest = encode_manifest(source.manifest._replace(files=entries))
+        if content_digest(manifest) != folder.digest(MANIFEST_NAME):
+            self.changes[MANIFEST_NAME] = manifest
+
+    def _plan_file(self, name: str, old: ProvidedFile | None, new: bytes) -> str:
+        """Plan the update of one file from its `old` manifest entry to the content `new`.
+
+        Returns the path of the side copy that the student must merge by hand, or an empty string.
+        """
+        current = self._folder.content(name)
+        new_digest = content_digest(new)
         if not self._folder.exists(name):
-            self._change(FileOutcome("restored" if old else "added", name), new)
-        elif own is not None and content_digest(own) == content_digest(new):
-            pass
-        elif old and own is not None and content_digest(own) == old.digest and not is_link:
-            self._change(FileOutcome("replaced", name), match_line_endings(own, new))
-        elif old and old.digest == content_digest(new):
-            return self._remind(name, old)
+            self._add_change(FileOutcome("restored" if old else "added", name), new)
+        elif current is not None and content_digest(current) == new_digest:
+            pass  # It is already up to date.
+        elif old and current is not None and self._is_untouched(name, old):
+            self._add_change(FileOutcome("replaced", name), match_line_endings(current, new))
+        elif old and old.digest == new_digest:  # Only the student has changed it.
+            return self._remind_of_side_copy(name, old)
         else:
             try:
-                self._merge(name, old, own, new)
+                self._plan_merge(name, old, current, new)
             except Unmergeable as reason:
-                return self._put_beside(name, old, new, str(reason))
-        self._clear_beside(old)
+                return self._plan_side_copy(name, old, new, str(reason))
+        self._remove_obsolete_side_copy(old)
         return ""
 
-    def _merge(self, name: str, old: ProvidedFile | None, own: bytes | None, new: bytes) -> None:
+    def _plan_merge(
+        self, name: str, old: ProvidedFile | None, current: bytes | None, new: bytes
+    ) -> None:
+        """Plan to merge `new` into the student's file, with a backup. Raises `Unmergeable`."""
         if self._folder.is_link(name):
             raise Unmergeable("yours is a link")
-        if own is None:
+        if current is None:
             raise Unmergeable("yours cannot be read")
         if old is None:
             raise Unmergeable("yours does not come from a known version")
-        if self._is_waiting(old):
+        if self._has_side_copy(old):
             raise Unmergeable("the previous new version had not been merged yet")
         if (base := old.text) is None:
             raise Unmergeable("you have changed yours, and this file cannot be merged")
-        merged = three_way_merge(name, base, own, new)
-        if content_digest(merged) != content_digest(own):
-            backup = self._folder.find_free_name(f"{name}.old", own)
-            self.changes[backup] = own
-            self._change(FileOutcome("merged", name, f"your previous version is {backup}"), merged)
+        merged = three_way_merge(name, base, current, new)
+        if content_digest(merged) != content_digest(current):
+            backup = self._folder.find_free_name(f"{name}.old", current)
+            self.changes[backup] = current
+            outcome = FileOutcome("merged", name, f"your previous version is {backup}")
+            self._add_change(outcome, merged)
 
-    def _put_beside(self, name: str, old: ProvidedFile | None, new: bytes, reason: str) -> str:
-        spare = old.beside if old and self._is_spare(old) else ""
-        beside = spare or self._folder.find_free_name(f"{name}.new", new)
-        self.changes[beside] = new
-        self.outcomes.append(FileOutcome("beside", name, f"the new version is {beside}; {reason}"))
-        return beside
+    def _plan_side_copy(self, name: str, old: ProvidedFile | None, new: bytes, reason: str) -> str:
+        """Plan to save a version that cannot be merged next to the file, and return its path."""
+        if old and self._has_untouched_side_copy(old):
+            path = old.beside
+        else:
+            path = self._folder.find_free_name(f"{name}.new", new)
+        self.changes[path] = new
+        self.outcomes.append(FileOutcome("beside", name, f"the new version is {path}; {reason}"))
+        return path
 
-    def _remind(self, name: str, old: ProvidedFile) -> str:
-        if not self._is_waiting(old):
+    def _remind_of_side_copy(self, name: str, old: ProvidedFile) -> str:
+        """Report a side copy that an earlier update left, and return its path, if there is one."""
+        if not self._has_side_copy(old):
             return ""
-        self.outcomes.append(
-            FileOutcome("waiting", name, f"the new version is still in {old.beside}")
-        )
+        note = f"the new version is still in {old.beside}"
+        self.outcomes.append(FileOutcome("waiting", name, note))
         return old.beside
 
-    def _withdraw(self, name: str, old: ProvidedFile) -> dict[str, ProvidedFile]:
-        """Plan for a file that the source lacks. Return its record, if a later merge needs it."""
-        is_kept = self._folder.exists(name) and not self._is_as_given(name, old)
-        if is_kept:
-            remark = "it is no longer handed out, but you have changed it"
-            self.outcomes.append(FileOutcome("kept", name, remark))
-        elif self._folder.exists(name):
-            self._change(FileOutcome("removed", name, "it is no longer handed out"), None)
-        self._clear_beside(old)
-        is_base = is_kept and not self._is_waiting(old)  # else the work rests on an older version
-        return {name: old._replace(beside="")} if is_base else {}
+    def _plan_withdrawal(self, name: str, old: ProvidedFile) -> ProvidedFile | None:
+        """Plan to remove a file that is no longer handed out, unless the student has changed it.
 
-    def _change(self, outcome: FileOutcome, content: bytes | None) -> None:
+        Returns the manifest entry to keep as the base of a later merge, if any.
+        """
+        exists = self._folder.exists(name)
+        is_modified = exists and not self._is_untouched(name, old)
+        if is_modified:
+            note = "it is no longer handed out, but you have changed it"
+            self.outcomes.append(FileOutcome("kept", name, note))
+        elif exists:
+            self._add_change(FileOutcome("removed", name, "it is no longer handed out"), None)
+        self._remove_obsolete_side_copy(old)
+        # With an unmerged side copy, the student's work is based on a version older than `old`.
+        if is_modified and not self._has_side_copy(old):
+            return old._replace(beside="")
+        return None
+
+    def _add_change(self, outcome: FileOutcome, content: bytes | None) -> None:
+        """Plan to write a file, or to remove it if `content` is None, and report the outcome."""
         self.outcomes.append(outcome)
         self.changes[outcome.name] = content
 
-    def _clear_beside(self, old: ProvidedFile | None) -> None:
-        if old and self._is_spare(old):
-            self._change(FileOutcome("removed", old.beside, "it is no longer needed"), None)
+    def _remove_obsolete_side_copy(self, old: ProvidedFile | None) -> None:
+        """Plan to remove the side copy of an earlier update, unless the student has edited it."""
+        if old and self._has_untouched_side_copy(old):
+            self._add_change(FileOutcome("removed", old.beside, "it is no longer needed"), None)
 
-    def _is_waiting(self, old: ProvidedFile) -> bool:
-        """Return whether a version is still beside the file: who has merged it deletes it."""
+    def _has_side_copy(self, old: ProvidedFile) -> bool:
+        """Return whether a version still waits next to the file. Students delete it once merged."""
         return bool(old.beside) and self._folder.exists(old.beside)
 
-    def _is_spare(self, old: ProvidedFile) -> bool:
-        """Return whether a version is beside the file, and the student has not written in it."""
-        return bool(old.beside) and self._is_as_given(old.beside, old)
+    def _has_untouched_side_copy(self, old: ProvidedFile) -> bool:
+        """Return whether a version waits next to the file, and the student has not edited it."""
+        return bool(old.beside) and self._is_untouched(old.beside, old)
 
-    def _is_as_given(self, name: str, old: ProvidedFile) -> bool:
+    def _is_untouched(self, name: str, old: ProvidedFile) -> bool:
+        """Return whether a path is a regular file with the content that the manifest records."""
         return self._folder.digest(name) == old.digest and not self._folder.is_link(name)
 
     def _is_same_file(self, name: str, other: str | None) -> bool:
-        """Return whether two names are one file, as on a system that ignores case."""
+        """Return whether two names refer to one file, as on a case-insensitive file system."""
+        if other is None:
+            return False
         try:
-            return other is not None and (self._folder.path / name).samefile(
-                self._folder.path / other
-            )
+            return (self._folder.path / name).samefile(self._folder.path / other)
         except OSError:
             return False

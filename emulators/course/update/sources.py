@@ -1,4 +1,4 @@
-"""Sources of the files that a student is given: the installed package, and handouts."""
+"""Reads the new files for an update, from the installed package or from a handout."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ from emulators.course.manifest import (
 from emulators.scenarios.network import scenario_files
 
 _FOR_ALL_LECTURES = ("exercises/*", "exercise_runner*.py", "docs/lectures/README.md")
-_PICTURE = re.compile(r"\]\((pictures/[\w.-]+\.svg)\)")
+_PICTURE_LINK = re.compile(r"\]\((pictures/[\w.-]+\.svg)\)")
 
 _Reader = Callable[[str, int], bytes | None]
-"""Given a path in a handout and a number of bytes, returns at most so many; None for no file."""
+"""A function that reads up to a number of bytes from a handout's file; None if it is missing."""
 
 
 class UpdateSource(NamedTuple):
-    """Files for a student: the record of them, and the contents of those that are there."""
+    """A set of files for students: their `manifest`, and the `contents` of those that exist."""
 
     manifest: Manifest
     contents: Mapping[str, bytes]
@@ -38,43 +38,50 @@ class UpdateSource(NamedTuple):
 
 def read_installed_package() -> UpdateSource:
     """Return the files that a student of the installed framework works with."""
-    home = Path(os.path.realpath(BUILTIN_COURSE.folder))
-    contents = {name: file.read_bytes() for name, file in _package_files(home) if file.is_file()}
-    contents[manual.CONTENTS_PAGE] = manual.contents_for_students(home).encode()
+    root = Path(os.path.realpath(BUILTIN_COURSE.folder))
+    contents = {name: file.read_bytes() for name, file in _package_files(root) if file.is_file()}
+    contents[manual.CONTENTS_PAGE] = manual.contents_for_students(root).encode()
     files = {name: make_manifest_entry(name, content) for name, content in contents.items()}
     return UpdateSource(Manifest(files), contents)
 
 
-def _package_files(home: Path) -> Iterator[tuple[str, Path]]:
-    """Return each file with its path in a student's folder. Suites stay in the package."""
-    yield from manual.files_for_students(home)
-    files = [file for pattern in _FOR_ALL_LECTURES for file in sorted(home.glob(pattern))]
+def _package_files(root: Path) -> Iterator[tuple[str, Path]]:
+    """Yield the package's files for students, each with its path in a student's folder.
+
+    Suites are left out, because they run from the package.
+    """
+    yield from manual.files_for_students(root)
+    files = [file for pattern in _FOR_ALL_LECTURES for file in sorted(root.glob(pattern))]
     for number in BUILTIN_COURSE:
-        text = BUILTIN_COURSE.text_path(number)
-        pictures = _PICTURE.findall(text.read_text("utf-8")) if text.is_file() else []
-        files += [
-            BUILTIN_COURSE.template_path(number),
-            text,
-            *(text.parent / name for name in pictures),
-        ]
-        files += [home / name for name in BUILTIN_COURSE.data_files(number)]
+        files += _lecture_files(root, number)
     for file in files:
-        if not file.is_relative_to(home / SUITES_FOLDER):
-            yield file.relative_to(home).as_posix(), file
+        if not file.is_relative_to(root / SUITES_FOLDER):
+            yield file.relative_to(root).as_posix(), file
+    other_courses = declaration_folders()[:-1]  # The last folder is the framework's.
     for file in scenario_files().values():
-        if not str(file).startswith(declaration_folders()[:-1]):  # of another course
+        if not str(file).startswith(other_courses):
             yield f"networks/{file.name}", file
+
+
+def _lecture_files(root: Path, number: int) -> list[Path]:
+    """Return a built-in lecture's template, its text with the pictures in it, and its data."""
+    text = BUILTIN_COURSE.text_path(number)
+    files = [BUILTIN_COURSE.template_path(number), text]
+    if text.is_file():
+        files += [text.parent / link for link in _PICTURE_LINK.findall(text.read_text("utf-8"))]
+    files += [root / name for name in BUILTIN_COURSE.data_files(number)]
+    return files
 
 
 def read_handout(path: Path) -> UpdateSource:
     """Return the files of a handout, which is a folder or a zip archive. Raises `UsageError`."""
     try:
         if path.is_dir():
-            return _read(path, _in_folder(path))
+            return _read_listed_files(path, _folder_reader(path))
         if not path.is_file():
             raise UsageError(f"there is no folder or zip archive {path}")
         with zipfile.ZipFile(path) as archive:
-            return _read(path, _in_archive(path, archive))
+            return _read_listed_files(path, _archive_reader(path, archive))
     except (UsageError, MemoryError):
         raise
     except OSError as error:
@@ -84,67 +91,69 @@ def read_handout(path: Path) -> UpdateSource:
         raise UsageError(f"cannot unpack {path} ({error}): download it again") from None
 
 
-def _read(path: Path, read: _Reader) -> UpdateSource:
-    """Return the files that the record of a handout names; nothing else in it is looked at."""
-    left = MAX_HANDOUT_BYTES
+def _read_listed_files(path: Path, read: _Reader) -> UpdateSource:
+    """Read a handout's manifest and the files that it lists, within a limit on the total size."""
+    remaining_bytes = MAX_HANDOUT_BYTES
 
-    def within_limit(name: str) -> bytes | None:
-        nonlocal left
-        content = read(name, left + 1)
-        left -= len(content or b"")
-        if left < 0:
+    def read_within_limit(name: str) -> bytes | None:
+        nonlocal remaining_bytes
+        content = read(name, remaining_bytes + 1)  # One extra byte reveals an excess.
+        if content is not None:
+            remaining_bytes -= len(content)
+        if remaining_bytes < 0:
             raise too_large_error(path, "a handout", MAX_HANDOUT_BYTES)
         return content
 
-    record = within_limit(MANIFEST_NAME)
-    if record is None:
+    encoded = read_within_limit(MANIFEST_NAME)
+    if encoded is None:
         raise UsageError(
-            f"{path} is not a handout: it lacks {MANIFEST_NAME}, which `read_handout` writes"
+            f"{path} is not a handout: it lacks {MANIFEST_NAME}, which `handout` writes"
         )
-    given = decode_manifest(record, path / MANIFEST_NAME, "download the handout again")
-    if not given.handed_out:
+    manifest = decode_manifest(encoded, path / MANIFEST_NAME, "download the handout again")
+    if not manifest.handed_out:
         raise UsageError(f"{path} is not a handout: it was made by `new`")
-    contents = {name: within_limit(name) for name in given.files}
-    files = {name: file._replace(beside="") for name, file in given.files.items()}
-    present = {name: content for name, content in contents.items() if content is not None}
-    return UpdateSource(given._replace(files=files), present)
+    contents = {}
+    for name in manifest.files:
+        content = read_within_limit(name)
+        if content is not None:
+            contents[name] = content
+    # Side copies belong to the folder that they are in, and mean nothing in another one.
+    entries = {name: entry._replace(beside="") for name, entry in manifest.files.items()}
+    return UpdateSource(manifest._replace(files=entries), contents)
 
 
-def _in_folder(folder: Path) -> _Reader:
-    """Return the reader of a handout in a folder, or in the one folder that unpacking put there."""
-    if (
-        not (folder / MANIFEST_NAME).exists()
-        and len(inner := [*folder.glob(f"*/{MANIFEST_NAME}")]) == 1
-    ):
-        folder = inner[0].parent
+def _folder_reader(folder: Path) -> _Reader:
+    """Return a reader for a handout in a folder, or in the subfolder that unpacking created."""
+    if not (folder / MANIFEST_NAME).exists():
+        nested_manifests = list(folder.glob(f"*/{MANIFEST_NAME}"))
+        if len(nested_manifests) == 1:
+            folder = nested_manifests[0].parent
 
-    def read(name: str, most: int) -> bytes | None:
+    def read(name: str, max_bytes: int) -> bytes | None:
         file = folder / name
         if not file.is_file():
             return None
         if not file.resolve().is_relative_to(folder.resolve()):
             raise UsageError(f"{file} is a link that leads out of the handout")
         with file.open("rb") as stream:
-            return stream.read(min(most, file.stat().st_size))
+            return stream.read(min(max_bytes, file.stat().st_size))
 
     return read
 
 
-def _in_archive(path: Path, archive: zipfile.ZipFile) -> _Reader:
-    """Return the reader of a handout in an archive, at its top or in a folder."""
+def _archive_reader(path: Path, archive: zipfile.ZipFile) -> _Reader:
+    """Return a reader for the handout in an archive, whether at its top level or in a folder."""
     members = {member.filename.replace("\\", "/"): member for member in archive.infolist()}
-    tops = [
-        name.removesuffix(MANIFEST_NAME) for name in members if name.split("/")[-1] == MANIFEST_NAME
-    ]
-    if len(tops) > 1:
+    manifests = [name for name in members if name.split("/")[-1] == MANIFEST_NAME]
+    if len(manifests) > 1:
         raise UsageError(f"{path} has several handouts: unpack it, and name one")
-    top = "".join(tops)
+    prefix = manifests[0].removesuffix(MANIFEST_NAME) if manifests else ""
 
-    def read(name: str, most: int) -> bytes | None:
-        member = members.get(top + name)
+    def read(name: str, max_bytes: int) -> bytes | None:
+        member = members.get(prefix + name)
         if member is None:
             return None
-        if member.file_size >= most:
+        if member.file_size >= max_bytes:
             raise too_large_error(path, "a handout", MAX_HANDOUT_BYTES)
         with archive.open(member) as stream:
             return stream.read(member.file_size + 1)

@@ -1,10 +1,9 @@
-"""Folder of a student: what is in it now, and what it was given."""
+"""Inspects a student's folder: what it contains now, and what it was originally given."""
 
 from __future__ import annotations
 
 import os
 from collections.abc import Container
-from itertools import count
 from pathlib import Path
 
 from emulators.base.input_limits import MAX_HANDOUT_BYTES, read_bytes
@@ -19,108 +18,127 @@ from emulators.course.manifest import (
     encode_manifest,
 )
 
-_RELEASES = f"{LECTURES_FOLDER}/released"
-"""Records of the releases that left none in a student's folder, in the order of their names."""
+_RELEASES_FOLDER = f"{LECTURES_FOLDER}/released"
+"""Holds manifests for the releases that wrote none. Their file names sort from oldest to newest."""
 
 
 class StudentFolder:
-    """A folder that a student works in. Its files are named by paths with slashes."""
+    """A folder that a student works in. File names are relative paths with forward slashes."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
 
     @property
     def has_framework(self) -> bool:
-        """Whether it runs with its own copy of the framework, and not with an installed one."""
+        """Whether the folder has its own copy of the framework instead of an installed one."""
         return os.path.isfile(self.path / "emulators" / "__init__.py")
 
     def exists(self, name: str) -> bool:
-        """Return whether a name is taken, by whatever."""
+        """Return whether anything has this name, even a folder or a broken link."""
         return os.path.lexists(self.path / name)
 
     def is_link(self, name: str) -> bool:
-        """Return whether a name stands for a file in another place."""
+        """Return whether a name is a symbolic link."""
         return os.path.islink(self.path / name)
 
     def content(self, name: str) -> bytes | None:
-        """Return the content of a file; None if it is missing, no ordinary file or unreadable."""
+        """Return a file's content, or None if it is not a readable file of acceptable size."""
         file = self.path / name
         try:
-            is_readable = file.is_file() and file.stat().st_size <= MAX_HANDOUT_BYTES
-            return file.read_bytes() if is_readable else None
+            if file.is_file() and file.stat().st_size <= MAX_HANDOUT_BYTES:
+                return file.read_bytes()
         except OSError:
-            return None
+            pass
+        return None
 
     def digest(self, name: str) -> str | None:
-        """Return the hash of a file, or None where it has no `content`."""
+        """Return the `content_digest` of a file, or None if it cannot be read."""
         content = self.content(name)
         return None if content is None else content_digest(content)
 
     def find_free_name(self, name: str, content: bytes) -> str:
-        """Return a name, with a number if need be, that is free or has this content already."""
-        names = (f"{name}{number if number > 1 else ''}" for number in count(1))
-        return next(
-            name
-            for name in names
-            if not self.exists(name) or (self.content(name) == content and not self.is_link(name))
-        )
+        """Return the first of name, name2, name3, ... that is unused or already has `content`."""
+        candidate = name
+        number = 1
+        while self.exists(candidate):
+            if self.content(candidate) == content and not self.is_link(candidate):
+                break
+            number += 1
+            candidate = f"{name}{number}"
+        return candidate
 
     def read_manifest(self, offered: Manifest) -> Manifest:
-        """Return what the folder was given. Raises `UsageError` if its record is damaged.
+        """Return the manifest of what the folder was given. Raises `UsageError` if it is damaged.
 
-        Without a record, its untouched files tell which release it is from, if any. Those that are
-        as they are `offered` now speak against a release that had them otherwise.
+        If the folder has no manifest, one is inferred from its untouched files, by comparing them
+        with past releases and with the files that are `offered` now.
         """
         if self.exists(MANIFEST_NAME):
-            return _record(self.path / MANIFEST_NAME)
-        return Manifest(self._recognised([*_releases().values()], offered), version="0")
+            return _read_manifest_file(self.path / MANIFEST_NAME)
+        releases = list(_load_releases().values())
+        return Manifest(self._infer_entries(releases, offered), version="0")
 
-    def _recognised(self, releases: list[Manifest], offered: Manifest) -> dict[str, ProvidedFile]:
-        """Return the files of the folder as they were given by one of the releases, oldest first.
+    def _infer_entries(
+        self, releases: list[Manifest], offered: Manifest
+    ) -> dict[str, ProvidedFile]:
+        """Guess which version of each file the folder was given. `releases` are oldest first.
 
-        In doubt the base of a changed file is the older one: that may cost a conflict, whereas a
-        base that is too new would take a missing correction for the student's work.
+        An untouched file identifies its own version. A modified file is assumed to come from the
+        oldest release that fits the evidence. A base that is too old may cost a conflict, whereas
+        one that is too new would mistake a missing correction for the student's work.
         """
-        origins = [*releases, offered]
-        names = {name for origin in origins for name in origin.files if self.exists(name)}
-        digests = {name: self.digest(name) for name in names}
-        untouched = [
-            {name: file for name, file in origin.files.items() if digests.get(name) == file.digest}
-            for origin in origins
+        versions = [*releases, offered]
+        present = {name for version in versions for name in version.files if self.exists(name)}
+        digests = {name: self.digest(name) for name in present}
+        matches_by_version = [
+            {name for name, entry in version.files.items() if digests.get(name) == entry.digest}
+            for version in versions
         ]
-        newest = {name: at for at, files in enumerate(untouched) for name in files}
-        if not newest:
+        newest_match: dict[str, int] = {}  # For each untouched file, an index into `versions`.
+        for index, names in enumerate(matches_by_version):
+            newest_match.update(dict.fromkeys(names, index))
+        if not newest_match:
             return {}
-        evidence = untouched[min(newest.values())].keys()
-        origin = next(at for at, files in enumerate(untouched) if files.keys() >= evidence)
-        release = releases[origin].files if origin < len(releases) else {}
-        bases = {name: file for name, file in release.items() if name in names}
-        return bases | {name: untouched[at][name] for name, at in newest.items()}
+
+        # The most outdated untouched file bounds the folder's version from above. An older release
+        # is just as plausible if it matches all the files that this version matches.
+        evidence = matches_by_version[min(newest_match.values())]
+        entries = {}
+        for release, matches in zip(releases, matches_by_version, strict=False):
+            if matches >= evidence:
+                entries = {name: entry for name, entry in release.files.items() if name in present}
+                break
+        for name, index in newest_match.items():
+            entries[name] = versions[index].files[name]
+        return entries
 
 
 def release_manifests(handed_out: Container[str]) -> dict[str, bytes]:
-    """Return the files with which a handout recognises a folder of a release, by their paths.
+    """Return the manifests of past releases for inclusion in a handout, by path.
 
-    They have the earlier texts of the files that are `handed_out`, and of no others.
+    They let the handout recognize a folder from such a release. Earlier texts are included only for
+    the files that are `handed_out`; all other files have just their digests.
     """
-    records = {}
-    for path, release in _releases().items():
-        files = {
-            name: file if name in handed_out else ProvidedFile(file.digest)
-            for name, file in release.files.items()
+    manifests = {}
+    for path, release in _load_releases().items():
+        entries = {
+            name: entry if name in handed_out else ProvidedFile(entry.digest)
+            for name, entry in release.files.items()
         }
-        records[path] = encode_manifest(release._replace(files=files))
-    return records
+        manifests[path] = encode_manifest(release._replace(files=entries))
+    return manifests
 
 
-def _releases() -> dict[str, Manifest]:
-    files = sorted(Path(PROVIDED_COURSE_DIR, _RELEASES).glob("*.json"))
-    return {f"{_RELEASES}/{file.name}": _record(file) for file in files}
+def _load_releases() -> dict[str, Manifest]:
+    """Read the manifests of past releases, oldest first, keyed by their paths in the course."""
+    files = sorted(Path(PROVIDED_COURSE_DIR, _RELEASES_FOLDER).glob("*.json"))
+    return {f"{_RELEASES_FOLDER}/{file.name}": _read_manifest_file(file) for file in files}
 
 
-def _record(file: Path) -> Manifest:
+def _read_manifest_file(file: Path) -> Manifest:
+    """Read a manifest. Raises `UsageError` if it is damaged, or is not a regular file."""
     remedy = "restore it; if you delete it instead, newer files are saved next to yours"
-    content = (
-        read_bytes(file, "record of given files", MAX_HANDOUT_BYTES) if file.is_file() else b""
-    )
+    content = b""  # This is reported as damaged.
+    if file.is_file():
+        content = read_bytes(file, "record of given files", MAX_HANDOUT_BYTES)
     return decode_manifest(content, file, remedy)

@@ -1,4 +1,4 @@
-"""Changes of many files as one: all new contents are on the disk before any file is replaced."""
+"""Changes many files as one transaction: all new contents reach the disk before any is renamed."""
 
 from __future__ import annotations
 
@@ -14,56 +14,70 @@ from emulators.base.usage_error import UsageError
 
 
 def apply_file_changes(folder: Path, changes: Mapping[str, bytes | None]) -> None:
-    """Give files their new contents, in order; None removes one. Raises `UsageError`.
+    """Write new contents to files in order, or remove a file for None. Raises `UsageError`.
 
     A full disk, a missing permission or Ctrl-C leaves all files as they were.
     """
-    with ExitStack() as undo:
+    with ExitStack() as rollback:
         staged: dict[Path, Path | None] = {}
         for number, (name, content) in enumerate(changes.items()):
             target = folder / name
-            with _explained(target, "nothing was changed"):
+            with _reporting_write_errors(target, "nothing was changed"):
                 _check_writable(target)
-                staged[target] = None if content is None else _stage(target, number, content, undo)
-        with _uninterrupted():
-            for target, partial in staged.items():
-                with _explained(
-                    target, "no work is lost, and the same command finishes the update"
-                ):
-                    if partial is None:
-                        _remove(target, folder)
-                    else:
-                        partial.replace(target)
-            undo.pop_all()
+                if content is None:
+                    staged[target] = None
+                else:
+                    staged[target] = _stage(target, number, content, rollback)
+        with _ignoring_ctrl_c():
+            _commit(folder, staged)
+            rollback.pop_all()
+
+
+def _commit(folder: Path, staged: Mapping[Path, Path | None]) -> None:
+    """Rename each staged file to its target, and remove the targets that have None."""
+    consequence = "no work is lost, and the same command finishes the update"
+    for target, temporary in staged.items():
+        with _reporting_write_errors(target, consequence):
+            if temporary is None:
+                _remove_with_empty_parents(target, folder)
+            else:
+                temporary.replace(target)
 
 
 @contextmanager
-def _explained(target: Path, state: str) -> Iterator[None]:
+def _reporting_write_errors(target: Path, consequence: str) -> Iterator[None]:
+    """Turn an `OSError` into a `UsageError` that also tells the student the `consequence`."""
     try:
         yield
     except OSError as error:
-        raise UsageError(f"cannot write {target}: {error.strerror}; {state}") from None
+        raise UsageError(f"cannot write {target}: {error.strerror}; {consequence}") from None
 
 
 def _check_writable(target: Path) -> None:
-    if any(path.exists() and not os.access(path, os.W_OK) for path in (target, target.parent)):
-        raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
+    """Raise `PermissionError` if a file or its folder exists and is not writable."""
+    for path in (target, target.parent):
+        if path.exists() and not os.access(path, os.W_OK):
+            raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
 
 
-def _stage(target: Path, number: int, content: bytes, undo: ExitStack) -> Path:
-    """Write the new content of a file beside it, and return where. `undo` takes it away."""
-    for parent in reversed([parent for parent in target.parents if not parent.is_dir()]):
-        undo.callback(_discard_folder, parent)
-        parent.mkdir()
-    partial = target.with_name(f".{os.getpid()}-{number}.partial")
-    undo.callback(_discard_file, partial)
-    with partial.open("wb") as file:
+def _stage(target: Path, number: int, content: bytes, rollback: ExitStack) -> Path:
+    """Write content to a temporary file next to `target`, and return its path.
+
+    `number` makes the name unique. The file and any new folders are removed on `rollback`.
+    """
+    missing_folders = [parent for parent in target.parents if not parent.is_dir()]
+    for folder in reversed(missing_folders):
+        rollback.callback(_discard_folder, folder)
+        folder.mkdir()
+    temporary = target.with_name(f".{os.getpid()}-{number}.partial")
+    rollback.callback(_discard_file, temporary)
+    with temporary.open("wb") as file:
         file.write(content)
         file.flush()
         os.fsync(file.fileno())
-    with suppress(OSError):  # a new file, or a file system without permissions
-        shutil.copymode(target, partial)
-    return partial
+    with suppress(OSError):  # The target may be new, or the file system may have no permissions.
+        shutil.copymode(target, temporary)
+    return temporary
 
 
 def _discard_file(file: Path) -> None:
@@ -77,18 +91,18 @@ def _discard_folder(folder: Path) -> None:
         folder.rmdir()
 
 
-def _remove(file: Path, top: Path) -> None:
-    """Remove a file, and the folders below `top` that it leaves empty."""
+def _remove_with_empty_parents(file: Path, root: Path) -> None:
+    """Remove a file, and any folders below `root` that this leaves empty."""
     file.unlink(missing_ok=True)
-    for parent in file.relative_to(top).parents[:-1]:
-        _discard_folder(top / parent)
+    for parent in file.relative_to(root).parents[:-1]:  # The last parent is the root itself.
+        _discard_folder(root / parent)
 
 
 @contextmanager
-def _uninterrupted() -> Iterator[None]:
-    """Context manager: ignore Ctrl-C, for the moment in which files take their places."""
+def _ignoring_ctrl_c() -> Iterator[None]:
+    """Ignore Ctrl-C for the duration of a `with` block."""
     with ExitStack() as stack:
-        with suppress(ValueError):  # another thread gets no signals
-            before = signal.signal(signal.SIGINT, signal.SIG_IGN)
-            stack.callback(signal.signal, signal.SIGINT, before)
+        with suppress(ValueError):  # Only the main thread can set handlers or be interrupted.
+            previous_handler = signal.signal(signal.SIGINT, signal.SIG_IGN)
+            stack.callback(signal.signal, signal.SIGINT, previous_handler)
         yield
