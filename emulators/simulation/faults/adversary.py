@@ -1,10 +1,20 @@
-"""Base class `Adversary`: an observer that answers what happens in a run with faults."""
+"""`Adversary`: the base class of observers that respond to the events of a run with faults.
+
+An adversary never changes the run directly. Each method checks its arguments, describes the fault
+as plain data, and hands that to the `AttackInjector`. A recording stores the same data, so a replay
+needs no adversary, and a counterexample can be shrunk by leaving faults out.
+
+A fault is tied either to the message that is being sent, or to the next tick. In the second case
+the devices first finish what they are doing, so it does not matter where in their code the event
+occurred. Messages are identified by a `MessageName`, which stays valid if other messages vanish.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
+from emulators.events.envelopes import as_envelope
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
 from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.kernel.time_units import ticks
@@ -45,7 +55,8 @@ class Adversary(Observer):
 
     def attach_to(self, run: Simulation, injector: AttackInjector) -> None:
         """Connect the adversary to a run, before the devices are constructed."""
-        self.run, self._injector = run, injector
+        self.run = run
+        self._injector = injector
 
     def begin(self) -> None:
         """Override this to prepare for the run. It is called after the devices are constructed, and
@@ -55,7 +66,8 @@ class Adversary(Observer):
     def after(self, seconds: float, function: Callable[[], object]) -> None:
         """Call a function after a delay."""
         scheduler = self.run.scheduler
-        scheduler.call_first_at(scheduler.now + duration_in_ticks(seconds), -1, function)
+        time = scheduler.now + duration_in_ticks(seconds)
+        scheduler.call_first_at(time, rank=-1, function=function)  # before that tick's faults
 
     # -- devices and partitions
 
@@ -63,16 +75,18 @@ class Adversary(Observer):
         """Crash a device, and optionally restart it later. If `on_send` crashes the sender, the
         sender stops immediately after that send.
         """
-        lasts = None if restart_after is None else duration_in_ticks(restart_after)
-        sending, fault = self._injector.current_message, Fault("crash", None, lasts, None, device)
-        if sending is not None and sending.sender == self._device(device):
-            self._injector.plan(fault._replace(message=sending))
+        downtime = _optional_ticks(restart_after)
+        index = self._checked_index(device)
+        message = self._injector.current_message
+        if message is not None and message.sender == index:
+            fault = Fault("crash", message=message, lasts=downtime, device=device)
         else:
-            self._injector.plan(fault._replace(at=self._soon, device=self._device(device)))
+            fault = Fault("crash", at=self._soon, lasts=downtime, device=index)
+        self._injector.plan(fault)
 
     def restart(self, device: int) -> None:
         """Restart a crashed device. Only its `stable` attributes survive."""
-        self._injector.plan(Fault("restart", self._soon, device=self._device(device)))
+        self._injector.plan(Fault("restart", at=self._soon, device=self._checked_index(device)))
 
     def cut(self, *groups: Iterable[int], heal_after: float | None = None) -> None:
         """Start a partition: all messages between the groups are lost. A single group is cut off
@@ -80,9 +94,10 @@ class Adversary(Observer):
         """
         if not groups or not all(isinstance(group, Iterable) for group in groups):
             raise TypeError("cut takes groups of devices, as in cut([0], [1, 2])")
-        sides = partition_sides((map(self._device, group) for group in groups), self.run.ids)
-        lasts = None if heal_after is None else duration_in_ticks(heal_after)
-        self._injector.plan(Fault("cut", self._soon, lasts, groups=tuple(map(tuple, sides))))
+        checked_groups = [[self._checked_index(device) for device in group] for group in groups]
+        sides = tuple(tuple(side) for side in partition_sides(checked_groups, self.run.ids))
+        duration = _optional_ticks(heal_after)
+        self._injector.plan(Fault("cut", at=self._soon, lasts=duration, groups=sides))
 
     def heal(self) -> None:
         """Heal all partitions that this adversary has caused."""
@@ -95,8 +110,9 @@ class Adversary(Observer):
         The clock gains at most `at_most` seconds (30 by default), and stays ahead from then on.
         Nothing happens if the device is down, or if its wait would not end within that time.
         """
-        lasts = None if at_most is None else duration_in_ticks(at_most)
-        self._injector.plan(Fault("time_out", self._soon, lasts, device=self._device(device)))
+        max_advance = _optional_ticks(at_most)
+        index = self._checked_index(device)
+        self._injector.plan(Fault("time_out", at=self._soon, lasts=max_advance, device=index))
 
     def cue(
         self, device: int, method: str, *arguments: Any, on_return: Callable[[Any], object] = id
@@ -107,22 +123,24 @@ class Adversary(Observer):
         The arguments may be numbers, strings, booleans, None, or tuples of these. `on_return` is
         called with the result.
         """
-        called = self.run.device_at(self._device(device))
-        if cued_method(called, method) is None:
-            getattr(called, method)  # says that there is none
+        index = self._checked_index(device)
+        target = self.run.device_at(index)
+        if cued_method(target, method) is None:
+            getattr(target, method)  # a misspelled name should raise the usual `AttributeError`
             raise ValueError(f"cue takes a public method that a class adds to Device, not {method}")
-        arguments = tuple(map(_without_calls, arguments))
+        arguments = tuple(map(_to_builtin_types, arguments))
         if not all(map(is_recordable, arguments)):
             raise TypeError(
                 f"cue takes numbers, strings, None and tuples of them, not {arguments!r}"
             )
-        self._injector.plan_cue(Cue(self._soon, int(device), method, arguments), on_return)
+        self._injector.plan_cue(Cue(self._soon, index, method, arguments), on_return)
 
     # -- messages, each given as an event in which it is sent or received
 
     def lose(self, message: RawEvent) -> None:
         """Drop the message. Call this only in `on_send`."""
-        self._injector.plan(Fault("lose", message=self._being_sent(message, "lose")))
+        name = self._require_being_sent(message, "lose")
+        self._injector.plan(Fault("lose", message=name))
 
     def hold(self, message: RawEvent, seconds: float | None = None) -> None:
         """Hold the message back for `seconds` seconds, or until it is released. Call this only in
@@ -130,23 +148,27 @@ class Adversary(Observer):
 
         On a FIFO channel, later messages wait behind it.
         """
-        lasts = None if seconds is None else duration_in_ticks(seconds)
-        self._injector.plan(Fault("hold", None, lasts, self._being_sent(message, "hold")))
+        duration = _optional_ticks(seconds)
+        name = self._require_being_sent(message, "hold")
+        self._injector.plan(Fault("hold", message=name, lasts=duration))
 
     def release(self, message: RawEvent | None = None) -> None:
         """Release a held message, or all of them."""
-        injector, name = self._injector, None if message is None else self._name(message)
+        injector = self._injector
+        name = None if message is None else self._message_name(message)
         for number in injector.open_faults("hold"):
-            if name in (None, injector.faults[number].message):
+            if name is None or name == injector.faults[number].message:
                 injector.end_fault_by(number, self._soon)
 
     def repeat(self, message: RawEvent) -> None:
         """Send a duplicate of any earlier message. On a FIFO channel, the duplicate arrives after
         the messages that were sent in the meantime.
         """
-        name = self._name(message)
-        at = None if name == self._injector.current_message else self._soon
-        self._injector.plan(Fault("repeat", at, message=name))
+        name = self._message_name(message)
+        if name == self._injector.current_message:
+            self._injector.plan(Fault("repeat", message=name))  # right after the original
+        else:
+            self._injector.plan(Fault("repeat", at=self._soon, message=name))
 
     def change(self, message: RawEvent, field: str | PartPath, value: Scalar) -> None:
         """Set a field of the message to a number, a string, a boolean or None. Call this only in
@@ -156,32 +178,46 @@ class Adversary(Observer):
         """
         if not isinstance(value, Scalar):
             raise TypeError(f"change takes a number, a string, a Boolean or None, not {value!r}")
-        path, name = (field,) if isinstance(field, str) else field, self._name(message)
-        if path[0] not in message[3][5]:
+        path = (field,) if isinstance(field, str) else field
+        name = self._message_name(message)
+        _, _, _, envelope = message
+        if path[0] not in as_envelope(envelope).fields:
             raise ValueError(f"change: a {name.kind} has no field {path[0]!r}")
-        self._being_sent(message, "change")
+        self._require_being_sent(message, "change")
         self._injector.plan(Fault("change", message=name, path=tuple(path), value=value))
+
+    # -- helpers
 
     @property
     def _soon(self) -> int:
-        """The next tick, by which every device that can run now has done so; or the beginning."""
+        """The earliest time for which a fault can be planned.
+
+        That is the next tick, by which every device that can run now has done so. Before the run
+        has begun, it is 0.
+        """
         return self.run.scheduler.now + 1 if self._injector.has_begun else 0
 
-    def _device(self, device: Any) -> int:
+    def _checked_index(self, device: Any) -> int:
+        """Return the index of a device as an `int`. Raises `ValueError` if it does not exist."""
         if device not in self.run.ports:
             raise ValueError(
                 f"there is no device {device!r}; the devices are 0 to {self.run.ids[-1]}"
             )
         return int(device)
 
-    def _name(self, message: Any) -> MessageName:
-        names = self._injector.message_names
-        if not isinstance(message, tuple) or message[0] not in MESSAGE_KINDS:
-            raise TypeError("a message is given as the event in which it is sent or received")
-        return names[message[3][1]]
+    def _message_name(self, event: Any) -> MessageName:
+        """Return the name of the message in an event. Raises `TypeError` for any other value."""
+        match event:
+            case tuple((kind, _, _, envelope)) if kind in MESSAGE_KINDS:
+                return self._injector.message_names[as_envelope(envelope).serial]
+        raise TypeError("a message is given as the event in which it is sent or received")
 
-    def _being_sent(self, message: RawEvent, action: str) -> MessageName:
-        name = self._name(message)
+    def _require_being_sent(self, event: RawEvent, action: str) -> MessageName:
+        """Return the name of the message in an event, which must be the one being sent right now.
+
+        Otherwise raise a `ValueError` that names `action`, the method that was called too late.
+        """
+        name = self._message_name(event)
         if name != self._injector.current_message:
             raise ValueError(
                 f"{action} works only on the message passed to on_send, before it is in transit"
@@ -190,18 +226,23 @@ class Adversary(Observer):
 
 
 def duration_in_ticks(seconds: float) -> int:
-    """Return virtual seconds as ticks. Raises `ValueError` for negative ones."""
+    """Convert a duration from virtual seconds to ticks. Raises `ValueError` if it is negative."""
     if seconds < 0:
         raise ValueError(f"a duration cannot be negative, but it is {seconds}")
     return ticks(seconds)
 
 
-def _without_calls(value: Any) -> Any:
-    """Return a value with plain numbers for those that can be called, as in ``self.index()``."""
+def _optional_ticks(seconds: float | None) -> int | None:
+    """Convert a duration as `duration_in_ticks` does, but let None pass."""
+    return None if seconds is None else duration_in_ticks(seconds)
+
+
+def _to_builtin_types(value: Any) -> Any:
+    """Replace the callable values of the legacy syntax by builtin ones, also inside tuples.
+
+    For example, ``self.index`` may be a subclass of `int` that also allows ``self.index()``.
+    """
     if type(value) is tuple:
-        return tuple(map(_without_calls, value))
-    return (
-        BUILTIN_BY_LEGACY_TYPE[type(value)](value)
-        if type(value) in BUILTIN_BY_LEGACY_TYPE
-        else value
-    )
+        return tuple(map(_to_builtin_types, value))
+    builtin_type = BUILTIN_BY_LEGACY_TYPE.get(type(value))
+    return value if builtin_type is None else builtin_type(value)

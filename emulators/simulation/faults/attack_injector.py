@@ -1,11 +1,14 @@
-"""Attack injector: carries out the faults of an adversary, and keeps them for a repetition.
+"""`AttackInjector`: carries out the faults of an adversary, and records them for a replay.
 
 An adversary and a recording both hand their faults to `plan`, and nothing else touches the run. So
-the same faults, in the same order, give the same run.
+the same faults, in the same order, give the same run. Three rules make this exact:
 
-Three rules make this exact. A fault happens when its message is sent, or one tick after it was
-requested. Its timer fires before all others of that tick, and takes no serial number. And the
-adversary draws from its own generator.
+- A fault happens when its message is sent, or one tick after it was requested.
+- Its timer fires before all ordinary ones of that tick, and uses up no serial number.
+- The adversary draws from its own random generator, not from that of the run.
+
+A fault is known by its *number*, which is its index in `AttackInjector.faults`. The timers of one
+tick fire by rank: fault n begins at rank 2n and ends at rank 2n + 1.
 """
 
 from __future__ import annotations
@@ -13,9 +16,11 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable
 from functools import cached_property, partial
+from math import ceil
 from typing import Any
 
-from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.envelopes import ForgedEnvelope, RawEnvelope, as_envelope
+from emulators.events.model import RawEvent
 from emulators.kernel.time_units import NEVER, ROUND, seconds, ticks
 from emulators.scenarios.attack import Attack, Cue, Fault, ForgedMessage, MessageName
 from emulators.scenarios.message_parts import replace_part
@@ -27,41 +32,58 @@ from emulators.simulation.faults.message_forger import MessageForger
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.port import Port
 
-_HARMLESS = ("hold", "repeat", "switch")
+_HARMLESS_FAULTS = ("hold", "repeat", "switch")
 """After any other fault, devices may need their timeouts before a quiet network means anything."""
-_LAST = 1 << 40
-"""Rank of what comes after all faults of the same moment."""
+_RANK_BEFORE_FAULTS = -1
+_RANK_AFTER_FAULTS = 1 << 40
 
 
 class AttackInjector:
-    """Stands between the ports and the channels of a run, and makes planned faults happen.
+    """A stage between the ports and the channels of a run, which makes planned faults happen.
 
-    `current_message` is the name of the message that is being sent, from its event to its channel.
+    It is also an observer of the run, in order to name each message before an adversary sees it.
+    `attack` is a recorded attack to replay, or None.
     """
 
     def __init__(self, network: FaultInjector, attack: Attack | None) -> None:
         attack = attack or Attack()
-        self._network, self._simulation = network, network.simulation
+        self._fault_injector = network
+        self._simulation = network.simulation
         self._scheduler = self._simulation.scheduler
-        self._attack = attack._replace(faults=(), cues=(), alarms=(), stays_open=False)
-        self._held = HeldMessages(network, self._enter)
-        self.current_message: MessageName | None = None
-        self.message_names: dict[int, MessageName] = {}
-        self.faults: list[Fault] = []
-        self._sent: dict[MessageName, RawEnvelope] = {}
-        self._counts: dict[tuple[int, int, str], int] = defaultdict(int)
-        self._at_send: dict[MessageName, list[int]] = defaultdict(list)
-        self._open: dict[int, None] = {}
-        self._at_first: list[int] = []
         self.has_begun = False
-        self._began: dict[int, int] = {}
-        self._ends: dict[int, Callable[[], object]] = {}
-        self._settled = self._last_planned = 0
+
+        # Messages.
+        self.current_message: MessageName | None = None
+        """The message that is being sent, from its "send" event until it enters its channel."""
+        self.message_names: dict[int, MessageName] = {}
+        """The name of each message, by serial number."""
+        self._sent: dict[MessageName, RawEnvelope] = {}
+        self._send_counts: dict[tuple[int, int, str], int] = defaultdict(int)
+        self._held = HeldMessages(network, self._enter_channel)
+
+        # Faults. All other collections refer to them by number.
+        self.faults: list[Fault] = []
+        """All planned faults, including those that never happen."""
+        self._faults_by_message: dict[MessageName, list[int]] = defaultdict(list)
+        self._initial_faults: list[int] = []  # they happen before any device starts
+        self._open_faults: dict[int, None] = {}  # an ordered set of holds and partitions
+        self._start_times: dict[int, int] = {}  # of the faults that have happened
+        self._end_actions: dict[int, Callable[[], object]] = {}  # of those that are in effect
+        self._last_planned_time = 0
+        self._settled_at = 0  # when the devices should have recovered; 0 if there is no need
+
+        # The rest of the attack. What `_settings` leaves out is collected anew by `_plan_attack`.
+        self._settings = attack._replace(faults=(), cues=(), alarms=(), stays_open=False)
         self._cues: list[Cue] = []
         self._alarms: list[int] = []
-        self._inventor = MessageForger.of(self._simulation) if self._simulation.liars else None
+
+        self._forger = MessageForger.of(self._simulation) if self._simulation.liars else None
         self._switches = ThreadSwitches.of(self._simulation)
-        self._switches.on_planned.append(self._switched)
+        self._switches.on_planned.append(self._record_thread_switch)
+        self._plan_attack(attack)
+
+    def _plan_attack(self, attack: Attack) -> None:
+        """Plan everything in a recorded attack, through the methods that an adversary uses."""
         for fault in attack.faults:
             self.plan(fault)
         for cue in attack.cues:
@@ -77,262 +99,332 @@ class AttackInjector:
 
     @property
     def attack(self) -> Attack:
-        """The attack so far, with the faults that have happened."""
-        faults = tuple(self.faults[at] for at in sorted(self._began))
-        return self._attack._replace(
+        """The attack so far, for a recording. It has only the faults that really happened."""
+        faults = tuple(self.faults[number] for number in sorted(self._start_times))
+        return self._settings._replace(
             faults=faults, cues=tuple(self._cues), alarms=tuple(self._alarms)
         )
 
     @property
     def is_settled(self) -> bool:
-        """Whether the devices have had the time to get over the faults."""
-        if self._attack.stays_open:
+        """Whether the devices have had enough time to recover from the faults."""
+        if self._settings.stays_open:
             return False
-        return self._scheduler.now >= self._settled or self._simulation.lifecycle.all_ended()
+        return self._scheduler.now >= self._settled_at or self._simulation.lifecycle.all_ended()
 
     @property
     def has_pending_faults(self) -> bool:
-        """Whether a fault is known to begin or to end later, or the attack has an end."""
-        last = max(self._attack.healed or 0, self._attack.end or 0, self._last_planned)
-        lasting = (self.faults[number].lasts is not None for number in self._ends)
-        return last > self._scheduler.now or any(lasting)
+        """Whether a fault is planned to begin or to end later, or the attack to heal or to end."""
+        settings = self._settings
+        last_time = max(settings.healed or 0, settings.end or 0, self._last_planned_time)
+        if last_time > self._scheduler.now:
+            return True
+        return any(self.faults[number].lasts is not None for number in self._end_actions)
 
     def open_faults(self, kind: str) -> list[int]:
-        """Return the numbers of the faults of a kind that last, or are about to begin."""
-        return [number for number in self._open if self.faults[number].kind == kind]
+        """Return the numbers of the "hold" or "cut" faults, by `kind`, that have not ended."""
+        return [number for number in self._open_faults if self.faults[number].kind == kind]
 
     # -- planning
 
     def plan(self, fault: Fault) -> int:
-        """Let a fault happen when its moment comes; return its number."""
+        """Plan a fault for its switch point, its time or its message, and return its number."""
         number = len(self.faults)
         self.faults.append(fault)
-        self._last_planned = max(self._last_planned, fault.at or 0)
+        self._last_planned_time = max(self._last_planned_time, fault.at or 0)
         if fault.kind in ("hold", "cut"):
-            self._open[number] = None
+            self._open_faults[number] = None
+
         if fault.kind == "switch":
             self._switches.planned[fault.device, fault.point] = fault.lasts or 0
         elif fault.at == 0:
-            self._at_first.append(number)
+            self._initial_faults.append(number)
         elif fault.at is not None:
-            self._scheduler.call_first_at(fault.at, 2 * number, partial(self._happen, number))
+            rank = 2 * number  # the odd ranks are for the ends of the faults
+            self._scheduler.call_first_at(fault.at, rank, partial(self._inject, number))
         elif fault.message is not None:
-            self._at_send[fault.message].append(number)
+            self._faults_by_message[fault.message].append(number)
         return number
 
-    def plan_cue(self, cue: Cue, on_return: Callable[[Any], object] = id) -> None:
-        """Let a device carry out a cue when its moment comes, after the faults of that moment."""
+    def plan_cue(self, cue: Cue, on_return: Callable[[Any], object] = cues.ignore_result) -> None:
+        """Plan a cue for its time, after that tick's faults. `on_return` gets the call's result."""
         self._cues.append(cue)
-        give = partial(cues.run_cue, self._simulation, cue, on_return)
-        self._scheduler.call_first_at(cue.at, _LAST, give)
+        run_cue = partial(cues.run_cue, self._simulation, cue, on_return)
+        self._scheduler.call_first_at(cue.at, _RANK_AFTER_FAULTS, run_cue)
 
     def set_alarm(self, time: int) -> None:
-        """Let the scheduler take a step at a time. That can add a round, so it is kept."""
+        """Keep the run going until `time`. That can add rounds, so the attack records it."""
         self._alarms.append(time)
-        self._scheduler.call_first_at(time, _LAST, lambda: None)
+        self._scheduler.call_first_at(time, _RANK_AFTER_FAULTS, lambda: None)
 
     def keep_run_open(self) -> None:
-        """Let the run go on until it is cut off, even if all devices end or wait for ever."""
-        self._attack = self._attack._replace(stays_open=True)
-        self._simulation.lifecycle.expect_restart()
+        """Let the run go on until it is cut off, even if all devices end or wait forever."""
+        self._settings = self._settings._replace(stays_open=True)
+        self._simulation.lifecycle.expect_restart()  # a run never ends while it expects one
 
     def use_constant_latency(self, latency: int) -> None:
-        """Let each message take the same ticks, from the beginning until the attack has healed."""
-        self._attack = self._attack._replace(latency=latency)
-
-    def _set_latency(self, latency: Callable[[], int]) -> None:
-        if not self._simulation.in_rounds:
-            for port in self._simulation.ports.values():
-                port.latency = latency
-
-    def begin(self) -> None:
-        """Let the faults happen that come before any device begins."""
-        self.has_begun = True
-        if latency := self._attack.latency:
-            self._set_latency(lambda: latency)
-        for number in self._at_first:
-            self._happen(number)
+        """Let every message take `latency` ticks, from the beginning until the attack heals."""
+        self._settings = self._settings._replace(latency=latency)
 
     def end_fault_by(self, number: int, end: int) -> None:
-        """Let a hold or a partition end at a time, unless it ends before."""
+        """Shorten a hold or a partition, so that it ends at time `end` at the latest."""
         fault = self.faults[number]
-        began = self._began.get(number, fault.at or self._scheduler.now)
-        if fault.lasts is None or began + fault.lasts > end:
-            self.faults[number] = fault._replace(lasts=max(0, end - began))
-            if number in self._ends:
-                self._plan_end(number)
+        # A fault that has not begun yet starts at its planned time, or with the current message.
+        start = self._start_times.get(number, fault.at or self._scheduler.now)
+        if fault.lasts is None or start + fault.lasts > end:
+            self.faults[number] = fault._replace(lasts=max(0, end - start))
+            if number in self._end_actions:
+                self._schedule_end(number)
 
     def heal_at(self, time: int) -> None:
-        """Let all faults end at a time, and none begin after it."""
-        self._attack = self._attack._replace(healed=time)
-        self._scheduler.call_first_at(time, _LAST, partial(self._heal, time))
+        """Let the faults end at `time`. After that, only Byzantine devices can cause new ones."""
+        self._settings = self._settings._replace(healed=time)
+        self._scheduler.call_first_at(time, _RANK_AFTER_FAULTS, partial(self._heal, time))
 
     def limit_recovery_time(self, duration: int) -> None:
-        """Let the run reach its limit of time so many ticks after it has healed, at the latest."""
-        self._attack = self._attack._replace(recovery=duration)
+        """Let the run reach its time limit at most `duration` ticks after the attack heals."""
+        self._settings = self._settings._replace(recovery=duration)
 
     def end_at(self, time: int) -> None:
-        """Cut the run off after a time."""
-        self._attack = self._attack._replace(end=time)
-        self._scheduler.call_first_at(time + 1, -1, lambda: self._scheduler.stop("moves"))
+        """Cut the run off as soon as everything that is due at `time` has happened."""
+        self._settings = self._settings._replace(end=time)
+        stop = partial(self._scheduler.stop, "moves")
+        self._scheduler.call_first_at(time + 1, _RANK_BEFORE_FAULTS, stop)
+
+    # -- the beginning and the healing of the attack
+
+    def begin(self) -> None:
+        """Apply the attack's latency and its faults for time 0, before any device starts."""
+        self.has_begun = True
+        latency = self._settings.latency
+        if latency:
+            self._set_latency(lambda: latency)
+        for number in self._initial_faults:
+            self._inject(number)
+
+    def _set_latency(self, draw_latency: Callable[[], int]) -> None:
+        """Make all ports get their latencies from this function, unless the run has rounds."""
+        if not self._simulation.in_rounds:
+            for port in self._simulation.ports.values():
+                port.latency = draw_latency
 
     def _heal(self, time: int) -> None:
-        if time != self._attack.healed:  # it was done sooner
+        """End the faults that are in effect, and start the period in which the devices recover."""
+        if time != self._settings.healed:  # a later call of `heal_at` has replaced this one
             return
-        for number in [*self._ends]:
-            self._end(number)
-        if self._attack.latency:
+        for number in list(self._end_actions):
+            self._end_fault(number)
+        if self._settings.latency:
             self._set_latency(self._simulation.timing.latency)
-        if self._attack.recovery:
-            self._lower_limit(time + self._attack.recovery)
-        if self._settled:
+        if self._settings.recovery:
+            self._lower_limits(time + self._settings.recovery)
+        if self._settled_at:
+            # There was a harmful fault. The devices get half of the remaining time to recover.
             limits = self._simulation.limits
-            last = ticks(limits.time) if limits.time else (limits.rounds or 0) * ROUND
-            self._settled = max(time, (time + last) // 2)
-            self._scheduler.call_first_at(self._settled, _LAST, lambda: None)
+            end_of_run = ticks(limits.time) if limits.time else (limits.rounds or 0) * ROUND
+            self._settled_at = max(time, (time + end_of_run) // 2)
+            # This empty timer keeps the run going until then.
+            self._scheduler.call_first_at(self._settled_at, _RANK_AFTER_FAULTS, lambda: None)
 
-    def _lower_limit(self, end: int) -> None:
-        simulation = self._simulation
-        rounds, time, _ = limits = simulation.limits
-        simulation.limits = limits._replace(
-            rounds=rounds and min(rounds, -(-end // ROUND)), time=time and min(time, seconds(end))
-        )
-        if time:
+    def _lower_limits(self, end: int) -> None:
+        """Lower the run's limits on rounds and time, if it has them, to at most `end` ticks."""
+        limits = self._simulation.limits
+        if limits.rounds:
+            limits = limits._replace(rounds=min(limits.rounds, ceil(end / ROUND)))
+        if limits.time:
+            limits = limits._replace(time=min(limits.time, seconds(end)))
             self._scheduler.deadline = min(self._scheduler.deadline, end)
-
-    def _begin(self, number: int, end: Callable[[], object] | None = None) -> None:
-        self._began[number] = self._scheduler.now
-        is_to_heal = self._attack.healed is not None and not self._is_over
-        if is_to_heal and self.faults[number].kind not in _HARMLESS:
-            self._settled = NEVER
-        if end is not None:
-            self._ends[number] = end
-            self._plan_end(number)
-
-    def _plan_end(self, number: int) -> None:
-        if (lasts := self.faults[number].lasts) is not None and lasts != NEVER:
-            end = self._began[number] + lasts
-            self._scheduler.call_first_at(end, 2 * number + 1, partial(self._end, number))
-
-    def _end(self, number: int) -> None:
-        self._open.pop(number, None)
-        self._ends.pop(number, lambda: None)()
+        self._simulation.limits = limits
 
     @property
-    def _is_over(self) -> bool:
-        return self._attack.healed is not None and self._scheduler.now > self._attack.healed
+    def _has_healed(self) -> bool:
+        """Whether the time at which the attack heals has passed."""
+        healed = self._settings.healed
+        return healed is not None and self._scheduler.now > healed
 
-    # -- devices and partitions
+    # -- the beginning and the end of a fault
 
-    def _happen(self, number: int) -> None:
+    def _record_start(self, number: int, end_action: Callable[[], object] | None = None) -> None:
+        """Record that a fault happens now. If it lasts, `end_action` is the call that ends it."""
+        self._start_times[number] = self._scheduler.now
+        will_heal = self._settings.healed is not None and not self._has_healed
+        if will_heal and self.faults[number].kind not in _HARMLESS_FAULTS:
+            self._settled_at = NEVER  # until `_heal` sets the real time
+        if end_action is not None:
+            self._end_actions[number] = end_action
+            self._schedule_end(number)
+
+    def _schedule_end(self, number: int) -> None:
+        """Set the timer that ends a fault which has begun, if the fault has a finite duration."""
+        duration = self.faults[number].lasts
+        if duration is None or duration == NEVER:
+            return
+        end = self._start_times[number] + duration
+        rank = 2 * number + 1  # right after the rank at which the same fault begins
+        self._scheduler.call_first_at(end, rank, partial(self._end_fault, number))
+
+    def _end_fault(self, number: int) -> None:
+        """End a fault, unless it has already ended."""
+        self._open_faults.pop(number, None)
+        end_action = self._end_actions.pop(number, None)
+        if end_action is not None:
+            end_action()
+
+    def _inject(self, number: int) -> None:
+        """Carry out a fault whose time has come. One that is impossible now is skipped."""
         fault = self.faults[number]
-        if fault.invention is not None:
-            self._invent(number, fault.invention)
-        if self._is_over:
+        if fault.invention is not None:  # a Byzantine device goes on after the healing
+            self._send_forged_message(number, fault.invention)
+        if self._has_healed:
             return
         port = self._simulation.ports[fault.device]
         if fault.kind == "crash" and not port.ended:
-            returns, back = fault.lasts is not None, self._scheduler.now + (fault.lasts or 0)
-            self._begin(number, partial(self._network.recover, port) if returns else None)
-            self._network.crash(port, (lambda: back) if returns else None)
+            self._crash(number, port)
         elif fault.kind == "restart" and port.ended and port.main_task is None:
-            self._begin(number)
+            self._record_start(number)
             self._simulation.lifecycle.restart(port)
         elif fault.kind == "cut":
-            self._begin(number, lambda: self._network.heal(split))
-            split = self._network.start_partition([[*group] for group in fault.groups])
+            self._start_partition(number)
         elif fault.kind == "repeat" and fault.message in self._sent:
-            self._begin(number)
-            self._repeat(self._sent[fault.message])
-        elif fault.kind == "time_out" and self._timeouts.try_time_out(port, fault.lasts):
-            self._begin(number)
+            self._send_duplicate(number, self._sent[fault.message])
+        elif fault.kind == "time_out" and self._early_timeouts.try_time_out(port, fault.lasts):
+            self._record_start(number)
+
+    def _crash(self, number: int, port: Port) -> None:
+        """Carry out a "crash" fault. If it has a duration, the device restarts at its end."""
+        downtime = self.faults[number].lasts
+        if downtime is None:
+            self._record_start(number)
+            self._fault_injector.crash(port, back=None)
+        else:
+            restart_time = self._scheduler.now + downtime
+            self._record_start(number, partial(self._fault_injector.recover, port))
+            self._fault_injector.crash(port, back=lambda: restart_time)
+
+    def _start_partition(self, number: int) -> None:
+        """Carry out a "cut" fault, whose end heals the partition."""
+        sides = [list(group) for group in self.faults[number].groups]
+        # The fault is recorded first, because an adversary may react to the partition's events.
+        self._record_start(number, lambda: self._fault_injector.heal(partition))
+        partition = self._fault_injector.start_partition(sides)
 
     @cached_property
-    def _timeouts(self) -> EarlyTimeouts:
+    def _early_timeouts(self) -> EarlyTimeouts:
+        """Created on first use, because it adds an observer that most runs do not need."""
         return EarlyTimeouts(self._simulation)
 
-    def _switched(self, device: int, point: int, lasts: int) -> None:
-        self.faults.append(Fault("switch", lasts=lasts or None, device=device, point=point))
-        self._begin(len(self.faults) - 1)
+    def _record_thread_switch(self, device: int, point: int, duration: int) -> None:
+        """Add a thread switch that is happening now to the attack, so that a replay repeats it."""
+        number = len(self.faults)
+        self.faults.append(Fault("switch", lasts=duration or None, device=device, point=point))
+        self._record_start(number)
 
     # -- messages
 
-    def _invent(self, number: int, invention: ForgedMessage) -> None:
-        """Send a made-up message. Its name is set first: the latency is drawn for that."""
-        if self._inventor is not None and (made := self._inventor.build_envelope(invention)):
-            self._begin(number)
-            self.current_message = self._next_name(*invention[:2], f"made-up {invention.kind}")
-            self._inventor.send(invention, made, self._simulation.timing.latency())
+    def _send_forged_message(self, number: int, forgery: ForgedMessage) -> None:
+        """Carry out a fault that forges a message, if this run allows it to be built."""
+        if self._forger is None:
+            return
+        envelope = self._forger.build_envelope(forgery)
+        if envelope is None:
+            return
+        self._record_start(number)
+        # The name is set first, because the latency is drawn for the message of that name.
+        kind = f"made-up {forgery.kind}"
+        self.current_message = self._next_name(forgery.sender, forgery.destination, kind)
+        self._forger.send(forgery, envelope, self._simulation.timing.latency())
 
     def _next_name(self, sender: int, destination: int, kind: str) -> MessageName:
-        key = sender, destination, kind
-        self._counts[key] = count = self._counts[key] + 1
+        """Count a message of this kind on this channel, and return its name."""
+        key = (sender, destination, kind)
+        count = self._send_counts[key] + 1
+        self._send_counts[key] = count
         return MessageName(sender, destination, kind, count)
 
-    def on_send(self, event: Any) -> None:
-        """Give a name to a message."""
-        envelope, name = event[3], self.current_message
+    def on_send(self, event: RawEvent) -> None:
+        """Name the message that is being sent, and keep it so that it can be repeated later."""
+        _, _, _, envelope = event  # hot path: both are plain tuples
+        _, serial, sender, destination, cls, _, _, _ = envelope
+        name = self.current_message  # a forged message already has its name
         if name is None or type(envelope) is not ForgedEnvelope:
-            name = self._next_name(envelope[2], int(envelope[3]), envelope[4].__name__)
-        self.current_message = self.message_names[envelope[1]] = name
+            name = self._next_name(sender, int(destination), cls.__name__)
+        self.current_message = name
+        self.message_names[serial] = name
         self._sent[name] = envelope
 
-    def on_duplicate(self, event: Any) -> None:
-        """Give a copy the name of its original."""
-        self.message_names[event[3][1]] = self.message_names[event[3].original]
+    def on_duplicate(self, event: RawEvent) -> None:
+        """Give a duplicate the name of its original."""
+        _, _, _, duplicate = event
+        self.message_names[duplicate.serial] = self.message_names[duplicate.original]
 
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
-        """Pass a message on to its channel, after the faults that are planned for it."""
+        """Pass a message on to its channel, after applying the faults that are planned for it."""
         name = self.current_message
-        if name in self._at_send and (not self._is_over or name.sender in self._simulation.liars):
-            self._attacked(name, envelope)
-        elif self._held.queues:
+        if name in self._faults_by_message and self._may_attack(name):
+            self._apply_message_faults(name, envelope)
+        elif self._held.queues:  # it may have to wait behind a held message
             self._held.forward(envelope)
         else:
-            self._network.entry_point(target, envelope)
+            self._fault_injector.entry_point(target, envelope)
         self.current_message = None
 
-    def _enter(self, target: Port, envelope: RawEnvelope) -> None:
-        self._network.entry_point(
-            target, envelope
-        )  # which a person's rules may replace at any time
+    def _may_attack(self, name: MessageName) -> bool:
+        """Return whether faults apply to a message. After healing, only a Byzantine sender's do."""
+        return not self._has_healed or name.sender in self._simulation.liars
 
-    def _attacked(self, name: MessageName, envelope: RawEnvelope) -> None:
-        planned = defaultdict(list)
-        for number in self._at_send.pop(name):
-            planned[self.faults[number].kind].append(number)
-        for number in planned["lose"][:1]:
-            self._begin(number)
-            is_lie = name.sender in self._simulation.liars
-            self._network.lose(envelope, "a liar omits it" if is_lie else "on its way")
-        if not planned["lose"]:
-            for number in (*planned["change"], *planned["shorten"]):
-                envelope = self._sent[name] = self._changed(number, envelope)
-            for number in planned["hold"]:
+    def _enter_channel(self, target: Port, envelope: RawEnvelope) -> None:
+        """Pass a message to the current `entry_point`, which the user's rules can replace."""
+        self._fault_injector.entry_point(target, envelope)
+
+    def _apply_message_faults(self, name: MessageName, envelope: RawEnvelope) -> None:
+        """Carry out the faults that are tied to the message being sent, and pass it on unless lost.
+
+        A message can be lost only once, and its sender crashed only once, so further such faults
+        are ignored.
+        """
+        numbers_by_kind = defaultdict(list)
+        for number in self._faults_by_message.pop(name):
+            numbers_by_kind[self.faults[number].kind].append(number)
+
+        if numbers_by_kind["lose"]:
+            self._record_start(numbers_by_kind["lose"][0])
+            is_byzantine = name.sender in self._simulation.liars
+            self._fault_injector.lose(envelope, "a liar omits it" if is_byzantine else "on its way")
+        else:
+            for number in numbers_by_kind["change"] + numbers_by_kind["shorten"]:
+                envelope = self._corrupt(number, envelope)
+                self._sent[name] = envelope
+            for number in numbers_by_kind["hold"]:
                 self._held.hold(envelope)
-                self._begin(number, partial(self._held.release, envelope))
+                self._record_start(number, partial(self._held.release, envelope))
             self._held.forward(envelope)
-            for number in planned["repeat"]:
-                self._begin(number)
-                self._repeat(envelope)
-        self.current_message = None
-        for number in planned["crash"][:1]:
-            self._simulation.lifecycle.crash_after_send(partial(self._happen, number))
+            for number in numbers_by_kind["repeat"]:
+                self._send_duplicate(number, envelope)
 
-    def _changed(self, number: int, envelope: RawEnvelope) -> RawEnvelope:
+        self.current_message = None  # now, because a crash never returns to `transmit`
+        if numbers_by_kind["crash"]:
+            crash = partial(self._inject, numbers_by_kind["crash"][0])
+            self._simulation.lifecycle.crash_after_send(crash)
+
+    def _corrupt(self, number: int, envelope: RawEnvelope) -> RawEnvelope:
+        """Carry out a "change" or "shorten" fault, and return the envelope with its new fields."""
         fault = self.faults[number]
-        try:
-            fields = replace_part(
-                envelope[5],
-                fault.path,
-                lambda part: fault.value if fault.kind == "change" else part[:-1],
-            )
-        except (KeyError, TypeError):  # in this run the message has no such part
-            return envelope
-        self._begin(number)
-        envelope = (*envelope[:5], fields, *envelope[6:])
-        self._simulation.observers.emit("corrupt", int(envelope[3]), envelope)
-        return envelope
 
-    def _repeat(self, envelope: RawEnvelope) -> None:
-        self._held.forward(self._simulation.duplicate_message(int(envelope[3]), envelope))
+        def new_value(old_value: Any) -> Any:
+            return fault.value if fault.kind == "change" else old_value[:-1]
+
+        arrives, serial, sender, destination, cls, fields, is_plain, sent = envelope
+        try:
+            fields = replace_part(fields, fault.path, new_value)
+        except (KeyError, TypeError):  # in this run, the message has no such part
+            return envelope
+        self._record_start(number)
+        corrupted = (arrives, serial, sender, destination, cls, fields, is_plain, sent)
+        self._simulation.observers.emit("corrupt", int(destination), corrupted)
+        return corrupted
+
+    def _send_duplicate(self, number: int, envelope: RawEnvelope) -> None:
+        """Carry out a "repeat" fault, by sending a duplicate of the message into its channel."""
+        self._record_start(number)
+        destination = int(as_envelope(envelope).destination)
+        self._held.forward(self._simulation.duplicate_message(destination, envelope))

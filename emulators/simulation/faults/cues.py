@@ -1,4 +1,4 @@
-"""Cues: a device is made to call one of its methods, as a task of its own.
+"""Cues, which make a device call one of its own methods in a new task.
 
 A recording holds the cues of its run, and may come from anybody. So a cue can call only a public
 method that the class of the device adds to `Device`, and only with plain values.
@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 
 def cued_method(device: object, name: str) -> FunctionType | None:
-    """Return the method of a device that a cue with this name calls; None if it may call none."""
+    """Return the device's method with this name, or None if a cue is not allowed to call it."""
     if name.startswith("_") or hasattr(Device, name):
         return None
     method = class_attribute(type(device), name)
@@ -37,14 +37,22 @@ def cued_method(device: object, name: str) -> FunctionType | None:
 
 
 def describe_cue(method: str, arguments: tuple[object, ...]) -> str:
-    """Return what a cue does to a device: ``is asked to submit('A')``."""
+    """Describe a cue for the log of its device, as in ``is asked to submit('A')``."""
     return f"is asked to {method}({', '.join(map(repr, arguments))})"
 
 
-def run_cue(run: _CuedRun, cue: Cue, on_return: Callable[[Any], object]) -> None:
-    """Let a device carry out a cue now, unless it is down or has no such method."""
+def ignore_result(result: object) -> None:
+    """Do nothing. This is the `on_return` of a cue whose result nobody needs."""
+
+
+def run_cue(run: _CuedRun, cue: Cue, on_return: Callable[[Any], object] = ignore_result) -> None:
+    """Start a task in which a device calls the cue's method, and passes the result to `on_return`.
+
+    Nothing happens if the device is down, or has no such method.
+    """
     port = run.ports[cue.device]
-    device, method = port.device, cued_method(port.device, cue.method)
+    device = port.device
+    method = cued_method(device, cue.method)
     if method is None or port.main_task is None:
         return
 

@@ -1,18 +1,20 @@
-"""Early timeouts: the timeout of one device, brought forward by a person or an adversary.
+"""Early timeouts: the user or an adversary makes one device time out ahead of time.
 
-A program may wait with a timer, with a timeout, by reading its clock or by counting rounds. So an
-early timeout is none of these in particular: the time of one device passes while that of all others
-stands still, until the device does something. Its clock is ahead from then on.
+A program may wait with a timer, with a timeout, by reading its clock or by counting rounds. To work
+for all of them, an early timeout targets none in particular. Instead, time passes for one device
+while it stands still for all others. The device's clock is moved to the end of its current wait,
+then to the end of the next one, and so on, until it visibly reacts. The clock stays ahead.
 """
 
 from __future__ import annotations
 
+from functools import partial
 from heapq import heapify
 from typing import TYPE_CHECKING, Protocol
 
 from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
-from emulators.kernel.scheduler import Scheduler
+from emulators.kernel.scheduler import Resumable, Scheduler
 from emulators.kernel.time_units import seconds, ticks
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.observers import Observers
@@ -34,10 +36,10 @@ if TYPE_CHECKING:
 
 
 MAX_CLOCK_ADVANCE = ticks(30)
-"""Ticks that pass for a device at most, unless an adversary says how many."""
+"""How many ticks a clock may gain in one early timeout, unless an adversary sets the limit."""
 _NO_TIMER = "has no timer running, and waits without a timeout"
 _ADVERSARY = "an adversary"
-_LEAST = ticks(0.001)
+_MIN_CLOCK_ADVANCE = ticks(0.001)
 _REACTIONS = (
     "send",
     "undeliverable",
@@ -50,112 +52,147 @@ _REACTIONS = (
     "fail",
     "crash",
 )
+"""The kinds of events that show that a device has reacted, and so complete its early timeout."""
 
 
 class EarlyTimeouts(Observer):
-    """Lets time pass for single devices. `pending_devices` are those for which that is not over."""
+    """Advances the clocks of single devices until they react."""
 
     def __init__(self, run: _TimedRun) -> None:
         self.pending_devices: set[int] = set()
+        """The devices whose early timeout was requested, and is not complete yet."""
         self._run = run
-        self._ends: dict[int, int] = {}
+        self._max_ticks_ahead: dict[int, int] = {}  # for each device whose clock is advancing
         for kind in _REACTIONS:
             setattr(self, f"on_{kind}", self._on_reaction)
         run.observers.add(self)
 
     def time_out(self, port: Port) -> None:
-        """Let a device time out as soon as it waits. Raises `UsageError`."""
-        run, index = self._run, port.index
+        """Make a device time out as soon as it waits. Raises `UsageError` if it cannot."""
+        index = port.index
         if not self._is_running(port):
             raise UsageError(f"device {index} is not running")
         if index in self.pending_devices:
             raise UsageError(f"device {index} is about to time out; take a step first")
-        if not (run.timing.has_own_clocks or self._is_ready(port) or self._left(port) is not None):
+        # It is not known yet how a ready device will wait, and a stopped clock hides its timers.
+        is_wait_known = not self._run.timing.has_own_clocks and not self._is_ready(port)
+        if is_wait_known and self._ticks_until_wakeup(port) is None:
             raise UsageError(f"device {index} {_NO_TIMER}")
-        self._hurry(port, MAX_CLOCK_ADVANCE, None)
+        self._request(port, MAX_CLOCK_ADVANCE, cause=None)
 
-    def try_time_out(self, port: Port, longest: int | None) -> bool:
-        """Do the same for an adversary, if the wait ends within the `longest` ticks; say if so."""
+    def try_time_out(self, port: Port, max_advance: int | None) -> bool:
+        """Make a device time out for an adversary, and return whether that is possible.
+
+        The device's wait has to end within `max_advance` ticks, by default `MAX_CLOCK_ADVANCE`.
+        """
         if not self._is_running(port) or port.index in self.pending_devices:
             return False
-        longest = MAX_CLOCK_ADVANCE if longest is None else longest
-        left = 0 if self._is_ready(port) else self._left(port)
-        if left is None or left > longest:
+        if max_advance is None:
+            max_advance = MAX_CLOCK_ADVANCE
+        remaining = 0 if self._is_ready(port) else self._ticks_until_wakeup(port)
+        if remaining is None or remaining > max_advance:
             return False
-        self._hurry(port, longest, _ADVERSARY)
+        self._request(port, max_advance, cause=_ADVERSARY)
         return True
 
     def _is_running(self, port: Port) -> bool:
+        """Return whether a device has not ended, and is not paused."""
         injector = self._run.fault_injector
-        return not port.ended and (injector is None or port.index not in injector.paused_until)
+        is_paused = injector is not None and port.index in injector.paused_until
+        return not port.ended and not is_paused
 
-    def _hurry(self, port: Port, longest: int, cause: str | None) -> None:
+    def _is_ready(self, port: Port) -> bool:
+        """Return whether a task or timer of the device is ready to run right now."""
+        return any(_belongs_to(item, port) for item in self._run.scheduler.ready)
+
+    def _request(self, port: Port, max_advance: int, cause: str | None) -> None:
+        """Start an early timeout after everything that is ready. `cause` is None for the user."""
         self.pending_devices.add(port.index)
-        self._run.scheduler.call_soon(lambda: self._begin(port, longest, cause))
+        self._run.scheduler.call_soon(partial(self._start, port, max_advance, cause))
 
-    def _begin(self, port: Port, longest: int, cause: str | None) -> None:
+    def _start(self, port: Port, max_advance: int, cause: str | None) -> None:
+        """Report the early timeout and begin to advance the clock, once the device is waiting."""
         run = self._run
         if self._is_ready(port):
-            self._hurry(port, longest, cause)
+            self._request(port, max_advance, cause)  # try again after it has run
         elif port.ended:
             self.pending_devices.discard(port.index)
         else:
-            self._ends[port.index] = port.ticks_ahead + longest
+            self._max_ticks_ahead[port.index] = port.ticks_ahead + max_advance
             run.observers.emit("timeout", port.index, cause)
             run.count_step(None)
-            run.scheduler.call_soon(lambda: self._go_on(port, explains=cause is None))
+            run.scheduler.call_soon(partial(self._skip_next_wait, port, is_by_user=cause is None))
 
     def _on_reaction(self, event: RawEvent) -> None:
-        if self._ends.pop(event[2], None) is not None:
-            self.pending_devices.discard(event[2])
+        """Stop advancing the clock of a device, because it has done something."""
+        _, _, device, _ = event
+        if device in self._max_ticks_ahead:
+            self._finish(device)
 
-    def _go_on(self, port: Port, explains: bool) -> None:
-        """Let time pass up to the end of the device's next wait, once it waits."""
-        run, end = self._run, self._ends.get(port.index)
-        if end is None:
+    def _finish(self, device: int) -> None:
+        """Complete the early timeout of a device whose clock is advancing."""
+        del self._max_ticks_ahead[device]
+        self.pending_devices.discard(device)
+
+    def _skip_next_wait(self, port: Port, is_by_user: bool) -> None:
+        """Advance a device's clock to the end of its wait, and repeat that until it reacts.
+
+        Give up if the wait would never end, or only beyond the limit. The user is then told why.
+        """
+        run = self._run
+        max_ticks_ahead = self._max_ticks_ahead.get(port.index)
+        if max_ticks_ahead is None:  # the device has reacted
             return
         if not self._is_ready(port):
-            left = self._left(port)
-            if left is None or port.ticks_ahead + left > end:
-                del self._ends[port.index]
-                self.pending_devices.discard(port.index)
-                if explains and left is not None:
-                    run.log(
-                        port.index,
-                        f"does nothing in {seconds(MAX_CLOCK_ADVANCE):g} virtual seconds",
-                    )
-                elif explains and end == port.ticks_ahead + MAX_CLOCK_ADVANCE:
+            remaining = self._ticks_until_wakeup(port)
+            if remaining is None or port.ticks_ahead + remaining > max_ticks_ahead:
+                self._finish(port.index)
+                has_advanced = max_ticks_ahead != port.ticks_ahead + MAX_CLOCK_ADVANCE
+                if is_by_user and remaining is not None:
+                    limit = seconds(MAX_CLOCK_ADVANCE)
+                    run.log(port.index, f"does nothing in {limit:g} virtual seconds")
+                elif is_by_user and not has_advanced:
                     run.log(port.index, _NO_TIMER)
                 return
-            self._pass(port, left)
-        run.scheduler.call_soon(lambda: self._go_on(port, explains))
+            self._advance_clock(port, remaining)
+        run.scheduler.call_soon(partial(self._skip_next_wait, port, is_by_user))
 
-    def _is_ready(self, port: Port) -> bool:
-        return any(getattr(item, "owner", None) is port for item in self._run.scheduler.ready)
-
-    def _left(self, port: Port) -> int | None:
-        """Return the ticks until the first wait of a device ends; None if none ever does."""
+    def _ticks_until_wakeup(self, port: Port) -> int | None:
+        """Return the ticks until the first wait of a device expires, or None if none ever does."""
         scheduler = self._run.scheduler
-        own = (entry for entry in scheduler.timers if getattr(entry[2], "owner", None) is port)
-        waits = [max(0, due - scheduler.now) for due, _, item in own if not item.is_done]
-        if (until_round := self._run.timing.ticks_to_next_round(port)) is not None:
-            waits.append(until_round)
+        waits = [
+            max(0, due_time - scheduler.now)
+            for due_time, _, item in scheduler.timers
+            if _belongs_to(item, port) and not item.is_done
+        ]
+        until_next_round = self._run.timing.ticks_to_next_round(port)
+        if until_next_round is not None:
+            waits.append(until_next_round)
         elif port.timeout is not None:
-            waits.append(max(_LEAST, sum(port.timeout) - port.ticks_ahead - scheduler.now))
+            start, duration = port.timeout
+            local_now = scheduler.now + port.ticks_ahead
+            waits.append(max(_MIN_CLOCK_ADVANCE, start + duration - local_now))
         return min(waits, default=None)
 
-    def _pass(self, port: Port, duration: int) -> None:
-        run, scheduler = self._run, self._run.scheduler
-        entries = sorted(
-            (due - duration * (getattr(item, "owner", None) is port), serial, item)
-            for due, serial, item in scheduler.timers
-        )
+    def _advance_clock(self, port: Port, duration: int) -> None:
+        """Let `duration` ticks pass for one device, by making its timers due that much earlier."""
+        scheduler = self._run.scheduler
+        entries = []
+        for due_time, serial, item in scheduler.timers:
+            new_due_time = due_time - duration if _belongs_to(item, port) else due_time
+            entries.append((new_due_time, serial, item))
+
         scheduler.timers.clear()
-        for entry in entries:
-            if entry[0] <= scheduler.now and getattr(entry[2], "owner", None) is port:
-                scheduler.ready.append(entry[2])
+        for due_time, serial, item in sorted(entries):
+            if due_time <= scheduler.now and _belongs_to(item, port):
+                scheduler.ready.append(item)
             else:
-                scheduler.timers.append(entry)
+                scheduler.timers.append((due_time, serial, item))
         heapify(scheduler.timers)
         scheduler.advance_clock(port, duration)
-        run.timing.advance_device_time(port, duration)
+        self._run.timing.advance_device_time(port, duration)
+
+
+def _belongs_to(item: Resumable, port: Port) -> bool:
+    """Return whether a task or timer is that of a device. The framework's timers have no owner."""
+    return getattr(item, "owner", None) is port

@@ -1,7 +1,12 @@
-"""Fault injector: channels that lose, delay and duplicate messages; partitions, crashes, pauses.
+"""`FaultInjector`: applies a scenario to a run, with its channels, partitions, crashes and pauses.
 
-A description (emulators/scenarios) meets a simulation here. Decisions are drawn from the choices of
-the run; moments are timers of its scheduler or, where they count rounds, the beginnings of rounds.
+The classes in `emulators.scenarios` only describe faults, and here they happen. A message first
+passes its `Channel`, which may duplicate, lose, corrupt or delay it. If there is a partition or a
+crashed device, it then passes `deliver_unless_blocked`, and finally it reaches the timing model.
+
+Every random decision is drawn from the choices of the run, so the seed reproduces the faults too.
+A fault that is planned for a time is a timer of the scheduler. One that is planned for a round is
+carried out when that round begins, because a round can last longer than usual.
 """
 
 from __future__ import annotations
@@ -11,7 +16,7 @@ from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any, Protocol
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Scheduler
 from emulators.kernel.time_units import NEVER, ROUND, Limits
 from emulators.scenarios.byzantine import Liar
@@ -24,13 +29,13 @@ from emulators.scenarios.topology import TopologyGraph
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port, Transmit
-from emulators.simulation.timing.interface import Timing
+from emulators.simulation.timing.interface import Timing, with_arrival_time
 
 if TYPE_CHECKING:
     from emulators.simulation.transport import Transport
 
     class _FaultyRun(Protocol):
-        """What those who cause faults need of a run."""
+        """What the fault injector, and the parts that build on it, need of a run."""
 
         scheduler: Scheduler
         observers: Observers
@@ -54,11 +59,16 @@ if TYPE_CHECKING:
 
 
 FaultCallback = Callable[[], Any]
-_AT_ONCE = Latency("constant", value=0)
+"""A function that begins or ends a fault."""
+_ZERO_LATENCY = Latency("constant", value=0)
 
 
 class ChannelBehavior:
-    """Probabilities of faults, latency and order, shared by all channels that have the same."""
+    """The faults, latency and ordering of a channel. Channels with the same rules share one.
+
+    `usual` has the settings "loss" and "duplicate", which are probabilities, "fifo" and "latency".
+    If the latency is None, there are no samplers, and the timing model's own latency applies.
+    """
 
     def __init__(
         self,
@@ -70,20 +80,23 @@ class ChannelBehavior:
         self.duplicate: float = usual["duplicate"]
         self.fifo: bool = usual["fifo"]
         self.corruptions = corruptions
+        self.sample_latency: LatencySampler | None = None
+        self.sample_round_latency: LatencySampler | None = None
         latency: Latency | None = usual["latency"]
-        choices = fault_injector.choices
-        self.sample_latency: LatencySampler | None = (
-            latency.make_sampler(choices, False) if latency else None
-        )
-        self.sample_round_latency: LatencySampler | None = (
-            latency.make_sampler(choices, True) if latency else None
-        )
+        if latency:
+            # Both are needed, because the user can switch a run to rounds and back.
+            choices = fault_injector.choices
+            self.sample_latency = latency.make_sampler(choices, in_rounds=False)
+            self.sample_round_latency = latency.make_sampler(choices, in_rounds=True)
 
 
 class Channel:
-    """The channel from one device to another."""
+    """The channel from one device to the port `target`.
 
-    __slots__ = ("draw_random", "behavior", "fault_injector", "last_arrival", "target")
+    Its methods are on the hot path, so envelopes are plain tuples here.
+    """
+
+    __slots__ = ("behavior", "draw_random", "fault_injector", "last_arrival", "target")
 
     def __init__(
         self, target: Port, behavior: ChannelBehavior, fault_injector: FaultInjector
@@ -93,82 +106,103 @@ class Channel:
         self.fault_injector = fault_injector
         self.draw_random: Callable[[], float] = fault_injector.choices.random
         self.last_arrival = 0
+        """On a FIFO channel, the time or the round at which the latest message arrives."""
 
     def transmit(self, envelope: RawEnvelope, is_copied: bool = False) -> None:
-        """Send a message through the channel, which may lose or duplicate it."""
-        behavior, chance, injector = self.behavior, self.draw_random, self.fault_injector
-        simulation = injector.simulation
-        if behavior.duplicate and not is_copied and chance() < behavior.duplicate:
-            copy = simulation.duplicate_message(self.target.index, envelope)
-            self.transmit(envelope, is_copied=True)
-            return self.transmit(copy, is_copied=True)
-        if behavior.loss and chance() < behavior.loss:
-            return injector.lose(envelope, "on its way")
-        if behavior.corruptions:
-            envelope = self._corrupted(envelope)
-        if simulation.timing.in_rounds:
-            envelope = self._late_by_rounds(envelope, behavior)
-        elif behavior.fifo or behavior.sample_latency is not None:
-            envelope = self._late(envelope, behavior)
-        if injector.has_barriers:
-            return injector.deliver_unless_blocked(envelope, self.target)
-        return simulation.timing.put(self.target, envelope)
+        """Send a message through the channel, which may duplicate, lose, corrupt or delay it.
 
-    def _late(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
-        arrives = envelope[0]
-        if behavior.sample_latency is not None:
+        `is_copied` says that the message has just been duplicated, and must not be so again.
+        """
+        behavior = self.behavior
+        draw_random = self.draw_random
+        injector = self.fault_injector
+        simulation = injector.simulation
+        # A probability of 0 must not use up a random number.
+        if behavior.duplicate and not is_copied and draw_random() < behavior.duplicate:
+            duplicate = simulation.duplicate_message(self.target.index, envelope)
+            self.transmit(envelope, is_copied=True)
+            self.transmit(duplicate, is_copied=True)
+            return
+        if behavior.loss and draw_random() < behavior.loss:
+            injector.lose(envelope, "on its way")
+            return
+        if behavior.corruptions:
+            envelope = self._apply_corruptions(envelope)
+
+        if simulation.timing.in_rounds:
+            envelope = self._apply_round_latency(envelope, behavior)
+        elif behavior.fifo or behavior.sample_latency is not None:
+            envelope = self._apply_latency(envelope, behavior)
+
+        if injector.has_barriers:
+            injector.deliver_unless_blocked(envelope, self.target)
+        else:
+            simulation.timing.put(self.target, envelope)
+
+    def _apply_latency(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
+        """Return the envelope with its time of arrival on this channel, in an asynchronous run."""
+        # Hot path: the envelope is a plain tuple, whose first field is the time of arrival.
+        if behavior.sample_latency is None:
+            arrives = envelope[0]
+        else:
             arrives = self.fault_injector.simulation.scheduler.now + behavior.sample_latency()
         if behavior.fifo:
-            arrives = self.last_arrival = max(arrives, self.last_arrival)
+            arrives = max(arrives, self.last_arrival)
+            self.last_arrival = arrives
         return (arrives, *envelope[1:])
 
-    def _late_by_rounds(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
-        """Deliver a message some rounds later; a FIFO channel keeps the order."""
-        simulation = self.fault_injector.simulation
-        rounds = (
-            1 if behavior.sample_round_latency is None else behavior.sample_round_latency() // ROUND
-        )
-        due = simulation.number_of_rounds + rounds
-        if behavior.fifo:
-            due = self.last_arrival = max(due, self.last_arrival)
-        if due <= simulation.number_of_rounds + 1:
-            return envelope
-        simulation.transport.due_rounds[envelope[1]] = due
-        late = (due - simulation.number_of_rounds - 1) * ROUND
-        return (envelope[0] + late, *envelope[1:])
+    def _apply_round_latency(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
+        """Decide in which round a message arrives, and return its envelope with that arrival.
 
-    def _corrupted(self, envelope: RawEnvelope) -> RawEnvelope:
+        If that is later than the next round, it is also noted in `due_rounds` of the transport.
+        """
+        simulation = self.fault_injector.simulation
+        next_round = simulation.number_of_rounds + 1
+        if behavior.sample_round_latency is None:
+            due_round = next_round
+        else:
+            due_round = simulation.number_of_rounds + behavior.sample_round_latency() // ROUND
+        if behavior.fifo:
+            due_round = max(due_round, self.last_arrival)
+            self.last_arrival = due_round
+        if due_round <= next_round:
+            return envelope
+        arrives, serial, _, _, _, _, _, _ = envelope  # hot path: a plain tuple
+        simulation.transport.due_rounds[serial] = due_round
+        return with_arrival_time(envelope, arrives + (due_round - next_round) * ROUND)
+
+    def _apply_corruptions(self, envelope: RawEnvelope) -> RawEnvelope:
+        """Let each corruption rule try to change the message, and report each change."""
+        injector = self.fault_injector
         for corruption in self.behavior.corruptions:
-            changed = corruption.corrupt(envelope, self.fault_injector.choices)
-            if changed is not None:
-                envelope = changed
-                self.fault_injector.simulation.observers.emit(
-                    "corrupt", self.target.index, envelope
-                )
+            corrupted = corruption.corrupt(envelope, injector.choices)
+            if corrupted is not None:
+                envelope = corrupted
+                injector.simulation.observers.emit("corrupt", self.target.index, envelope)
         return envelope
 
 
 class ActivePartition:
-    """A partition that separates groups of devices now."""
+    """A partition that currently separates the groups of devices in `sides`.
+
+    With `hold`, messages between the sides wait until it heals. Otherwise they are lost.
+    """
 
     def __init__(self, sides: list[list[int]], hold: bool) -> None:
         self.sides = sides
         self.holds_messages = hold
-        self._side = {device: at for at, side in enumerate(sides) for device in side}
+        self._side_of = {device: number for number, side in enumerate(sides) for device in side}
 
     def separates(self, one: int, other: int) -> bool:
-        """Return whether two devices are in different groups of the partition."""
-        sides = self._side.get(one), self._side.get(other)
-        return None not in sides and sides[0] != sides[1]
+        """Return whether two devices are on different sides. A device on no side reaches all."""
+        side_of = self._side_of
+        return one in side_of and other in side_of and side_of[one] != side_of[other]
 
 
 class FaultInjector:
-    """The network of one run: applies the topology and the faults of its scenario.
+    """The network of one run, which applies the topology and the faults of its scenario.
 
-    `has_barriers` tells whether a partition or a crash stops messages at present.
-    `held_by_serial` are the messages that an adversary or a person holds back, by their numbers.
-    `entry_point` takes the messages that are sent; it is `transmit`, unless a person has set rules.
-    `paused_by_user` are the devices that a person has paused.
+    An adversary and the user cause their faults through it too.
     """
 
     def __init__(self, simulation: _FaultyRun, network: Network, number_of_devices: int) -> None:
@@ -177,47 +211,68 @@ class FaultInjector:
         self.network = network
         self.number_of_devices = number_of_devices
         self.choices = simulation.scheduler.choices
+
+        # Messages.
+        self.entry_point: Transmit = self.transmit
+        """The stage that takes each message. It is `transmit`, until the user intercepts them."""
+        self.has_barriers = False
+        """Whether a partition or a crash currently blocks any messages."""
+        self.held_by_serial: dict[int, RawEnvelope] = {}
+        """The messages that an adversary or the user holds back."""
+        self._behaviors: dict[Any, ChannelBehavior] = {}  # by the rules that apply
+        self._channels: dict[tuple[int, int], Channel | None] = {}  # None if it has no effect
+        self._partitions: list[ActivePartition] = []
+        self._held_by_partitions: list[tuple[RawEnvelope, Port]] = []
+
+        # Devices.
+        self.paused_until: dict[int, int] = {}
+        """The paused devices, each with the end of its pause, or 0 if no time is set for that."""
+        self.paused_by_user: set[int] = set()
+        self.slowdowns: dict[int, float] = {}
+        """By which factor the waits of each device are longer. The default is 1."""
+        self.byzantine_behaviors: dict[int, Liar] = {}
+        self.class_overrides = simulation.lifecycle.class_overrides
+        self._active_pauses: list[tuple[int, Pause]] = []
+        self._down_until: dict[int, int] = {}  # the crashed devices that lose their messages
+        simulation.lifecycle.before_restart = self.reconnect
+
+        # Planned faults.
+        self._round_actions: list[tuple[int, int, FaultCallback]] = []  # heap: round, serial
+        self._last_planned_time = -1
+
+        # All of the following can draw random numbers, so recordings depend on their order.
         self.graph: TopologyGraph | None = None
         if network.topology is not None:
             self.graph = network.topology.build_graph(number_of_devices, self.choices)
-        self.has_barriers = False
-        self.entry_point: Transmit = self.transmit
-        self.held_by_serial: dict[int, RawEnvelope] = {}
-        self.paused_until: dict[int, int] = {}
-        self.paused_by_user: set[int] = set()
-        self.slowdowns: dict[int, float] = {}
-        self._paused: list[tuple[int, Pause]] = []
-        self._splits: list[ActivePartition] = []
-        self._down: dict[int, int] = {}
-        self._held: list[tuple[RawEnvelope, Port]] = []
-        self._plan: list[tuple[int, int, FaultCallback]] = []
-        self._last_planned = -1
-        self._behaviors: dict[Any, ChannelBehavior] = {}
-        self._channels: dict[tuple[int, int], Channel | None] = {}
-        self.byzantine_behaviors: dict[int, Liar] = {}
-        self.class_overrides = simulation.lifecycle.class_overrides
-        simulation.lifecycle.before_restart = self.reconnect
         for byzantine in network.byzantine:
-            self._place(byzantine)
-        self._pauses = [(self.resolve_device(one.device), one) for one in network.pauses]
-        self._sides = [
-            one.resolve_sides(number_of_devices, self.choices) for one in network.partitions
+            self._add_byzantine_device(byzantine)
+        self._planned_pauses = [
+            (self.resolve_device(pause.device), pause) for pause in network.pauses
         ]
-        self._crashes = [(self.resolve_device(one.device), one) for one in network.crashes]
+        self._planned_partitions = [
+            (partition, partition.resolve_sides(number_of_devices, self.choices))
+            for partition in network.partitions
+        ]
+        self._planned_crashes = [
+            (self.resolve_device(crash.device), crash) for crash in network.crashes
+        ]
 
-    # -- who is meant
+    # -- the devices that a scenario names
 
     def resolve_device(self, chosen: DeviceChoice) -> int:
-        """Return the index of a device that a scenario names, such as 3, `last` or `any`."""
+        """Return the index of a device that a scenario names as a number, "last" or "any"."""
         if chosen == "any":
             return self.choices.below(self.number_of_devices)
-        return self.number_of_devices - 1 if chosen == "last" else int(chosen)
+        if chosen == "last":
+            return self.number_of_devices - 1
+        return int(chosen)
 
-    def _place(self, byzantine: Byzantine) -> None:
+    def _add_byzantine_device(self, byzantine: Byzantine) -> None:
+        """Make a device Byzantine, with a behavior that alters its messages or by another class."""
         index = self.resolve_device(byzantine.device)
-        liar = byzantine.create_liar(index, self.number_of_devices, self.choices)
-        if liar is not None:
-            self.byzantine_behaviors[index] = liar
+        behavior = byzantine.create_liar(index, self.number_of_devices, self.choices)
+        if behavior is not None:
+            self.byzantine_behaviors[index] = behavior
         else:
             self.class_overrides[index] = byzantine.kind
 
@@ -225,290 +280,361 @@ class FaultInjector:
 
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
         """Send a message through its channel, which is created when it is first used."""
-        ends = envelope[2], target.index
+        sender = envelope[2]  # hot path: a plain tuple
+        ends = (sender, target.index)
         try:
             channel = self._channels[ends]
         except KeyError:
-            behavior = self._to_itself() if ends[0] == ends[1] else self.channel_behavior(*ends)
-            channel = self._channels[ends] = Channel(target, behavior, self) if behavior else None
+            channel = self._channels[ends] = self._create_channel(sender, target)
         if channel is None:
             self.simulation.timing.put(target, envelope)
         else:
             channel.transmit(envelope)
 
-    def channel_behavior(self, source: int, destination: int) -> ChannelBehavior:
-        """Return the behavior of a channel: probabilities of faults, latency and order."""
-        network = self.network
-        links = tuple(rule for rule in network.links if rule.applies_to(source, destination))
-        faults = tuple(rule for rule in network.corruptions if rule.applies_to(source, destination))
-        if (links, faults) not in self._behaviors:
-            usual: dict[str, Any] = {
-                name: getattr(network, name) for name in ("loss", "duplicate", "latency", "fifo")
-            }
-            for rule in links:
-                usual = rule.override(usual)
-            self._behaviors[links, faults] = ChannelBehavior(self, usual, faults)
-        return self._behaviors[links, faults]
+    def _create_channel(self, sender: int, target: Port) -> Channel | None:
+        """Create the channel from `sender` to `target`, or return None if it would do nothing."""
+        if sender != target.index:
+            return Channel(target, self.channel_behavior(sender, target.index), self)
+        # The messages of a device to itself may have a latency, but never any faults.
+        latency = self.network.latency if self.network.delay_self else _ZERO_LATENCY
+        if latency is None:
+            return None
+        settings = {"loss": 0.0, "duplicate": 0.0, "fifo": self.network.fifo, "latency": latency}
+        return Channel(target, ChannelBehavior(self, settings), self)
 
-    def _to_itself(self) -> ChannelBehavior | None:
-        """Return the behavior of a device's channel to itself: a latency, if any, but no faults."""
-        latency = self.network.latency if self.network.delay_self else _AT_ONCE
-        usual = {"loss": 0.0, "duplicate": 0.0, "fifo": self.network.fifo, "latency": latency}
-        return None if latency is None else ChannelBehavior(self, usual)
+    def channel_behavior(self, source: int, destination: int) -> ChannelBehavior:
+        """Return how a channel behaves: as the whole network does, unless its link has rules."""
+        network = self.network
+        link_rules = tuple(rule for rule in network.links if rule.applies_to(source, destination))
+        corruptions = tuple(
+            rule for rule in network.corruptions if rule.applies_to(source, destination)
+        )
+        key = (link_rules, corruptions)
+        if key not in self._behaviors:
+            settings: dict[str, Any] = {
+                "loss": network.loss,
+                "duplicate": network.duplicate,
+                "latency": network.latency,
+                "fifo": network.fifo,
+            }
+            for rule in link_rules:
+                settings = rule.override(settings)
+            self._behaviors[key] = ChannelBehavior(self, settings, corruptions)
+        return self._behaviors[key]
 
     def deliver_unless_blocked(self, envelope: RawEnvelope, target: Port) -> None:
-        """Deliver a message to its port, unless a partition or a crash prevents it."""
-        for split in self._splits:
-            if split.separates(envelope[2], target.index):
-                if split.holds_messages:
-                    self._held.append((envelope, target))
+        """Hand a message to the timing model, unless a partition or a crash blocks it."""
+        arrives, _, sender, _, _, _, _, _ = envelope  # hot path: a plain tuple
+        for partition in self._partitions:
+            if partition.separates(sender, target.index):
+                if partition.holds_messages:
+                    self._held_by_partitions.append((envelope, target))
                 else:
                     self.lose(envelope, "partition")
-                return None
-        if envelope[0] < self._down.get(target.index, 0):
-            return self.lose(envelope, f"device {target.index} is down")
-        return self.simulation.timing.put(target, envelope)
+                return
+        if arrives < self._down_until.get(target.index, 0):
+            self.lose(envelope, f"device {target.index} is down")
+        else:
+            self.simulation.timing.put(target, envelope)
 
     def lose(self, envelope: RawEnvelope, reason: str) -> None:
         """Report that a message is lost, with the reason."""
-        self.simulation.record_loss(int(envelope[3]), envelope, reason)
+        destination = as_envelope(envelope).destination
+        self.simulation.record_loss(int(destination), envelope, reason)
 
-    # -- moments
+    # -- scheduling faults
 
     def begin(self) -> None:
         """Schedule all partitions, pauses and crashes of the scenario when the run begins."""
-        for partition, sides in zip(self.network.partitions, self._sides, strict=True):
-            self._at(partition.start, partial(self._split, partition, sides))
-        for index, pause in self._pauses:
-            self._at(pause.start, partial(self._pause, index, pause))
-        for index, crash in self._crashes:
-            self._at(crash.at, partial(self._crash, index, crash))
+        for partition, sides in self._planned_partitions:
+            start = partial(self._start_planned_partition, partition, sides)
+            self._schedule(partition.start, start)
+        for index, pause in self._planned_pauses:
+            self._schedule(pause.start, partial(self._start_planned_pause, index, pause))
+        for index, crash in self._planned_crashes:
+            self._schedule(crash.at, partial(self._crash_as_planned, index, crash))
 
-    def _at(self, when: TimeSpec, action: FaultCallback) -> None:
-        """Schedule a function for a time or round of the run; call it now if that has passed."""
+    def _schedule(self, when: TimeSpec, action: FaultCallback) -> None:
+        """Schedule an action for a round or a time. If that time has come, call it at once."""
         simulation = self.simulation
-        if simulation.in_rounds and is_in_rounds(when, True):
-            self._in_round(round(to_ticks(when, True) / ROUND), action)
-        elif to_ticks(when, simulation.in_rounds) <= simulation.scheduler.now:
+        time = to_ticks(when, simulation.in_rounds)
+        if self._counts_rounds(when):
+            self._schedule_in_round(round(time / ROUND), action)
+        elif time <= simulation.scheduler.now:
             action()
         else:
-            self.schedule_at(to_ticks(when, simulation.in_rounds), action)
+            self.schedule_at(time, action)
 
-    def _after(self, duration: TimeSpec, action: FaultCallback) -> int:
-        """Schedule a function after a duration; return the expected time in ticks."""
+    def _schedule_after(self, delay: TimeSpec, action: FaultCallback) -> int:
+        """Schedule an action after a delay, and return the time in ticks at which it is expected.
+
+        The time is only an estimate if the delay counts rounds.
+        """
         simulation = self.simulation
-        length = to_ticks(duration, simulation.in_rounds)
-        if simulation.in_rounds and is_in_rounds(duration, True):
-            rounds = max(1, round(length / ROUND))
-            self._in_round(simulation.number_of_rounds + rounds, action)
+        delay_in_ticks = to_ticks(delay, simulation.in_rounds)
+        time = simulation.scheduler.now + delay_in_ticks
+        if self._counts_rounds(delay):
+            rounds = max(1, round(delay_in_ticks / ROUND))
+            self._schedule_in_round(simulation.number_of_rounds + rounds, action)
         else:
-            self.schedule_at(simulation.scheduler.now + length, action)
-        return simulation.scheduler.now + length
+            self.schedule_at(time, action)
+        return time
+
+    def _counts_rounds(self, time: TimeSpec) -> bool:
+        """Return whether the run is synchronous, and a time of the scenario is given in rounds."""
+        return self.simulation.in_rounds and is_in_rounds(time, True)
 
     def schedule_at(self, time: int, action: FaultCallback) -> None:
         """Schedule the beginning or the end of a fault for a time in ticks."""
-        self._last_planned = max(self._last_planned, time)
+        self._last_planned_time = max(self._last_planned_time, time)
         self.simulation.scheduler.call_at(time, action)
+
+    def _schedule_in_round(self, round_number: int, action: FaultCallback) -> None:
+        """Schedule an action for the start of a round, after those that it already has."""
+        serial = self.simulation.scheduler.next_serial()
+        heappush(self._round_actions, (round_number, serial, action))
+
+    def begin_round(self, number: int) -> None:
+        """Carry out the actions that are scheduled for round `number` or an earlier one."""
+        while self._round_actions:
+            due_round, _, action = self._round_actions[0]
+            if due_round > number:
+                return
+            heappop(self._round_actions)
+            action()
 
     @property
     def has_pending_faults(self) -> bool:
-        """Whether a fault of the scenario is still to begin or to end."""
-        return self.has_pending_round_faults or self._last_planned >= self.simulation.scheduler.now
-
-    def _in_round(self, number: int, action: FaultCallback) -> None:
-        heappush(self._plan, (number, self.simulation.scheduler.next_serial(), action))
-
-    def begin_round(self, number: int) -> None:
-        """Carry out the faults that are planned for the round that begins."""
-        while self._plan and self._plan[0][0] <= number:
-            heappop(self._plan)[2]()
+        """Whether a scheduled fault has yet to begin or to end."""
+        now = self.simulation.scheduler.now
+        return self.has_pending_round_faults or self._last_planned_time >= now
 
     @property
     def has_pending_round_faults(self) -> bool:
-        """Whether a fault is planned for a later round."""
-        return bool(self._plan)
+        """Whether a fault is scheduled to begin or to end in a later round."""
+        return bool(self._round_actions)
 
     def convert_rounds_to_times(self) -> None:
-        """Convert faults planned for rounds to times, when a run leaves synchronous mode."""
+        """Reschedule the actions of later rounds by time, because the run stops having rounds."""
         simulation = self.simulation
-        for number, _, action in sorted(self._plan, key=lambda one: one[:2]):
-            left = (number - simulation.number_of_rounds) * ROUND
-            self.schedule_at(simulation.scheduler.now + left, action)
-        self._plan.clear()
+        for due_round, _, action in sorted(self._round_actions):
+            delay = (due_round - simulation.number_of_rounds) * ROUND
+            self.schedule_at(simulation.scheduler.now + delay, action)
+        self._round_actions.clear()
 
     # -- partitions
 
-    def _split(self, partition: Partition, sides: list[list[int]]) -> None:
-        split = self.start_partition(sides, partition.hold)
+    def _start_planned_partition(self, partition: Partition, sides: list[list[int]]) -> None:
+        """Start a partition of the scenario, and schedule its healing if it has any."""
+        active_partition = self.start_partition(sides, partition.hold)
         if partition.heal is not None:
-            self._at(partition.heal, partial(self.heal, split))
+            self._schedule(partition.heal, partial(self.heal, active_partition))
 
     def start_partition(self, sides: list[list[int]], hold: bool = False) -> ActivePartition:
-        """Separate groups of devices from now on; return the partition."""
-        split = ActivePartition(sides, hold)
-        self._splits.append(split)
+        """Separate groups of devices, and return the partition, which `heal` can end.
+
+        It also blocks the messages that are in transit. With `hold`, they wait and are not lost.
+        """
+        partition = ActivePartition(sides, hold)
+        self._partitions.append(partition)
         self.has_barriers = True
         self.simulation.observers.emit("partition", None, sides)
         for port in self.simulation.ports.values():
             for envelope in self.simulation.timing.withdraw(port):
                 self.deliver_unless_blocked(envelope, port)
-        return split
+        return partition
 
     def toggle_link(self, one: int, other: int) -> None:
-        """Cut the channel between two devices, or mend it if it is cut."""
-        for split in self._splits:
-            if split.sides in ([[one], [other]], [[other], [one]]):
-                self.heal(split)
+        """Cut the link between two devices, or repair it if it is already cut."""
+        # A cut link is a partition with a single device on each side.
+        sides = [[one], [other]]
+        for partition in self._partitions:
+            if sorted(partition.sides) == sorted(sides):
+                self.heal(partition)
                 return
-        self.start_partition([[one], [other]])
+        self.start_partition(sides)
 
     def heal(self, split: ActivePartition) -> None:
-        """End a partition."""
-        if split not in self._splits:  # a person has mended it before
+        """End a partition, and deliver the held messages that no other partition blocks."""
+        if split not in self._partitions:  # the user has already healed it
             return
-        self._splits.remove(split)
-        self._lower_barriers()
+        self._partitions.remove(split)
+        self._update_barriers()
         self.simulation.observers.emit("heal", None, split.sides)
-        held, self._held = self._held, []
+        held = self._held_by_partitions
+        self._held_by_partitions = []
         for envelope, port in held:
-            arrives = max(envelope[0], self.simulation.scheduler.now)
-            self.deliver_unless_blocked((arrives, *envelope[1:]), port)
+            arrives = max(as_envelope(envelope).arrives, self.simulation.scheduler.now)
+            self.deliver_unless_blocked(with_arrival_time(envelope, arrives), port)
 
     def heal_all(self) -> None:
         """End all partitions."""
-        for split in [*self._splits]:
-            self.heal(split)
+        for partition in list(self._partitions):
+            self.heal(partition)
 
     @property
     def partition_sides(self) -> list[list[list[int]]]:
-        """The groups of devices of each partition that exists now."""
-        return [split.sides for split in self._splits]
+        """The groups of devices of each current partition."""
+        return [partition.sides for partition in self._partitions]
 
-    def _lower_barriers(self) -> None:
-        self.has_barriers = bool(self._splits or self._down)
+    def _update_barriers(self) -> None:
+        """Recompute `has_barriers`, after a partition has healed or a device has restarted."""
+        self.has_barriers = bool(self._partitions or self._down_until)
 
     def held_messages(self) -> list[RawEnvelope]:
-        """Return the messages that wait for a partition to heal, or for an adversary."""
-        return [*(envelope for envelope, _ in self._held), *self.held_by_serial.values()]
+        """Return the messages that a partition, an adversary or the user holds back."""
+        envelopes = [envelope for envelope, _ in self._held_by_partitions]
+        envelopes.extend(self.held_by_serial.values())
+        return envelopes
 
     def remove_held(self, serial: int) -> tuple[Port, RawEnvelope] | None:
-        """Remove and return a message that is held back; None if there is none."""
-        if (detained := self.held_by_serial.pop(serial, None)) is not None:
-            return self.simulation.ports[detained[3]], detained
-        for number, (envelope, port) in enumerate(self._held):
-            if envelope[1] == serial:
-                del self._held[number]
+        """Remove a held message, and return its destination's port with it. None if not held."""
+        if serial in self.held_by_serial:
+            envelope = self.held_by_serial.pop(serial)
+            return self.simulation.ports[as_envelope(envelope).destination], envelope
+        for position, (envelope, port) in enumerate(self._held_by_partitions):
+            if as_envelope(envelope).serial == serial:
+                del self._held_by_partitions[position]
                 return port, envelope
         return None
 
-    # -- devices
+    # -- crashes
 
-    def _crash(self, index: int, crash: Crash) -> None:
+    def _crash_as_planned(self, index: int, crash: Crash) -> None:
+        """Carry out a crash of the scenario, unless the device is no longer running."""
         port = self.simulation.ports[index]
         if port.ended:
             return
-        recover = partial(self.recover, port, crash.storage == "stable")
-        recovery = crash.recovery
-        back = None if recovery is None else partial(self._after, recovery, recover)
-        self.crash(port, back, keeps_inbox=crash.inbox == "kept")
+        schedule_recovery = None
+        if crash.recovery is not None:
+            recover = partial(self.recover, port, stable=crash.storage == "stable")
+            schedule_recovery = partial(self._schedule_after, crash.recovery, recover)
+        self.crash(port, schedule_recovery, keeps_inbox=crash.inbox == "kept")
 
     def crash(self, port: Port, back: Callable[[], int] | None, keeps_inbox: bool = False) -> None:
-        """Crash a device. `back` returns the time at which somebody will call `recover`."""
+        """Crash a device. Unless `keeps_inbox`, it loses all messages that arrive before a restart.
+
+        `back` is None if no restart is planned. Otherwise it is called right after the crash, and
+        returns the time for which the caller has scheduled `recover`.
+        """
         simulation = self.simulation
         if back is not None:
             simulation.lifecycle.expect_restart()
         simulation.lifecycle.crash(port)
-        until = NEVER if back is None else back()
+        restart_time = NEVER if back is None else back()
         if not keeps_inbox:
-            self._down[port.index] = until
+            self._down_until[port.index] = restart_time
             self.has_barriers = True
             for envelope in simulation.timing.withdraw(port, arrived=True):
                 self.deliver_unless_blocked(envelope, port)
         simulation.lifecycle.stop_if_all_ended()
 
     def reconnect(self, port: Port) -> None:
-        """Let a restarted device receive messages again; those that came before are lost."""
-        if self._down.pop(port.index, None) is not None:
-            self._lower_barriers()
-            for envelope in [one for one in port.inbox if one[0] < self.simulation.scheduler.now]:
+        """Let a restarting device receive again. Messages that arrived in its downtime are lost."""
+        if port.index not in self._down_until:
+            return
+        del self._down_until[port.index]
+        self._update_barriers()
+        # There are such messages only if the restart comes later than was expected.
+        for envelope in list(port.inbox):
+            if as_envelope(envelope).arrives < self.simulation.scheduler.now:
                 port.inbox.remove(envelope)
                 self.lose(envelope, f"device {port.index} is down")
-            heapify(port.inbox)
+        heapify(port.inbox)
 
     def recover(self, port: Port, stable: bool = True) -> None:
-        """Restart a device that was expected back."""
-        self.simulation.lifecycle.stop_expecting_restart()
-        if port.ended:  # unless a person was faster
-            self.simulation.lifecycle.restart(port, stable=stable)
-        self.simulation.lifecycle.stop_if_all_ended()
+        """Carry out the planned restart of a device. `stable` restores its stable attributes."""
+        lifecycle = self.simulation.lifecycle
+        lifecycle.stop_expecting_restart()
+        if port.ended:  # the user may have restarted it already
+            lifecycle.restart(port, stable=stable)
+        lifecycle.stop_if_all_ended()
+
+    # -- pauses and slowdowns
 
     def has_pauses(self, index: int) -> bool:
         """Return whether the scenario pauses a device, or slows it down, at some time."""
-        return any(index == device for device, _ in self._pauses)
+        return any(device == index for device, _ in self._planned_pauses)
 
     def wait_out_pause(self, port: Port) -> None:
         """Suspend the running task of a device for as long as the device is paused."""
-        simulation, scheduler = self.simulation, self.simulation.scheduler
+        simulation = self.simulation
+        scheduler = simulation.scheduler
         task = scheduler.current_task()
         if task is None or task.owner is not port:
             return
-        while (
-            simulation.in_rounds and port.index in self.paused_until
-        ) or port.index in self.paused_by_user:
+        while self._is_paused_round_by_round(port.index):
             simulation.timing.wait_for_round(port, task)
         if not simulation.in_rounds:
+            # A loop, because another pause may begin during this one.
             while self.paused_until.get(port.index, 0) > scheduler.now:
                 scheduler.pause(self.paused_until[port.index] - scheduler.now)
 
+    def _is_paused_round_by_round(self, index: int) -> bool:
+        """Return whether a device is in a pause that it cannot simply sleep through.
+
+        The end of the user's pause is unknown, and in a synchronous run a sleep holds up the round.
+        """
+        if index in self.paused_by_user:
+            return True
+        return self.simulation.in_rounds and index in self.paused_until
+
     def wait_with_slowdown(self, port: Port) -> None:
-        """Suspend a slow device until its next round; the wait is multiplied by its slowdown."""
-        simulation, scheduler = self.simulation, self.simulation.scheduler
-        task, factor, began = (
-            port.current_task(),
-            self.slowdowns.get(port.index, 1.0),
-            scheduler.now,
-        )
+        """Wait for a device's next round, stretched by its slowdown, and then for any pause."""
+        simulation = self.simulation
+        scheduler = simulation.scheduler
+        task = port.current_task()
+        factor = self.slowdowns.get(port.index, 1.0)
+        started_at = scheduler.now
         simulation.timing.wait_for_round(port, task)
         if simulation.in_rounds:
             for _ in range(round(factor) - 1):
                 simulation.timing.wait_for_round(port, task)
         else:
-            scheduler.pause(round((scheduler.now - began) * (factor - 1)))
+            waited = scheduler.now - started_at
+            scheduler.pause(round(waited * (factor - 1)))
         self.wait_out_pause(port)
 
-    def _pause(self, index: int, pause: Pause) -> None:
-        what = None if pause.factor is None else f"{pause.factor:g} times slower"
-        self._paused.append((index, pause))
-        self._slow_down(index)
-        self.simulation.observers.emit("pause", index, what)
+    def _start_planned_pause(self, index: int, pause: Pause) -> None:
+        """Start a pause or slowdown of the scenario, and schedule its end if it has one."""
+        self._active_pauses.append((index, pause))
+        self._update_speed(index)
+        slowdown = None if pause.factor is None else f"{pause.factor:g} times slower"
+        self.simulation.observers.emit("pause", index, slowdown)
         if pause.end is not None:
-            self._at(pause.end, partial(self._go_on, index, pause))
+            self._schedule(pause.end, partial(self._end_planned_pause, index, pause))
 
-    def _go_on(self, index: int, pause: Pause) -> None:
-        self._paused.remove((index, pause))
-        self._slow_down(index)
+    def _end_planned_pause(self, index: int, pause: Pause) -> None:
+        """End a pause or slowdown of the scenario. Others that overlap with it stay in effect."""
+        self._active_pauses.remove((index, pause))
+        self._update_speed(index)
         self.simulation.observers.emit("resume", index)
 
     def pause_device(self, index: int) -> None:
-        """Pause a device until `resume_device`."""
+        """Pause a device for the user, until `resume_device` is called."""
         self.paused_by_user.add(index)
-        self._slow_down(index)
+        self._update_speed(index)
         self.simulation.observers.emit("pause", index)
 
     def resume_device(self, index: int) -> None:
-        """End what `pause_device` has begun, unless it has ended."""
+        """End the user's pause of a device, if there is one."""
         if index in self.paused_by_user:
             self.paused_by_user.remove(index)
-            self._slow_down(index)
+            self._update_speed(index)
             self.simulation.observers.emit("resume", index)
 
-    def _slow_down(self, index: int) -> None:
-        """Set how slow a device is now, from all its pauses that overlap."""
-        pauses = [pause for device, pause in self._paused if device == index]
-        in_rounds = self.simulation.in_rounds
-        ends = [to_ticks(one.end or 0, in_rounds) for one in pauses if one.factor is None]
-        factors = [one.factor for one in pauses if one.factor is not None]
+    def _update_speed(self, index: int) -> None:
+        """Recompute `paused_until` and `slowdowns` for a device, whose pauses may overlap."""
+        end_times = []
+        factors = []
+        for device, pause in self._active_pauses:
+            if device != index:
+                continue
+            if pause.factor is None:  # the device stands still altogether
+                end_times.append(to_ticks(pause.end or 0, self.simulation.in_rounds))
+            else:
+                factors.append(pause.factor)
         self.paused_until.pop(index, None)
-        if ends or index in self.paused_by_user:
-            self.paused_until[index] = max(ends, default=0)
+        if end_times or index in self.paused_by_user:
+            self.paused_until[index] = max(end_times, default=0)
         self.slowdowns[index] = max(factors, default=1.0)

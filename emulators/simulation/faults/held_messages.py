@@ -1,56 +1,72 @@
-"""Messages that an adversary or a person holds back before their channel."""
+"""Messages that an adversary or the user holds back before they enter their channel."""
 
 from __future__ import annotations
 
 from collections import Counter, deque
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.port import Transmit
+from emulators.simulation.timing.interface import with_arrival_time
 
 
 class HeldMessages:
-    """Holds messages back until they are released, and then passes them `onward`.
+    """Holds messages back until they are released, and then passes them to the stage `onward`.
 
-    On a FIFO channel the later ones wait behind a held one: `queues` has them, by channel.
+    To hold a message, call `hold` and then `forward`. While any of the `queues` exists, all other
+    messages must go through `forward` too, so that none overtakes a held one on a FIFO channel.
+
+    The waiting messages are listed in `held_by_serial` of the fault injector, where the rest of the
+    run can find, change or remove them.
     """
 
-    def __init__(self, network: FaultInjector, onward: Transmit) -> None:
-        self._network, self._simulation, self._onward = network, network.simulation, onward
+    def __init__(self, injector: FaultInjector, onward: Transmit) -> None:
+        self._injector = injector
+        self._simulation = injector.simulation
+        self._onward = onward
         self.queues: dict[tuple[int, int], deque[RawEnvelope]] = {}
-        self._holds: Counter[int] = Counter()
+        """For each blocked FIFO channel, a held message and those that wait behind it."""
+        self._hold_counts: Counter[int] = Counter()  # by serial number
 
     def hold(self, envelope: RawEnvelope) -> None:
-        """Let `forward` keep a message, until it is released as often as it was held."""
-        self._holds[envelope[1]] += 1
+        """Mark a message, so that `forward` keeps it until it is released once for each hold."""
+        self._hold_counts[as_envelope(envelope).serial] += 1
 
     def forward(self, envelope: RawEnvelope) -> None:
-        """Send a message on, unless it is held, or an earlier one on its FIFO channel is."""
-        channel = envelope[2], int(envelope[3])
-        if not self._holds[envelope[1]] and channel not in self.queues:
-            self._send_on(envelope)
+        """Pass a message on, unless it is held, or an earlier one on its FIFO channel is."""
+        _, serial, sender, destination, _, _, _, _ = envelope  # hot path: a plain tuple
+        channel = (sender, int(destination))
+        if not self._hold_counts[serial] and channel not in self.queues:
+            self._pass_on(envelope)
             return
-        self._network.held_by_serial[envelope[1]] = envelope
+        self._injector.held_by_serial[serial] = envelope
         if self._simulation.is_fifo_channel(*channel):
             self.queues.setdefault(channel, deque()).append(envelope)
 
     def release(self, envelope: RawEnvelope) -> None:
-        """End one hold of a message, and send on what does not have to wait any longer."""
-        self._holds[envelope[1]] -= 1
-        channel = envelope[2], int(envelope[3])
+        """End one hold of a message, and pass on the messages that no longer have to wait."""
+        released = as_envelope(envelope)
+        self._hold_counts[released.serial] -= 1
+        channel = (released.sender, int(released.destination))
+        # A channel that is not FIFO has no queue, so the message waits alone.
         queue = self.queues.get(channel) or deque([envelope])
-        while queue and not self._holds[queue[0][1]]:
-            if first := self._network.held_by_serial.pop(
-                queue.popleft()[1], None
-            ):  # or it was taken
-                self._send_on(first)
-        if not queue:
-            self.queues.pop(channel, None)
+        while queue:
+            serial = as_envelope(queue[0]).serial
+            if self._hold_counts[serial]:
+                return
+            queue.popleft()
+            # The user may have changed or removed the message in the meantime.
+            current_version = self._injector.held_by_serial.pop(serial, None)
+            if current_version is not None:
+                self._pass_on(current_version)
+        self.queues.pop(channel, None)
 
-    def _send_on(self, envelope: RawEnvelope) -> None:
-        """Put a message into its channel; a late one needs as long from here as it would have."""
-        simulation, now = self._simulation, self._simulation.scheduler.now
-        if envelope[7] < now:
-            way = simulation.timing.latency() if simulation.in_rounds else envelope[0] - envelope[7]
-            envelope = (now + way, *envelope[1:])
-        self._onward(simulation.ports[envelope[3]], envelope)
+    def _pass_on(self, envelope: RawEnvelope) -> None:
+        """Hand a message to the next stage. If it was sent earlier, its latency starts anew."""
+        simulation = self._simulation
+        now = simulation.scheduler.now
+        arrives, _, _, destination, _, _, _, sent = envelope  # hot path: a plain tuple
+        if sent < now:
+            latency = simulation.timing.latency() if simulation.in_rounds else arrives - sent
+            envelope = with_arrival_time(envelope, now + latency)
+        self._onward(simulation.ports[destination], envelope)

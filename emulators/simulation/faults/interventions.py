@@ -1,19 +1,20 @@
-"""Interventions: carries out the faults and cues of a person, between two steps of a run.
+"""`Interventions`: the faults and cues that the user causes between two steps of a run.
 
-Each has the word and the meaning that it has in a story. A story plans it for the next moment; here
-it happens at once, so that the person sees it, and a message can be hit while it is in transit.
+Each has the same name and meaning as in a story. But a story plans a fault for the next tick, while
+here it happens at once. So the user sees its effect, and can also affect a message in transit.
+
+A *rule* is a "lose" or "hold" action that applies to all future messages that match it.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import cached_property, partial
 from heapq import heapify
 from inspect import signature
-from operator import itemgetter
 
 from emulators.base.errors import UsageError
-from emulators.events.envelopes import Envelope, RawEnvelope
+from emulators.events.envelopes import Envelope, RawEnvelope, as_envelope
 from emulators.events.model import RawEvent
 from emulators.kernel.time_units import ROUND, ticks
 from emulators.scenarios.actions import LINK_BASE, Action, combine_partitions, partition_sides
@@ -27,167 +28,198 @@ from emulators.simulation.simulation import Simulation
 
 
 class Interventions:
-    """Has a method for each kind of action. One that raises `UsageError` has changed nothing.
+    """Carries out the user's actions, each through the method that is named after its kind.
 
-    `sent` are the events in which messages were sent, copied or changed. `reopen` lets a run go on
-    whose devices had all ended.
+    A method that raises `UsageError` has changed nothing. The `subject` of an action is the serial
+    number of a message or the index of a device.
+
+    `sent` is a list of the events in which messages were sent, duplicated or changed, which the
+    caller keeps up to date. `reopen` lets a run continue whose devices had all ended.
     """
 
     def __init__(self, run: Simulation, sent: list[RawEvent], reopen: Callable[[], object]) -> None:
-        self._run, self._sent, self._reopen = run, sent, reopen
+        self._run = run
+        self._sent = sent
+        self._reopen = reopen
         self._rules: list[Action] = []
-        self._held: dict[int, tuple[Action, RawEnvelope]] = {}
+        self._holds: dict[int, tuple[Action, RawEnvelope]] = {}
+        """The messages that the user holds back, by serial number, each after the cause."""
 
     # -- messages
 
     def take_message(self, serial: int) -> tuple[Port, RawEnvelope]:
-        """Take a message out of the network; if it was held, those behind it go on."""
-        taken = self._run.transport.remove_in_transit(serial)
-        if serial in self._held:
-            self._let_go(serial)
-        return taken
+        """Take a message out of the network, and return its destination's port with it.
+
+        If the user was holding it back, the messages that waited behind it move on.
+        """
+        port, envelope = self._run.transport.remove_in_transit(serial)
+        if serial in self._holds:
+            self._release_message(serial)
+        return port, envelope
 
     def drop(self, action: Action) -> None:
-        """Lose a message."""
+        """Lose a message that is in transit."""
         _, envelope = self.take_message(action.subject)
-        self._run.record_loss(Envelope(*envelope).destination, envelope)
+        self._run.record_loss(as_envelope(envelope).destination, envelope)
 
     def duplicate(self, action: Action) -> None:
-        """Put a copy of a message beside it, which arrives when it does."""
+        """Duplicate a message that is in transit. The copy has the same time of arrival."""
         run = self._run
-        port, place, number = run.transport.locate_message(action.subject)
-        place.append(run.duplicate_message(Envelope(*place[number]).destination, place[number]))
+        port, queue, position = run.transport.locate_message(action.subject)
+        original = queue[position]
+        queue.append(run.duplicate_message(as_envelope(original).destination, original))
         if not run.in_rounds:
-            heapify(port.inbox)
+            heapify(port.inbox)  # without rounds, an inbox is a heap by time of arrival
 
     def delay(self, action: Action) -> None:
-        """Delay a message by a round, or until after all others in transit."""
+        """Delay a message until the next round or, without rounds, until after all other ones."""
         run = self._run
         port, envelope = self.take_message(action.subject)
-        run.observers.emit("delay", Envelope(*envelope).destination, envelope)
+        run.observers.emit("delay", as_envelope(envelope).destination, envelope)
         if not run.in_rounds:
-            latest = max((Envelope(*one).arrives for one in run.in_transit()), default=0)
-            envelope = Envelope(*envelope)._replace(arrives=max(latest, run.scheduler.now) + ROUND)
+            last_arrival = max((other.arrives for other in run.in_transit()), default=0)
+            arrives = max(last_arrival, run.scheduler.now) + ROUND
+            envelope = Envelope(*envelope)._replace(arrives=arrives)
         run.timing.put(port, envelope)
 
     def repeat(self, action: Action) -> None:
-        """Send a copy of a message, however old it is."""
-        known = (Envelope(*subject) for *_, subject in reversed(self._sent))
-        envelope = next((one for one in known if one.serial == action.subject), None)
-        if envelope is None:
-            raise UsageError(f"message {action.subject} has not been sent")
-        self._holding.forward(self._run.duplicate_message(int(envelope.destination), envelope))
+        """Send a duplicate of any earlier message, even of one that was received long ago."""
+        for _, _, _, raw in reversed(self._sent):  # newest first, in case it has been changed
+            envelope = Envelope(*raw)
+            if envelope.serial == action.subject:
+                held_messages = self._held_messages
+                duplicate = self._run.duplicate_message(int(envelope.destination), envelope)
+                held_messages.forward(duplicate)
+                return
+        raise UsageError(f"message {action.subject} has not been sent")
 
     def change(self, action: Action) -> None:
-        """Put a value into a field of a message."""
-        run, serial = self._run, action.subject
-        held = {} if run.fault_injector is None else run.fault_injector.held_by_serial
-        place, key = (held, serial) if serial in held else run.transport.locate_message(serial)[1:]
-        envelope = Envelope(*place[key])
-        paths = {
-            ".".join(str(part).lstrip("_") for part in path): path
-            for path, _ in iter_message_parts(envelope.fields)
-        }
-        path = paths.get(".".join(part.lstrip("_") for part in action.field.split(".")))
-        if path is None:
-            there = ", ".join(name for name in paths if "." not in name) or "none"
-            raise UsageError(f"message {serial} has no field {action.field!r}; it has {there}")
-        fields = replace_part(envelope.fields, path, lambda part: action.value)
-        place[key] = envelope._replace(fields=fields)
-        run.observers.emit("corrupt", int(envelope.destination), place[key])
+        """Set a field of a message that is in transit or held back."""
+        run = self._run
+        serial = action.subject
+        injector = run.fault_injector
+        if injector is not None and serial in injector.held_by_serial:
+            changed = _change_field(injector.held_by_serial[serial], action)
+            injector.held_by_serial[serial] = changed
+        else:
+            _, queue, position = run.transport.locate_message(serial)
+            changed = _change_field(queue[position], action)
+            queue[position] = changed
+        run.observers.emit("corrupt", int(changed.destination), changed)
 
     def lose(self, action: Action) -> None:
-        """Lose the messages of a rule from now on."""
+        """From now on, lose all messages that match the action."""
         self._add_rule(action)
 
     def hold(self, action: Action) -> None:
-        """Hold a message back, or those of a rule from now on. A FIFO channel keeps its order."""
+        """Hold back one message or, without a subject, all future ones that match the action.
+
+        On a FIFO channel, the later messages wait behind a held one.
+        """
         if not action.subject:
             self._add_rule(action)
             return
-        run, serial = self._run, action.subject
+        run = self._run
+        serial = action.subject
         if run.fault_injector is not None and serial in run.fault_injector.held_by_serial:
             raise UsageError(f"message {serial} is already held back")
-        port, place, number = run.transport.locate_message(serial)
-        sender = Envelope(*place[number]).sender
-        self._end_later(action, partial(self._end, action))
-        self._intercept()
-        behind = (Envelope(*one) for one in (*port.inbox, *port.arriving))
-        later = [one for one in behind if one.sender == sender and one.serial > serial]
-        self._keep(action, self._before_channel(serial))
+        port, queue, position = run.transport.locate_message(serial)
+        sender = as_envelope(queue[position]).sender
+        self._schedule_end(action, partial(self._end_rule_or_hold, action))
+        self._intercept_messages()
+
+        later_serials = sorted(
+            envelope.serial
+            for envelope in map(as_envelope, port.inbox + port.arriving)
+            if envelope.sender == sender and envelope.serial > serial
+        )
+        self._hold_message(action, self._recall_message(serial))
         if run.is_fifo_channel(sender, port.index):
-            for envelope in sorted(later, key=itemgetter(1)):
-                self._holding.forward(self._before_channel(envelope.serial))
+            for later_serial in later_serials:
+                self._held_messages.forward(self._recall_message(later_serial))
 
     def release(self, action: Action) -> None:
-        """Let a held message go on; without one, all of them, and hold no further ones."""
+        """Release one held message or, without a subject, all of them and the rules that hold."""
         if action.subject:
-            if action.subject not in self._held:
+            if action.subject not in self._holds:
                 raise UsageError(f"you are not holding back message {action.subject}")
-            self._let_go(action.subject)
+            self._release_message(action.subject)
             return
-        holds = [rule for rule in self._rules if rule.kind == "hold"]
-        if not (holds or self._held):
+        has_hold_rule = any(rule.kind == "hold" for rule in self._rules)
+        if not has_hold_rule and not self._holds:
             raise UsageError("you are not holding back any message")
-        self._rules = [rule for rule in self._rules if rule not in holds]
-        for serial in [*self._held]:
-            self._let_go(serial)
+        self._rules = [rule for rule in self._rules if rule.kind != "hold"]
+        self._release_all_messages()
 
     @cached_property
-    def _holding(self) -> HeldMessages:
-        return HeldMessages(self._network, self._network.transmit)
+    def _held_messages(self) -> HeldMessages:
+        """Created on first use, because it needs a fault injector, which a run may not have."""
+        return HeldMessages(self._injector, self._injector.transmit)
 
-    def _intercept(self) -> None:
-        """Let every message that is sent from now on pass the rules and the held messages."""
-        self._network.entry_point = self._transmit
+    def _intercept_messages(self) -> None:
+        """Route every message that is sent from now on through `_apply_rules`."""
+        self._injector.entry_point = self._apply_rules
         self._run.connect_ports()
 
     def _add_rule(self, rule: Action) -> None:
+        """Put a rule into effect. Raises `UsageError` if it names a device that does not exist."""
         for device in (rule.sender, rule.destination):
             if device is not None:
-                self._run.port_at(device)
-        self._end_later(rule, partial(self._end, rule))
-        self._intercept()
+                self._run.port_at(device)  # only to check the index
+        self._schedule_end(rule, partial(self._end_rule_or_hold, rule))
+        self._intercept_messages()
         self._rules.append(rule)
 
-    def _transmit(self, target: Port, raw: RawEnvelope) -> None:
-        envelope = Envelope(*raw)
-        rules = [
+    def _apply_rules(self, target: Port, raw: RawEnvelope) -> None:
+        """Lose or hold a message if a rule says so, and otherwise pass it on to its channel."""
+        envelope = as_envelope(raw)
+        matching_rules = [
             rule
             for rule in self._rules
             if rule.sender in (None, envelope.sender)
             and rule.destination in (None, target.index)
             and rule.message in ("", envelope.cls.__name__)
         ]
-        if any(rule.kind == "lose" for rule in rules):
-            self._network.lose(raw, "on its way")
-        elif rules:
-            self._keep(rules[0], raw)
-        elif self._holding.queues:
-            self._holding.forward(raw)
+        if any(rule.kind == "lose" for rule in matching_rules):
+            self._injector.lose(raw, "on its way")
+        elif matching_rules:
+            self._hold_message(matching_rules[0], raw)
+        elif self._held_messages.queues:  # it may have to wait behind a held message
+            self._held_messages.forward(raw)
         else:
-            self._network.transmit(target, raw)
+            self._injector.transmit(target, raw)
 
-    def _before_channel(self, serial: int) -> RawEnvelope:
-        """Take a message in transit back to where it is sent."""
-        envelope = Envelope(*self._run.transport.remove_in_transit(serial)[1])
-        return envelope._replace(arrives=max(envelope.arrives, envelope.sent))  # -1 if picked
-
-    def _keep(self, cause: Action, raw: RawEnvelope) -> None:
+    def _recall_message(self, serial: int) -> RawEnvelope:
+        """Take a message out of transit, and return an envelope that can enter a channel again."""
+        _, raw = self._run.transport.remove_in_transit(serial)
         envelope = Envelope(*raw)
-        self._held[envelope.serial] = cause, raw
+        # A message that the user has picked arrives at -1, which would give a negative latency.
+        return envelope._replace(arrives=max(envelope.arrives, envelope.sent))
+
+    def _hold_message(self, cause: Action, raw: RawEnvelope) -> None:
+        """Hold back a message before its channel, because of the rule or action `cause`."""
+        envelope = as_envelope(raw)
+        self._holds[envelope.serial] = (cause, raw)
         self._run.observers.emit("delay", int(envelope.destination), raw)
-        self._holding.hold(raw)
-        self._holding.forward(raw)
+        self._held_messages.hold(raw)
+        self._held_messages.forward(raw)
 
-    def _let_go(self, serial: int) -> None:
-        self._holding.release(self._held.pop(serial)[1])
+    def _release_message(self, serial: int) -> None:
+        """End the user's hold of a message."""
+        _, envelope = self._holds.pop(serial)
+        self._held_messages.release(envelope)
 
-    def _end(self, action: Action) -> None:
-        """End a rule or a hold, and let its messages go on."""
+    def _release_all_messages(self) -> None:
+        """End all of the user's holds, in the order in which they began."""
+        for serial in list(self._holds):
+            self._release_message(serial)
+
+    def _end_rule_or_hold(self, action: Action) -> None:
+        """Remove an action from the rules, and release the messages that it holds back."""
         self._rules = [rule for rule in self._rules if rule is not action]
-        for serial in [serial for serial, (cause, _) in self._held.items() if cause is action]:
-            self._let_go(serial)
+        for serial, (cause, _) in list(self._holds.items()):
+            if cause is action:
+                self._release_message(serial)
 
     # -- devices
 
@@ -197,123 +229,166 @@ class Interventions:
         if port.ended:
             raise UsageError(f"device {port.index} is not running")
         if action.seconds is not None:
-            back = self._end_later(action, lambda: self._network.recover(port))
-            self._network.crash(port, lambda: back)
-        elif self._run.third_release:
+            restart_time = self._schedule_end(action, lambda: self._injector.recover(port))
+            self._injector.crash(port, back=lambda: restart_time)
+        elif self._run.third_release:  # in its recordings, a crash loses no messages
             self._run.lifecycle.crash_and_continue(port)
         else:
-            self._network.crash(port, None)
+            self._injector.crash(port, back=None)
 
     def restart(self, action: Action) -> None:
-        """Restart a device from its beginning. A running one crashes, and loses no message."""
-        port, lifecycle = self._run.port_at(action.subject), self._run.lifecycle
+        """Restart a device. If it is running, it crashes first, but loses no messages."""
+        port = self._run.port_at(action.subject)
+        lifecycle = self._run.lifecycle
         if not port.ended:
             lifecycle.crash_and_continue(port)
         self._reopen()
         lifecycle.restart(port)
 
     def pause(self, action: Action) -> None:
-        """Let a device stand still from its next use of the medium on, as a scenario does."""
-        port, network = self._run.port_at(action.subject), self._run.fault_injector
-        if port.ended or (network is not None and port.index in network.paused_by_user):
+        """Pause a device. As in a scenario, it stops when it next uses its medium."""
+        port = self._run.port_at(action.subject)
+        if port.ended or self._is_paused_by_user(port):
             raise UsageError(f"device {port.index} is not running")
-        self._end_later(action, lambda: self._network.resume_device(port.index))
+        self._schedule_end(action, lambda: self._injector.resume_device(port.index))
         assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
-        port.pause_injector = self._network
-        self._network.pause_device(port.index)
+        port.pause_injector = self._injector
+        self._injector.pause_device(port.index)
 
     def resume(self, action: Action) -> None:
-        """Let a paused device go on."""
-        port, network = self._run.port_at(action.subject), self._run.fault_injector
-        if network is None or port.index not in network.paused_by_user:
+        """Let a device continue that the user has paused."""
+        port = self._run.port_at(action.subject)
+        if not self._is_paused_by_user(port):
             raise UsageError(f"you have not paused device {port.index}")
-        network.resume_device(port.index)
+        self._injector.resume_device(port.index)
+
+    def _is_paused_by_user(self, port: Port) -> bool:
+        injector = self._run.fault_injector
+        return injector is not None and port.index in injector.paused_by_user
 
     def lift_restrictions(self) -> None:
-        """End the rules, the holds and the pauses, under which no promise could be kept."""
+        """End the user's rules, holds and pauses, under which no algorithm could make progress."""
         self._rules = []
-        for serial in [*self._held]:
-            self._let_go(serial)
-        if (network := self._run.fault_injector) is not None:
-            for index in sorted(network.paused_by_user):
-                network.resume_device(index)
+        self._release_all_messages()
+        injector = self._run.fault_injector
+        if injector is not None:
+            for index in sorted(injector.paused_by_user):
+                injector.resume_device(index)
 
     def cue(self, action: Action) -> None:
-        """Let a device call a public method of its class, as a task of its own."""
-        run, port, name = self._run, self._run.port_at(action.subject), action.method
+        """Make a device call a public method of its class, in a new task."""
+        run = self._run
+        port = run.port_at(action.subject)
+        name = action.method
         if port.main_task is None:
             raise UsageError(f"device {port.index} is down")
         method = cues.cued_method(port.device, name)
         if method is None:
-            kind = type(port.device).__name__
-            raise UsageError(f"{name!r} is not a public method that {kind} adds to Device")
+            class_name = type(port.device).__name__
+            raise UsageError(f"{name!r} is not a public method that {class_name} adds to Device")
         try:
             signature(method).bind(port.device, *action.arguments)
         except TypeError as error:
             raise UsageError(f"{name} cannot be called like that: {error}") from None
         run.timing.handle_user_action(action.step)
-        cues.run_cue(run, Cue(run.scheduler.now, port.index, name, action.arguments), id)
+        cues.run_cue(run, Cue(run.scheduler.now, port.index, name, action.arguments))
 
     # -- the network
 
     def cut(self, action: Action) -> None:
-        """Cut the link between two devices, or mend it."""
-        one, other = (self._run.port_at(index).index for index in divmod(action.subject, LINK_BASE))
-        if one == other:
-            raise UsageError(f"device {one} has no link to itself")
-        self._network.toggle_link(one, other)
+        """Cut the link between two devices, or repair it if it is already cut."""
+        first, second = divmod(action.subject, LINK_BASE)  # the subject encodes both ends
+        for device in (first, second):
+            self._run.port_at(device)  # only to check the index
+        if first == second:
+            raise UsageError(f"device {first} has no link to itself")
+        self._injector.toggle_link(first, second)
 
     def partition(self, action: Action) -> None:
-        """Lose all messages between groups of devices; one group is cut off from all others."""
-        named = [self._run.port_at(device).index for group in action.groups for device in group]
+        """Lose all messages between groups of devices. A single group is cut off from the rest."""
+        devices = [self._run.port_at(device).index for group in action.groups for device in group]
         sides = partition_sides(action.groups, self._run.ids)
-        if len({*named}) < len(named):
+        if len(set(devices)) < len(devices):
             raise UsageError("a device can be in only one group")
-        if not (sides and all(sides)):
+        if not sides or not all(sides):
             raise UsageError("a partition needs a device on each side")
-        self._end_later(action, lambda: self._network.heal(split))
-        split = self._network.start_partition(sides)
+        # The end is scheduled first, because that can fail, and then nothing may have changed.
+        self._schedule_end(action, lambda: self._injector.heal(partition))
+        partition = self._injector.start_partition(sides)
 
     def move(self, action: Action) -> None:
-        """Move a device to the side of the partition on which another one is."""
-        run, network = self._run, self._run.fault_injector
-        device, other = (
-            run.port_at(end or 0).index for end in (action.subject, action.destination)
-        )
-        groups = combine_partitions(() if network is None else network.partition_sides)
+        """Move a device to the side of the partition on which the action's `destination` is.
+
+        All current partitions are replaced by a single one with the new sides.
+        """
+        run = self._run
+        device = run.port_at(action.subject).index
+        other = run.port_at(action.destination or 0).index
+        injector = run.fault_injector
+        groups = combine_partitions([] if injector is None else injector.partition_sides)
         if not any(other in group for group in groups):
             raise UsageError(f"device {other} is not on either side of a partition")
         if any(device in group and other in group for group in groups):
             raise UsageError(f"device {device} is already on the side of device {other}")
-        sides = [
-            sorted({*group, device} if other in group else {*group} - {device}) for group in groups
-        ]
-        self._network.heal_all()
-        if len(sides := [*filter(None, sides)]) > 1:
-            self._network.start_partition(sides)
+
+        sides = []
+        for group in groups:
+            members = set(group) - {device}
+            if other in group:
+                members.add(device)
+            if members:
+                sides.append(sorted(members))
+        self._injector.heal_all()
+        if len(sides) > 1:
+            self._injector.start_partition(sides)
 
     def heal(self, action: Action) -> None:
-        """End all partitions and all rules about messages, and let the held messages go on."""
-        network = self._run.fault_injector
-        if network is None or not (network.partition_sides or self._rules or self._held):
+        """End all partitions and all rules, and release the messages that the user holds back."""
+        injector = self._run.fault_injector
+        if injector is None or not (injector.partition_sides or self._rules or self._holds):
             raise UsageError("there is nothing to heal: no partition, no rule, no held message")
-        network.heal_all()
+        injector.heal_all()
         self._rules = []
-        for serial in [*self._held]:
-            self._let_go(serial)
+        self._release_all_messages()
 
     @property
-    def _network(self) -> FaultInjector:
+    def _injector(self) -> FaultInjector:
+        """The fault injector of the run. Reading this creates one if the run has none."""
         return self._run.ensure_fault_injector()
 
-    def _end_later(self, action: Action, end: Callable[[], object]) -> int:
-        """Plan the end of a fault that lasts for some seconds; return its time in ticks."""
+    def _schedule_end(self, action: Action, end: Callable[[], object]) -> int:
+        """Schedule `end` for when the action's `seconds` are over, and return that time in ticks.
+
+        For an action without a duration, do nothing and return 0.
+        """
         run = self._run
         if action.seconds is None:
             return 0
         if run.timing.is_scheduled:
             raise UsageError("a run found by explore has no clock: end the fault yourself")
-        run.timing.handle_user_action(action.step)  # from here on, all devices have one clock
+        run.timing.handle_user_action(action.step)  # from here on, all devices share one clock
         time = run.scheduler.now + ticks(action.seconds)
-        self._network.schedule_at(time, end)
+        self._injector.schedule_at(time, end)
         return time
+
+
+def _change_field(raw: RawEnvelope, action: Action) -> Envelope:
+    """Return a copy of an envelope in which the action's `field` has the action's `value`.
+
+    Raises `UsageError` if the message has no such field.
+    """
+    envelope = Envelope(*raw)
+    paths = {_dotted_name(path): path for path, _ in iter_message_parts(envelope.fields)}
+    path = paths.get(_dotted_name(action.field.split(".")))
+    if path is None:
+        available = ", ".join(name for name in paths if "." not in name) or "none"
+        raise UsageError(
+            f"message {action.subject} has no field {action.field!r}; it has {available}"
+        )
+    fields = replace_part(envelope.fields, path, lambda old_value: action.value)
+    return envelope._replace(fields=fields)
+
+
+def _dotted_name(path: Iterable[str | int]) -> str:
+    """Return the path to a part of a message as the user types it, without leading underscores."""
+    return ".".join(str(part).lstrip("_") for part in path)

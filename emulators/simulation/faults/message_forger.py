@@ -1,4 +1,9 @@
-"""Inventor: sends the messages that liars make up, which no line of their code has sent."""
+"""Forged messages: those that a Byzantine device makes up, and that its code never sent.
+
+A forgery must not give the device more power than it has in theory, where it cannot fake the
+signatures of others. So a message is forged from scratch only if all of its values are easy to
+guess. Any other forgery copies a message that was really sent in the run, and changes parts of it.
+"""
 
 from __future__ import annotations
 
@@ -6,12 +11,12 @@ import sys
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from types import ModuleType
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol, cast
 
-from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.envelopes import Envelope, ForgedEnvelope, RawEnvelope, as_envelope
 from emulators.events.model import Observer, RawEvent
 from emulators.MessageStub import MessageStub
-from emulators.scenarios.attack import ForgedMessage, MessageName
+from emulators.scenarios.attack import ForgedMessage, MessageName, PartPath
 from emulators.scenarios.message_parts import iter_message_parts, replace_part
 
 if TYPE_CHECKING:
@@ -22,7 +27,7 @@ if TYPE_CHECKING:
     from emulators.simulation.transport import Transport
 
     class _RunWithLiars(Protocol):
-        """What an inventor needs of a run."""
+        """What a `MessageForger` needs of a run."""
 
         scheduler: Scheduler
         observers: Observers
@@ -37,120 +42,183 @@ if TYPE_CHECKING:
         def count_step(self, receiver: Port | None) -> None: ...
 
 
-_LARGEST_NUMBER, _LONGEST_TEXT = 10_000, 12
-"""What is larger may be a signature or a digest, which a liar cannot guess."""
+# A value beyond these limits may be a signature or a digest, which nobody can guess.
+_MAX_GUESSABLE_NUMBER = 10_000
+_MAX_GUESSABLE_LENGTH = 12
+_MAX_GUESSABLE_DIGITS = 2
 
 
 def is_guessable(value: object) -> bool:
-    """Return whether a liar can come up with a value that no message of its run has had."""
+    """Return whether a Byzantine device could come up with a value without having seen it."""
     if type(value) is str:
-        return len(value) <= _LONGEST_TEXT and sum(map(str.isdigit, value)) < 3
-    return value is None or (isinstance(value, int) and _is_small(value))
-
-
-def _is_small(number: int) -> bool:
-    return type(number) in (bool, int) and abs(number) <= _LARGEST_NUMBER
+        if len(value) > _MAX_GUESSABLE_LENGTH:
+            return False
+        digits = [character for character in value if character.isdigit()]
+        return len(digits) <= _MAX_GUESSABLE_DIGITS
+    if type(value) is int:
+        return abs(value) <= _MAX_GUESSABLE_NUMBER
+    return value is None or type(value) is bool
 
 
 def forge_from_scratch(envelope: RawEnvelope) -> ForgedMessage | None:
-    """Return the invention of a message that needs no other one; None if it cannot be guessed."""
-    parts = tuple(iter_message_parts(envelope[5]))
+    """Describe how to forge a message without copying one, or return None if it is unguessable."""
+    message = as_envelope(envelope)
+    parts = tuple(iter_message_parts(message.fields))
     if not all(is_guessable(value) for _, value in parts):
         return None
-    return ForgedMessage(envelope[2], int(envelope[3]), envelope[4].__name__, parts)
+    return ForgedMessage(message.sender, int(message.destination), message.cls.__name__, parts)
 
 
 class MessageForger(Observer):
-    """Observer that keeps the messages of a run with liars, to make others like them."""
+    """Builds and sends forged messages. It observes the run to collect real ones as templates."""
 
     def __init__(self, run: _RunWithLiars) -> None:
         self._run = run
-        self._counts: Counter[tuple[int, int, str]] = Counter()
-        self._sent: dict[MessageName, RawEnvelope] = {}
-        self._names: dict[int, MessageName] = {}
-        self._classes: dict[str, type[MessageStub]] = {}
+        self._send_counts: Counter[tuple[int, int, str]] = Counter()
+        self._sent_fields: dict[MessageName, dict[str, Any]] = {}
+        self._names_by_serial: dict[int, MessageName] = {}
+        self._classes_by_name: dict[str, type[MessageStub]] = {}
 
     @classmethod
     def of(cls, run: Any) -> MessageForger:
-        """Return the inventor of a run. It knows the messages from the first such call on."""
+        """Return the forger of a simulation. The first call creates it, so call this early."""
         for observer in run.observers:
             if isinstance(observer, cls):
                 return observer
-        run.observe(inventor := cls(run))
-        return inventor
+        forger = cls(run)
+        run.observe(forger)
+        return forger
 
     def on_send(self, event: RawEvent) -> None:
-        """Keep a message that a device has really sent."""
-        envelope = event[3]
-        if not isinstance(envelope, ForgedEnvelope):
-            key = envelope[2], int(envelope[3]), envelope[4].__name__
-            self._counts[key] += 1
-            name = self._names[envelope[1]] = MessageName(*key, self._counts[key])
-            self._sent[name], self._classes[name.kind] = envelope, envelope[4]
+        """Name a message and keep it as a template, unless it is itself forged."""
+        _, _, _, envelope = event  # hot path: both are plain tuples
+        if isinstance(envelope, ForgedEnvelope):
+            return
+        _, serial, sender, destination, cls, fields, _, _ = envelope
+        key = (sender, int(destination), cls.__name__)
+        self._send_counts[key] += 1
+        name = MessageName(*key, self._send_counts[key])
+        self._names_by_serial[serial] = name
+        self._sent_fields[name] = fields
+        self._classes_by_name[name.kind] = cls
 
     def forged_message_of(self, envelope: RawEnvelope) -> ForgedMessage:
-        """Return how to make up a message of this run, which may have been changed on its way."""
-        if (invention := forge_from_scratch(envelope)) is not None:
-            return invention
-        name = self._names[envelope[1]]
-        before, parts, shortened = dict(iter_message_parts(self._sent[name][5])), [], []
-        for path, value in iter_message_parts(envelope[5]):
-            old = before.get(path, value)
-            if isinstance(value, (list, tuple)) and len(value) < len(old):
-                shortened.append(path)
-            elif value is not old and (value is None or type(value) in (bool, int, float, str)):
-                parts.append((path, value))
-        return ForgedMessage(*name[:3], tuple(parts), name, tuple(shortened))
+        """Describe how to forge a message of this run, which may have been changed in transit.
 
-    def build_envelope(self, invention: ForgedMessage) -> RawEnvelope | None:
-        """Return a made-up message without its times and its number; None if it is not possible."""
-        run, sender = self._run, self._run.ports[invention.sender]
-        if sender.index not in run.liars or sender.main_task is None:
-            return None
-        kind, fields = self._class_named(invention.kind), self._fields(invention)
-        if kind is None or fields is None or invention.destination not in sender.reachable:
-            return None
-        return 0, 0, sender.index, invention.destination, kind, fields, False, 0
+        Unless it can be guessed, it is described by how it differs from what was originally sent.
+        """
+        from_scratch = forge_from_scratch(envelope)
+        if from_scratch is not None:
+            return from_scratch
 
-    def send(self, invention: ForgedMessage, made: RawEnvelope, latency: int) -> int:
-        """Send the message that `build_envelope` has made of an invention; return its number."""
-        run, now = self._run, self._run.scheduler.now
+        message = as_envelope(envelope)
+        name = self._names_by_serial[message.serial]
+        original_parts = dict(iter_message_parts(self._sent_fields[name]))
+        changed_parts = []
+        shortened_paths = []
+        for path, value in iter_message_parts(message.fields):
+            original = original_parts.get(path, value)
+            is_scalar = value is None or type(value) in (bool, int, float, str)
+            if isinstance(value, (list, tuple)) and len(value) < len(original):
+                shortened_paths.append(path)
+            elif is_scalar and value is not original:
+                changed_parts.append((path, value))
+        return ForgedMessage(
+            name.sender,
+            name.destination,
+            name.kind,
+            parts=tuple(changed_parts),
+            like=name,
+            shortened=tuple(shortened_paths),
+        )
+
+    def build_envelope(self, forgery: ForgedMessage) -> RawEnvelope | None:
+        """Build the envelope of a forged message, still without its times and serial number.
+
+        Return None if that is impossible in this run: the sender is not Byzantine, is down, or
+        cannot reach the destination, or the class or the template of the message does not exist.
+        """
+        sender = self._run.ports[forgery.sender]
+        if sender.index not in self._run.liars or sender.main_task is None:
+            return None
+        cls = self._find_message_class(forgery.kind)
+        fields = self._build_fields(forgery)
+        if cls is None or fields is None or forgery.destination not in sender.reachable:
+            return None
+        return Envelope(
+            arrives=0,
+            serial=0,
+            sender=sender.index,
+            destination=forgery.destination,
+            cls=cls,
+            fields=fields,
+            plain=False,
+            sent=0,
+        )
+
+    def send(self, forgery: ForgedMessage, draft: RawEnvelope, latency: int) -> int:
+        """Send `draft`, which `build_envelope` made from `forgery`. Return its serial number."""
+        run = self._run
+        now = run.scheduler.now
         run.transport.sent += 1
-        envelope = ForgedEnvelope(now + latency, run.transport.sent, *made[2:7], now)
-        envelope.invention = invention
-        run.observers.emit("send", invention.sender, envelope)
-        run.observers.emit("corrupt", invention.destination, envelope)
-        run.transmit(run.ports[invention.destination], (*envelope,))
+        envelope = ForgedEnvelope(*draft)._replace(
+            arrives=now + latency, serial=run.transport.sent, sent=now
+        )
+        envelope.invention = forgery
+        run.observers.emit("send", forgery.sender, envelope)
+        run.observers.emit("corrupt", forgery.destination, envelope)
+        # Only those two events show the forgery. From here on, it is a plain tuple like any other.
+        run.transmit(run.ports[forgery.destination], cast(RawEnvelope, tuple(envelope)))
         run.count_step(None)
         return envelope.serial
 
-    def _fields(self, invention: ForgedMessage) -> dict[str, Any] | None:
-        route = {"_source": invention.sender, "_destination": invention.destination}
-        if invention.like is None:
-            own = {str(path[0]): value for path, value in invention.parts if len(path) == 1}
-            return {**route, **own, **route}
+    def _build_fields(self, forgery: ForgedMessage) -> dict[str, Any] | None:
+        """Return the fields of a forged message, or None if its template does not fit this run."""
+        addresses = {"_source": forgery.sender, "_destination": forgery.destination}
+        if forgery.like is None:
+            fields: dict[str, Any] = dict(addresses)  # they come first, as in a real message
+            for path, value in forgery.parts:
+                if len(path) == 1:
+                    fields[str(path[0])] = value
+            return fields | addresses  # the parts must not override them
+
         try:
-            fields = self._sent[invention.like][5]
-            for path, word in invention.parts:
-                fields = replace_part(fields, path, lambda _, word=word: word)  # type: ignore[misc]
-            for path in invention.shortened:
-                fields = replace_part(fields, path, lambda part: part[:-1])
-            return {**fields, **route}
-        except (KeyError, TypeError):  # this run has no such message, or no such part of it
+            fields = self._sent_fields[forgery.like]
+            for path, value in forgery.parts:
+                fields = _with_part(fields, path, value)
+            for path in forgery.shortened:
+                fields = replace_part(fields, path, lambda items: items[:-1])
+        except (KeyError, TypeError):  # this run has no such message, or it has no such part
             return None
+        return fields | addresses
 
-    def _class_named(self, name: str) -> type[MessageStub] | None:
-        """Return a class of messages that was sent, or that the files of the devices have."""
-        if name not in self._classes:
-            kinds = (kind for device in self._run.devices for kind in type(device).__mro__)
-            for value in _values_named(name, dict.fromkeys(kind.__module__ for kind in kinds)):
-                if isinstance(value, type) and issubclass(value, MessageStub):
-                    return self._classes.setdefault(name, value)
-        return self._classes.get(name)
+    def _find_message_class(self, name: str) -> type[MessageStub] | None:
+        """Find a message class by name, among those sent so far or in the devices' modules."""
+        if name in self._classes_by_name:
+            return self._classes_by_name[name]
+        module_names = dict.fromkeys(  # an ordered set
+            cls.__module__ for device in self._run.devices for cls in type(device).__mro__
+        )
+        for module in _with_imported_modules(module_names):
+            value = vars(module).get(name)
+            if isinstance(value, type) and issubclass(value, MessageStub):
+                self._classes_by_name[name] = value
+                return value
+        return None
 
 
-def _values_named(name: str, modules: Iterable[str]) -> Iterator[object]:
-    """Return what a name means in some modules, and in the modules that they have imported."""
-    for module in filter(None, map(sys.modules.get, modules)):
-        imported = (value for value in vars(module).values() if isinstance(value, ModuleType))
-        yield from (vars(known).get(name) for known in (module, *imported))
+def _with_part(fields: dict[str, Any], path: PartPath, value: object) -> dict[str, Any]:
+    """Return a copy of a message's fields in which the part at `path` is `value`."""
+    changed: dict[str, Any] = replace_part(fields, path, lambda old_value: value)
+    return changed
+
+
+def _with_imported_modules(module_names: Iterable[str]) -> Iterator[ModuleType]:
+    """Yield each of these modules that is loaded, followed by the modules that it has imported."""
+    for module_name in module_names:
+        module = sys.modules.get(module_name)
+        if module is None:
+            continue
+        imported = [value for value in vars(module).values() if isinstance(value, ModuleType)]
+        yield module
+        yield from imported

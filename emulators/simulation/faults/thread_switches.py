@@ -1,4 +1,4 @@
-"""Thread switches: a thread lets the others of its device run, although it could go on.
+"""Thread switches: a thread lets the other threads of its device run, although it could go on.
 
 That can happen at each switch point: where a thread begins, starts another one, or takes or
 releases a lock or a semaphore. Conditions, events, queues and executors are made of those.
@@ -20,102 +20,142 @@ from emulators.kernel.time_units import seconds
 from emulators.simulation.observers import Observers
 
 SwitchChooser = Callable[[int, bool], int | None]
-"""Gets a device, and whether another thread of it could run now. Returns for how many ticks the
-running thread stands still: 0 until the others wait, None not at all."""
+"""Decides on a switch, given the device and whether another of its threads could run now.
+
+It returns for how many ticks the running thread stalls, 0 if it only lets the others go first, or
+None for no switch.
+"""
 
 
 class ThreadNames:
-    """Names of threads: those of each device are counted from 1, in the order of their starts."""
+    """Numbers the threads of each device from 1, in the order in which they were started."""
 
     def __init__(self) -> None:
-        self._numbers: dict[object, dict[Task, int]] = defaultdict(dict)
+        self._numbers_by_owner: dict[object, dict[Task, int]] = defaultdict(dict)
 
     def register(self, threads: Iterable[Task]) -> None:
-        """Give numbers to those of some threads that have none."""
+        """Give a number to each of these threads that has none yet. Main tasks get none."""
         for thread in threads:
             if thread is not thread.owner.main_task:
-                numbers = self._numbers[thread.owner]
+                numbers = self._numbers_by_owner[thread.owner]
                 numbers.setdefault(thread, len(numbers) + 1)
 
-    def describe_switch(self, task: Task, deed: str, rivals: list[Task], lasts: int = 0) -> str:
-        """Return in words that a thread lets its rivals go first, or stands still for a time."""
-        numbers = self._numbers[task.owner]
-        own, *others = (
-            f"thread {numbers[thread]}" if thread in numbers else "the main thread"
-            for thread in (task, *rivals)
-        )
-        if lasts:
-            return f"{own} stands still for {seconds(lasts):.3g} s before it {deed}"
-        return f"{listed(others)} run{'s' * (len(others) == 1)} before {own} {deed}"
+    def describe_switch(
+        self, task: Task, next_action: str, rivals: list[Task], duration: int = 0
+    ) -> str:
+        """Describe that `task` stalls for `duration` ticks, or else lets its `rivals` go first.
+
+        `next_action` is a phrase for what the task was about to do.
+        """
+        name = self._name_of(task)
+        if duration:
+            return f"{name} stands still for {seconds(duration):.3g} s before it {next_action}"
+        rival_names = [self._name_of(rival) for rival in rivals]
+        verb = "runs" if len(rivals) == 1 else "run"
+        return f"{listed(rival_names)} {verb} before {name} {next_action}"
+
+    def _name_of(self, thread: Task) -> str:
+        """Return what a report calls a registered thread."""
+        number = self._numbers_by_owner[thread.owner].get(thread)
+        return "the main thread" if number is None else f"thread {number}"
 
 
 class ThreadSwitches:
-    """The switch points of a run. `points_passed` counts those that each device has passed.
+    """Decides at each switch point of a run whether to switch, and carries the switch out.
 
-    A switch happens where one is `planned`, or where `choose` says so, and then `on_planned` is
-    told of it. Any other happens with the `probability`, as a random decision of the run.
+    A switch is deliberate if it is `planned`, or if `choose` asks for it. At any other point, one
+    happens with the given `probability`, as a random decision of the run.
     """
 
     def __init__(self, scheduler: Scheduler, observers: Observers) -> None:
-        self._scheduler, self._observers = scheduler, observers
-        self.points_passed: Counter[int] = Counter()
+        self._scheduler = scheduler
+        self._observers = observers
+        self._names = ThreadNames()
         self.planned: dict[tuple[int, int], int] = {}
+        """The duration of each planned switch, by its device and the number of its switch point."""
         self.choose: SwitchChooser = lambda device, has_rival: None
         self.on_planned: list[Callable[[int, int, int], object]] = []
+        """Called at each deliberate switch, with its device, its switch point and its duration."""
         self.probability = 0.0
+        self.points_passed: Counter[int] = Counter()
+        """How many switch points each device has passed."""
         self.contested_points = 0
-        """The points that were passed while their device had another thread."""
-        self._names = ThreadNames()
+        """How many switch points were passed while their device had another thread."""
 
     @classmethod
     def of(cls, run: Any) -> ThreadSwitches:
-        """Return the switch points of a run, which are counted from the first such call on."""
-        if not isinstance(run.scheduler.on_switch_point, cls):
-            run.scheduler.on_switch_point = cls(run.scheduler, run.observers)
-        switches: ThreadSwitches = run.scheduler.on_switch_point
-        return switches
+        """Return the instance of a simulation. The first call installs it, and starts the count."""
+        scheduler: Scheduler = run.scheduler
+        if not isinstance(scheduler.on_switch_point, cls):
+            scheduler.on_switch_point = cls(scheduler, run.observers)
+        return scheduler.on_switch_point
 
-    def __call__(self, task: Task, deed: str) -> None:
-        """Let the running task pass a switch point; `deed` says what it does next."""
-        device, scheduler = task.owner.index, self._scheduler
-        self.points_passed[device] = point = self.points_passed[device] + 1
-        own = [other for other in scheduler.tasks if other.owner is task.owner]
-        if len(own) < 2 or task.owner.ended:
+    def __call__(self, task: Task, next_action: str) -> None:
+        """Let the running task pass a switch point, where other threads may run first.
+
+        `next_action` is a phrase for what the task is about to do.
+        """
+        scheduler = self._scheduler
+        port = task.owner
+        point = self.points_passed[port.index] + 1
+        self.points_passed[port.index] = point
+        threads = [thread for thread in scheduler.tasks if thread.owner is port]
+        if len(threads) < 2 or port.ended:
             return
         self.contested_points += 1
-        self._names.register(own)
-        rivals = [other for other in own if other in scheduler.ready or self._is_due(other)]
-        lasts = self.planned.pop((device, point), None)
-        lasts = self.choose(device, bool(rivals)) if lasts is None else lasts
-        if lasts is not None and (lasts or rivals):
-            for tell in self.on_planned:
-                tell(device, point, lasts)
-        elif not (rivals and self.probability and scheduler.choices.random() < self.probability):
+        self._names.register(threads)
+        rivals = [thread for thread in threads if thread in scheduler.ready or self._is_due(thread)]
+        duration = self._decide_switch(port.index, point, has_rivals=bool(rivals))
+        if duration is None:
             return
-        scheduler.preempted_owners.append(task.owner)
+
+        scheduler.preempted_owners.append(port)
         try:
-            self._observers.emit(
-                "switch", device, self._names.describe_switch(task, deed, rivals, lasts or 0)
-            )
-            self._stand_still(task, rivals, lasts or 0)
+            description = self._names.describe_switch(task, next_action, rivals, duration)
+            self._observers.emit("switch", port.index, description)
+            self._yield_to(rivals, task, duration)
         finally:
-            scheduler.preempted_owners.remove(task.owner)
+            scheduler.preempted_owners.remove(port)
+
+    def _decide_switch(self, device: int, point: int, has_rivals: bool) -> int | None:
+        """Return the duration of the switch at this point, possibly 0, or None for no switch."""
+        duration = self.planned.pop((device, point), None)
+        if duration is None:
+            duration = self.choose(device, has_rivals)
+        # A switch without a duration has an effect only if another thread can run now.
+        if duration is not None and (duration or has_rivals):
+            for callback in self.on_planned:
+                callback(device, point, duration)
+            return duration
+        if has_rivals and self.probability and self._scheduler.choices.random() < self.probability:
+            return 0
+        return None
 
     def _is_due(self, task: Task) -> bool:
-        """Return whether the sleep or the timeout of a task ends at this very time."""
-        now, timers = self._scheduler.now, self._scheduler.timers
-        return bool(timers and timers[0][0] <= now) and any(
-            time <= now and getattr(item, "task", item) is task and not item.is_done
-            for time, _, item in timers
-        )
+        """Return whether the sleep or the timeout of a task ends at the current time."""
+        now = self._scheduler.now
+        timers = self._scheduler.timers
+        if not timers:
+            return False
+        earliest_due_time, _, _ = timers[0]
+        if earliest_due_time > now:  # the usual case, which saves searching the heap
+            return False
+        for due_time, _, item in timers:
+            # A sleeping task is in the heap itself. A timeout is a timer that refers to its task.
+            if due_time <= now and getattr(item, "task", item) is task and not item.is_done:
+                return True
+        return False
 
-    def _stand_still(self, task: Task, rivals: list[Task], lasts: int) -> None:
+    def _yield_to(self, rivals: list[Task], task: Task, duration: int) -> None:
+        """Suspend the running `task` until its rivals have run, or for `duration` ticks."""
         scheduler = self._scheduler
-        ready = [item for item in scheduler.ready if item in rivals]
-        if lasts or len(ready) < len(rivals):
-            scheduler.pause(lasts)
+        ready_rivals = [item for item in scheduler.ready if item in rivals]
+        if duration or len(ready_rivals) < len(rivals):
+            scheduler.pause(duration)  # even a pause of 0 ticks ends after the timers that are due
             return
-        for item in ready:
-            scheduler.ready.remove(item)
-        scheduler.ready.extendleft([task, *reversed(ready)])  # no other device comes between
+        # Move the rivals and then the task to the front, so that no other device comes between.
+        for rival in ready_rivals:
+            scheduler.ready.remove(rival)
+        scheduler.ready.appendleft(task)
+        scheduler.ready.extendleft(reversed(ready_rivals))
         scheduler.suspend()

@@ -1,7 +1,13 @@
-"""Asynchronous timing: every message has a latency of its own, in continuous time.
+"""Asynchronous timing: every message has its own latency, on one shared virtual clock.
 
-A message is in flight for a drawn latency, then waits in the inbox. Overtaking is normal, on one
-channel too, unless the channel is FIFO. Waiting for the next round lets a drawn moment pass.
+A message goes straight into the inbox of its destination, which is a heap ordered by time of
+arrival. It can be received once the clock has reached that time. So messages overtake each other,
+even on the same channel, unless the channel is FIFO.
+
+There are no rounds. Waiting for the next round only lets a short random time pass. So does polling
+an empty inbox twice at the same time, because a busy loop would otherwise stop the clock forever.
+
+This is the hot path, so envelopes are plain tuples here, whose first field is the time of arrival.
 """
 
 from __future__ import annotations
@@ -10,24 +16,27 @@ from collections.abc import Callable, Collection
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND, TICKS_PER_SECOND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
-from emulators.simulation.timing.interface import Timing
+from emulators.simulation.timing.interface import Timing, with_arrival_time, zero_latency
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 ROUND_WAIT_RANGE = (ticks(0.01), ticks(0.1))
-"""Ticks that a wait for the next round lasts, drawn evenly."""
+"""The shortest and the longest wait for the next round, in ticks. Waits are drawn uniformly."""
 POLL_DELAY_RANGE = (ticks(0.001), ticks(0.01))
-"""Ticks that pass when a device looks into its empty inbox again without waiting."""
+"""The same for the time that passes when a device polls its empty inbox again without waiting."""
 
 
 class EventTiming(Timing):
-    """Timing of an asynchronous network. `latency`: lowest and highest, in virtual seconds."""
+    """The timing model of an asynchronous network.
+
+    `latency` is the lowest and the highest latency of a message, in virtual seconds.
+    """
 
     simulation: Simulation
 
@@ -36,32 +45,36 @@ class EventTiming(Timing):
     ) -> None:
         super().__init__(simulation)
         self.deadlock_detector = simulation.deadlock_detector
-        between = self.scheduler.choices.between
-        self.latency = between(*map(ticks, latency))
+        make_sampler = self.scheduler.choices.between
+        lowest, highest = latency
+        self.latency = make_sampler(ticks(lowest), ticks(highest))
         injector = simulation.fault_injector
         if injector is not None and injector.network.latency is not None:
-            self.latency = int  # 0: the channels know it themselves
-        self.round_duration = between(*ROUND_WAIT_RANGE)
-        self.poll_duration = between(*POLL_DELAY_RANGE)
+            self.latency = zero_latency  # the channels draw the scenario's latency instead
+        self.round_duration = make_sampler(*ROUND_WAIT_RANGE)
+        self.poll_duration = make_sampler(*POLL_DELAY_RANGE)
+        # If only some channels are FIFO, `fifo` is "links", and those keep the order themselves.
         self.fifo = simulation.fifo is True
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
-        """Put a message into an inbox, which is a heap by time of arrival."""
+        """Put a message into an inbox, and wake the device when it arrives, if the device waits."""
+        # Hot path: the envelope is a plain tuple, whose first field is the time of arrival.
         if self.fifo:
-            sender = envelope[2]
-            arrives = port.last_arrival_from[sender] = max(
-                envelope[0], port.last_arrival_from.get(sender, 0)
-            )
+            arrives, _, sender, _, _, _, _, _ = envelope
+            arrives = max(arrives, port.last_arrival_from.get(sender, 0))
+            port.last_arrival_from[sender] = arrives
             envelope = (arrives, *envelope[1:])
         heappush(port.inbox, envelope)
         if port.waiters:
-            self.wake_at(port, envelope[0])
+            arrives = envelope[0]
+            self.wake_at(port, arrives)
 
     def take(self, port: Port) -> RawEnvelope | None:
-        """Remove and return the message that arrived first, or None.
+        """Remove and return the message that arrived first, or None if none has arrived.
 
-        Looking again into an empty inbox lets others run and a little virtual time pass.
+        A second empty poll at the same time lets a little virtual time pass, so that others run.
         """
+        # Hot path: `inbox[0][0]` is the earliest time of arrival in the heap.
         inbox = port.inbox
         now = self.scheduler.now
         if inbox and inbox[0][0] <= now:
@@ -71,71 +84,96 @@ class EventTiming(Timing):
             now = self.scheduler.now
             if inbox and inbox[0][0] <= now:
                 return heappop(inbox)
-            self._repeat_false_polling(port)
+            self._reproduce_first_release_polling_bug(port)
         port.polled_at = now
         return None
 
     def record_empty_poll(self, port: Port) -> None:
-        """Let a little virtual time pass when a device asks in vain again."""
+        """Let a little virtual time pass if the device has already polled in vain at this time."""
         if port.polled_at == self.scheduler.now and self.scheduler.current_task() is not None:
             self.pause_between_polls(port)
-            self._repeat_false_polling(port)
+            self._reproduce_first_release_polling_bug(port)
         port.polled_at = self.scheduler.now
 
     def pause_between_polls(self, port: Port) -> None:
-        """Suspend the running task between two looks into an empty inbox."""
+        """Suspend the running task for a short random time, between two empty polls."""
         self.scheduler.pause(self.poll_duration())
 
-    def _repeat_false_polling(self, port: Port) -> None:
-        """Take the time for a number of polls after a swap, as the first release did."""
+    def _reproduce_first_release_polling_bug(self, port: Port) -> None:
+        """Reproduce a bug of the first release, so that its recordings replay exactly.
+
+        If the run switched to rounds while a device was between two polls, that release mistook
+        the current time for the device's number of empty polls.
+        """
         if self.simulation.first_release and self.simulation.in_rounds:
             port.empty_polls = self.scheduler.now
 
     def wait_for_round(self, port: Port, task: Task) -> None:
-        """Let a random duration of virtual time pass: there are no rounds here."""
-        scheduler, duration = self.scheduler, self.round_duration
+        """Suspend the running task for a short random time, since there are no rounds."""
+        scheduler = self.scheduler
+        draw_duration = self.round_duration  # hot path: a variable is faster to call
         if scheduler.now >= self.deadlock_detector.next_check_time:
             self.deadlock_detector.schedule_check()
-        scheduler.pause(duration())
+        scheduler.pause(draw_duration())
 
     def take_over(self) -> None:
-        """Switch a run to this timing, without rounds: all messages in transit arrive now."""
-        simulation, now = self.simulation, self.scheduler.now
-        if simulation.limits.time is None and simulation.limits.rounds is not None:
-            limit = simulation.limits.rounds * ROUND
-            simulation.limits = simulation.limits._replace(time=seconds(limit))
-            self.scheduler.deadline = max(limit, now)
-        first = (
-            simulation.picked_serial if simulation.first_release else 0
-        )  # decides the order of a heap
+        """Continue a run that had rounds until now. All messages in transit arrive at once."""
+        simulation = self.simulation
+        now = self.scheduler.now
+        limits = simulation.limits
+        if limits.time is None and limits.rounds is not None:
+            # A limit on rounds would never be reached now, so it becomes a limit on time.
+            time_limit = limits.rounds * ROUND
+            simulation.limits = limits._replace(time=seconds(time_limit))
+            self.scheduler.deadline = max(time_limit, now)
+
+        # The first release moved the picked message to the front here, which affects the heap's
+        # order. Its recordings depend on that.
+        front_serial = simulation.picked_serial if simulation.first_release else 0
         for port in simulation.ports.values():
-            envelopes = (*port.inbox, *port.arriving)
-            port.inbox[:] = [(-1 if one[1] == first else now, *one[1:]) for one in envelopes]
+            envelopes = port.inbox + port.arriving
+            port.inbox.clear()
             port.arriving.clear()
+            for envelope in envelopes:
+                arrives = -1 if as_envelope(envelope).serial == front_serial else now
+                port.inbox.append(with_arrival_time(envelope, arrives))
             heapify(port.inbox)
             port.polled_at = -1
 
     def hand_over(self) -> None:
-        """Wake the devices that wait for messages."""
+        """Wake the tasks that wait for a message, so that they go on under the next model."""
         for port in self.simulation.ports.values():
             port.wake()
 
     def timeout_in_ticks(self, timeout: float) -> int:
-        """Return a timeout in virtual seconds as ticks."""
-        return round(timeout * TICKS_PER_SECOND)  # `ticks`, without the call
+        """Convert a timeout from virtual seconds to ticks."""
+        return round(timeout * TICKS_PER_SECOND)  # hot path: this is `ticks`, without the call
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
-        """Wait until a message arrives, for at most `duration` ticks."""
-        scheduler, task, inbox = self.scheduler, port.current_task(), port.inbox
-        own_end = None if duration is None else scheduler.time_after(duration) + port.ticks_ahead
+        """Wait for a message and receive it. Return None if `duration` ticks pass first.
+
+        It also returns None if another timing model takes over during the wait.
+        """
+        # Hot path: `inbox[0][0]` is the earliest time of arrival in the heap.
+        scheduler = self.scheduler
+        task = port.current_task()
+        inbox = port.inbox
+        # An early timeout raises `ticks_ahead` during the wait, which brings the deadline closer.
+        local_deadline = None
+        if duration is not None:
+            local_deadline = scheduler.time_after(duration) + port.ticks_ahead
+
         while not inbox or inbox[0][0] > scheduler.now:
-            end = None if own_end is None else own_end - port.ticks_ahead
-            if end is not None and scheduler.now >= end:
-                if self.rounds_timeouts_down:
-                    return None
-                break  # looking again and again without waiting counts as polling
-            comes_sooner = inbox and (end is None or inbox[0][0] < end)
-            self._park(port, task, inbox[0][0] if comes_sooner else end)
+            wake_time = None
+            if local_deadline is not None:
+                wake_time = local_deadline - port.ticks_ahead
+                if scheduler.now >= wake_time:
+                    if self.rounds_timeouts_down:
+                        return None
+                    break  # still call `receive`, so that a loop of zero timeouts counts as polling
+            if inbox and (wake_time is None or inbox[0][0] < wake_time):
+                wake_time = inbox[0][0]
+            self._park(port, task, wake_time)
             if self.simulation.timing is not self:
                 return None
         return port.receive()
@@ -144,14 +182,16 @@ class EventTiming(Timing):
         """Wait for a message from one of `sources`; messages from others stay in the inbox."""
         task = port.current_task()
         while (message := port.receive_from(sources)) is None:
-            arrivals = (envelope[0] for envelope in port.inbox if envelope[2] in sources)
+            envelopes = map(as_envelope, port.inbox)
+            arrivals = [envelope.arrives for envelope in envelopes if envelope.sender in sources]
             self._park(port, task, min(arrivals, default=None))
             if self.simulation.timing is not self and not self.simulation.first_release:
+                # Another timing model has taken over during the wait.
                 return self.simulation.timing.await_from(port, sources)
         return message
 
     def _park(self, port: Port, task: Task, until: int | None) -> None:
-        """Suspend the running task until a message arrives, or until a time."""
+        """Suspend the running task until a new message arrives, or at most until time `until`."""
         port.waiters.append(task)
         timer = None if until is None else self.scheduler.call_at(until, port.wake)
         self.scheduler.park("a message")
@@ -168,7 +208,7 @@ class EventTiming(Timing):
         self.simulation.lifecycle.call_later(index, time, callback)
 
     def now(self) -> float:
-        """Return the virtual time in seconds."""
+        """Return the time in seconds on the clock of the running device."""
         scheduler = self.scheduler
-        scheduler.input_count += 1
+        scheduler.input_count += 1  # a device that reads the clock may not be repeating itself
         return scheduler.local_time() / TICKS_PER_SECOND

@@ -168,7 +168,7 @@ class Timing:
         raise NotImplementedError
 
     def draw(self, count: int) -> int:
-        """Return a random integer below `count`. Workers draw their work and its length so."""
+        """Return a random integer below `count`, with which a worker decides on its work."""
         return self.scheduler.choices.below(count)
 
     def timeout_clock(self) -> int:

@@ -1,39 +1,48 @@
-"""Runs in which each device has a clock of its own, and a list of steps says what happens next.
+"""Runs in which each device has its own clock, and a list of steps says what happens next.
 
-That is the asynchronous model ([CDK] 2.4.1): no bounds on delays, speeds or the drift of clocks.
-While one device takes a step, all others stand still. A message that no step names is on its way
-for as long as the run lasts. So a step can be left out without moving all that comes after it.
+This is the asynchronous model ([CDK] 2.4.1): there are no bounds on delays, speeds or clock drift.
+While one device takes a step, all others stand still, and so do their clocks. A message arrives
+only when a step names it, and otherwise stays in transit until the run ends. So a step can be left
+out without shifting everything after it, which is what shrinking a counterexample needs.
 """
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.events.model import RawEvent
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle
-from emulators.scenarios.attack import AttackStep, Cue
+from emulators.scenarios.attack import AttackStep, Cue, ForgedMessage
 from emulators.simulation.faults import cues
 from emulators.simulation.faults.message_forger import MessageForger
 from emulators.simulation.faults.thread_switches import ThreadSwitches
 from emulators.simulation.port import Port
 from emulators.simulation.timing.event_timing import EventTiming
+from emulators.simulation.timing.interface import with_arrival_time, zero_latency
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-_MOST_TIMERS = 2_000
-"""Timers that may end in vain while a device is expected to take a message."""
+_MAX_TIMERS_PER_RECEIVE = 2_000
+"""How many timers may fire in a "receive" step while the device leaves its messages unread."""
+
+# The two answers of `Scheduler.on_idle`, which the generators of `StepTiming` yield.
+_RUN_READY_TASKS = True
+_FIRE_NEXT_TIMER = False
 
 
 class OwnClocksScheduler(Scheduler):
-    """Scheduler in which only the owner that has the `active_owner` runs, and only its clock moves.
+    """A scheduler in which one owner at a time has the turn. Only it runs, and its clock moves.
 
-    `now` is the sum of all their times. The others' timers are kept with the time they have left.
+    `now` is the sum of the time that has passed for all owners, so each clock lags behind it. The
+    heap `timers` has only those of the `active_owner`. The other owners' timers are set aside, with
+    the time that they have left.
     """
 
     has_own_clocks = True
@@ -42,71 +51,83 @@ class OwnClocksScheduler(Scheduler):
         super().__init__(choices)
         self.active_owner: Any = None
         self._has_begun = False
-        self._lag: dict[Any, int] = defaultdict(int)
-        self._stopped_at: dict[Any, int] = defaultdict(int)
-        self._kept: dict[Any, list[tuple[int, int, Resumable]]] = defaultdict(list)
-        self._unstarted: dict[Any, list[Resumable]] = defaultdict(list)
+        # The rest is kept for each owner.
+        self._lag: dict[Any, int] = defaultdict(int)  # how far its clock is behind `now`
+        self._stopped_at: dict[Any, int] = defaultdict(int)  # when its last turn ended
+        self._stopped_timers: dict[Any, list[tuple[int, int, Resumable]]] = defaultdict(list)
+        self._unstarted_tasks: dict[Any, list[Resumable]] = defaultdict(list)
 
     def local_time(self) -> int:
         """Return the time on the clock of the running device."""
-        return self.now - self._lag[self.active_owner or self.current_owner()]
+        owner = self.active_owner or self.current_owner()
+        return self.now - self._lag[owner]
 
     def advance_clock(self, owner: Any, duration: int) -> None:
-        """Put the clock of an owner forward."""
+        """Set the clock of an owner forward by `duration` ticks."""
         self._lag[owner] -= duration
 
     def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
         """Set a timer of the device that has the turn, or that is being constructed."""
         if self._has_begun:
             return super().call_at(time, function)
+        # Nobody has the turn yet. The clock is at 0, so `time` is also the time that is left.
         timer = TimerHandle(function)
-        self._kept[self.current_owner()].append((time, self.next_serial(), timer))
+        self._stopped_timers[self.current_owner()].append((time, self.next_serial(), timer))
         return timer
 
     def hold_all_tasks(self) -> None:
-        """Let no task begin before its owner has the turn."""
+        """Keep each task that is ready from starting until its owner gets the turn."""
         self._has_begun = True
         while self.ready:
             task = self.ready.popleft()
             assert isinstance(task, Task)
-            self._unstarted[task.owner].append(task)
+            self._unstarted_tasks[task.owner].append(task)
 
     def give_turn(self, owner: Any) -> None:
-        """Stop the clock that moves, and let that of an owner go on."""
-        if owner is not self.active_owner:
-            now, self._stopped_at[self.active_owner] = self.now, self.now
-            live = (entry for entry in self.timers if not entry[2].is_done)
-            self._kept[self.active_owner] = [
-                (time - now, serial, item) for time, serial, item in live
-            ]
-            self.timers.clear()
-            self.active_owner = owner
-            self._go_on(owner)
+        """Stop the clock of the active owner, and start that of `owner`."""
+        if owner is self.active_owner:
+            return
+        now = self.now
+        self._stopped_at[self.active_owner] = now
+        self._stopped_timers[self.active_owner] = [
+            (due_time - now, serial, item)
+            for due_time, serial, item in self.timers
+            if not item.is_done
+        ]
+        self.timers.clear()
+        self.active_owner = owner
+        self._start_clock(owner)
 
     def merge_clocks(self, owners: Iterable[Any]) -> None:
         """Let the clocks of all owners move together from now on."""
         self.give_turn(None)
         for owner in owners:
-            self._go_on(owner)
+            self._start_clock(owner)
 
-    def _go_on(self, owner: Any) -> None:
+    def _start_clock(self, owner: Any) -> None:
+        """Let an owner's clock continue from where it stopped, and queue its timers and tasks."""
         now = self.now
         self._lag[owner] += now - self._stopped_at[owner]
-        self.timers += [(now + left, serial, item) for left, serial, item in self._kept[owner]]
+        for time_left, serial, item in self._stopped_timers[owner]:
+            self.timers.append((now + time_left, serial, item))
         heapify(self.timers)
-        self.ready += self._unstarted.pop(owner, ())
+        self.ready.extend(self._unstarted_tasks.pop(owner, ()))
 
 
 def can_receive(port: Port, scheduler: Scheduler) -> bool:
-    """Return whether a device can receive: it runs, or is busy with a cue after its end."""
+    """Return whether a device can receive: it is running, or has ended but still works on a cue."""
     return not port.ended or any(task.owner is port for task in scheduler.tasks)
 
 
 class StepTiming(EventTiming):
-    """Timing in which `steps` say what happens; one that is not possible is left out.
+    """The timing model in which `steps` say what happens. Impossible steps are skipped.
 
-    They are asked for one at a time, and `steps_taken` has those so far. After the last one the run is
-    cut off. Once a person acts, it goes on with one clock instead.
+    The steps are read one at a time, so an adversary can choose each after seeing the previous one.
+    After the last step the run is cut off. If the user intervenes, the remaining steps are dropped,
+    and the run continues on one shared clock.
+
+    The steps are played by a generator that serves as the scheduler's `on_idle`. Each time nothing
+    is ready to run, it is resumed, and yields what the scheduler should do next.
     """
 
     scheduler: OwnClocksScheduler
@@ -116,144 +137,224 @@ class StepTiming(EventTiming):
         self.steps = steps
         self.steps_taken: list[AttackStep] = []
         self.has_own_clocks = True
-        self.latency = int  # 0
-        self._sent: dict[int, RawEnvelope] = {}
-        self._events = self._sends_left = 0
+        self.latency = zero_latency
+        self._sent_by_serial: dict[int, RawEnvelope] = {}
+        self._event_count = 0
+        # A step without a crash starts this at 0, from where counting down never reaches 0.
+        self._sends_until_crash = 0
         injector = simulation.fault_injector
         self._delays_self = injector is None or injector.network.delay_self
-        self._inventor = MessageForger.of(simulation) if simulation.liars else None
+        self._forger = MessageForger.of(simulation) if simulation.liars else None
         self._switches = ThreadSwitches.of(simulation)
         simulation.observe(self)
 
     def on_event(self, event: RawEvent) -> None:
-        """Count an event, to know when a device has done something."""
-        self._events += 1
+        """Count an event. A "wake" step uses the count to notice that its device has acted."""
+        self._event_count += 1
 
     def begin(self) -> None:
-        """Let the steps decide whenever all tasks wait."""
+        """Hold back all devices, and play the steps whenever nothing is ready to run."""
         self.scheduler.hold_all_tasks()
-        self.simulation.lifecycle.expect_restart()  # a step may restart the last device
-        self.scheduler.on_idle = self._play().__next__
+        # The run must not end when all devices are down, because a step may restart one.
+        self.simulation.lifecycle.expect_restart()
+        self.scheduler.on_idle = self._play_steps().__next__
 
     def handle_user_action(self, step: int) -> None:
-        """Give up the steps: all clocks move, and all messages arrive."""
-        if self.has_own_clocks:
-            self.has_own_clocks, self.scheduler.on_idle = False, None
-            self.scheduler.merge_clocks(self.simulation.ports.values())
-            self.simulation.lifecycle.stop_expecting_restart()
-            for port in self.simulation.ports.values():
-                for envelope in self.withdraw(port):
-                    self.put(port, (self.scheduler.now + 1, *envelope[1:]))
+        """Drop the remaining steps. From now on, all clocks move and all messages arrive."""
+        if not self.has_own_clocks:
+            return
+        self.has_own_clocks = False
+        self.scheduler.on_idle = None
+        self.scheduler.merge_clocks(self.simulation.ports.values())
+        self.simulation.lifecycle.stop_expecting_restart()
+        for port in self.simulation.ports.values():
+            for envelope in self.withdraw(port):
+                self.put(port, with_arrival_time(envelope, self.scheduler.now + 1))
 
     def arrives_immediately(self, envelope: RawEnvelope) -> bool:
-        """Return whether a message arrives by itself: one of a device to itself may."""
-        return envelope[2] == envelope[3] and not self._delays_self
+        """Return whether a message arrives without a step.
+
+        Only a device's message to itself does, and only if the scenario does not delay those.
+        """
+        _, _, sender, destination, _, _, _, _ = envelope  # hot path: a plain tuple
+        return sender == destination and not self._delays_self
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
-        """Keep a message until a step names it."""
-        if not self.has_own_clocks:
-            super().put(port, (max(envelope[0], self.scheduler.now + 1), *envelope[1:]))
+        """Keep a message until a step names it, and crash its sender if the step says so."""
+        arrives, serial, sender, _, _, _, _, _ = envelope  # hot path: a plain tuple
+        if not self.has_own_clocks:  # the user has intervened
+            super().put(port, with_arrival_time(envelope, max(arrives, self.scheduler.now + 1)))
             return
         if self.arrives_immediately(envelope):
             super().put(port, envelope)
         else:
-            self._sent[envelope[1]] = envelope
+            self._sent_by_serial[serial] = envelope
             port.arriving.append(envelope)
-        self._sends_left -= 1
-        if not self._sends_left:
-            sender = self.simulation.ports[envelope[2]]
-            self.simulation.lifecycle.crash_after_send(lambda: self._crash(sender))
+        self._sends_until_crash -= 1
+        if self._sends_until_crash == 0:
+            sender_port = self.simulation.ports[sender]
+            self.simulation.lifecycle.crash_after_send(partial(self._crash, sender_port))
 
-    # -- each of these yields True to run what is ready, and False to let the next timer end
+    # -- playing the steps
 
-    def _play(self) -> Iterator[bool]:
-        scheduler, ports = self.scheduler, self.simulation.ports
+    def _play_steps(self) -> Iterator[bool]:
+        """Play all steps, and then stop the run. Each yield is an answer to `Scheduler.on_idle`."""
+        scheduler = self.scheduler
         for step in self.steps:
-            port = ports[step.device]
-            is_down = port.ended and port.main_task is None
-            if port.device is None or is_down != (step.kind == "restart"):
+            port = self.simulation.ports[step.device]
+            if not _is_possible(step, port):
                 continue
             self.steps_taken.append(step)
-            self._sends_left, events = step.sends, self._events
+            self._sends_until_crash = step.sends
+            events_before = self._event_count
             if step.switches or self._switches.planned:
-                passed = self._switches.points_passed[port.index]
-                self._switches.planned = {
-                    (port.index, passed + point): lasts for point, lasts in step.switches
-                }
+                self._plan_thread_switches(step, port)
+
             scheduler.give_turn(port)
-            yield True
+            yield _RUN_READY_TASKS  # in its first step, the device has yet to start
+            end_of_wait = scheduler.now + step.wait
             if step.kind == "wake":
-                yield from self._wake(scheduler.now + step.wait, events)
+                yield from self._wait_until_device_acts(end_of_wait, events_before)
             else:
-                yield from self._pass_time(scheduler.now + step.wait)
-                yield from self._act(step, port)
+                yield from self._wait_until(end_of_wait)
+                yield from self._carry_out(step, port)
+            # Timers that are due right now still belong to this step. Hot path: `timers[0][0]` is
+            # the earliest due time in the heap.
             while scheduler.timers and scheduler.timers[0][0] <= scheduler.now:
-                yield False
+                yield _FIRE_NEXT_TIMER
+
         scheduler.stop("moves")
-        while True:
-            yield True
+        while True:  # `on_idle` must never raise `StopIteration`
+            yield _RUN_READY_TASKS
 
-    def _wake(self, end: int, events: int) -> Iterator[bool]:
+    def _plan_thread_switches(self, step: AttackStep, port: Port) -> None:
+        """Replace the planned thread switches by those of a step.
+
+        A step counts switch points from its own start, but `ThreadSwitches` from that of the run.
+        """
+        points_passed = self._switches.points_passed[port.index]
+        self._switches.planned = {
+            (port.index, points_passed + point): duration for point, duration in step.switches
+        }
+
+    def _wait_until_device_acts(self, deadline: int, events_before: int) -> Iterator[bool]:
+        """Fire the active device's timers until it causes an event, or until `deadline`.
+
+        `events_before` is the event count at the start of the step. The clock stays where it is if
+        the device has no timers left.
+        """
         scheduler = self.scheduler
-        while self._events == events and scheduler.timers and scheduler.timers[0][0] <= end:
-            yield False
-        if self._events == events and scheduler.timers:
-            scheduler.now = end
+        while self._event_count == events_before and scheduler.timers:
+            due_time, _, _ = scheduler.timers[0]
+            if due_time > deadline:
+                scheduler.now = deadline
+                return
+            yield _FIRE_NEXT_TIMER
 
-    def _pass_time(self, end: int) -> Iterator[bool]:
+    def _wait_until(self, time: int) -> Iterator[bool]:
+        """Advance the active device's clock to `time`, and fire the timers that are due before."""
         scheduler = self.scheduler
-        while scheduler.timers and scheduler.timers[0][0] < end:
-            yield False
-        scheduler.now = end
+        while scheduler.timers:
+            due_time, _, _ = scheduler.timers[0]
+            if due_time >= time:
+                break
+            yield _FIRE_NEXT_TIMER
+        scheduler.now = time
 
-    def _act(self, step: AttackStep, port: Port) -> Iterator[bool]:
+    def _carry_out(self, step: AttackStep, port: Port) -> Iterator[bool]:
+        """Crash, restart or cue a device, or deliver the step's messages. Then let it react."""
         if step.kind == "crash":
             self._crash(port)
         elif step.kind == "restart":
             self.simulation.lifecycle.restart(port)
         elif step.kind == "cue":
-            cues.run_cue(self.simulation, Cue(0, step.device, step.method, step.arguments), id)
+            cue = Cue(at=0, device=step.device, method=step.method, arguments=step.arguments)
+            cues.run_cue(self.simulation, cue)
         elif can_receive(port, self.scheduler):
-            serials = (*self._invent(step), *step.messages) if step.invention else step.messages
-            for place, serial in enumerate(serials, -len(serials)):
-                self._arrive(port, serial, place)
-            port.wake()
-        yield True
-        for _ in range(_MOST_TIMERS):  # a device that polls takes its message when it looks next
-            may_take = port.inbox and self.scheduler.timers and step.kind == "receive"
-            if not (may_take and can_receive(port, self.scheduler)):
-                break
-            yield False
+            self._deliver_messages(step, port)
+        yield _RUN_READY_TASKS
 
-    def _invent(self, step: AttackStep) -> Iterator[int]:
-        """Send the made-up message of a step, if that is possible; return its number."""
-        invention, inventor = step.invention, self._inventor
-        if invention and inventor and (made := inventor.build_envelope(invention)):
-            sends_left, self._sends_left = self._sends_left, 0
-            yield inventor.send(invention, made, 0)
-            self._sends_left = sends_left
-
-    def _arrive(self, port: Port, serial: int, place: int) -> None:
-        """Put a message into an inbox; on a FIFO channel, those that it would overtake are lost."""
-        simulation, envelope = self.simulation, self._sent.get(serial)
-        if envelope is None or envelope[3] != port.index:
+        if step.kind != "receive":
             return
-        if envelope not in port.arriving:
-            envelope = simulation.duplicate_message(port.index, envelope)
+        # A device that polls takes its messages only when its current pause is over.
+        for _ in range(_MAX_TIMERS_PER_RECEIVE):
+            if not (port.inbox and self.scheduler.timers and can_receive(port, self.scheduler)):
+                break
+            yield _FIRE_NEXT_TIMER
+
+    def _deliver_messages(self, step: AttackStep, port: Port) -> None:
+        """Put the messages of a step into an inbox, a forged one first, and wake the device."""
+        serials = step.messages
+        if step.invention is not None:
+            forged_serial = self._send_forged_message(step.invention)
+            if forged_serial is not None:
+                serials = (forged_serial, *serials)
+        # The inbox is ordered by time of arrival. Rising negative times keep the step's order, and
+        # are in the past even when the clock is at 0.
+        for earliest_arrival, serial in enumerate(serials, start=-len(serials)):
+            self._deliver(port, serial, earliest_arrival)
+        port.wake()
+
+    def _send_forged_message(self, forgery: ForgedMessage) -> int | None:
+        """Send a forged message, and return its serial number, or None if it cannot be built."""
+        if self._forger is None:
+            return None
+        envelope = self._forger.build_envelope(forgery)
+        if envelope is None:
+            return None
+        # This send is not by the device of the step, so it must not count toward its crash.
+        sends_until_crash = self._sends_until_crash
+        self._sends_until_crash = 0
+        serial = self._forger.send(forgery, envelope, latency=0)
+        self._sends_until_crash = sends_until_crash
+        return serial
+
+    def _deliver(self, port: Port, serial: int, earliest_arrival: int) -> None:
+        """Put a message at the end of an inbox, or a duplicate if it is no longer in transit.
+
+        Nothing happens unless a message with this serial number was sent to this device.
+        """
+        envelope = self._sent_by_serial.get(serial)
+        if envelope is None or as_envelope(envelope).destination != port.index:
+            return
+        if envelope in port.arriving:
+            self._remove_from_channel(port, envelope)
         else:
-            at, sender = port.arriving.index(envelope), envelope[2]
-            del port.arriving[at]
-            if simulation.is_fifo_channel(sender, port.index):
-                for earlier in [other for other in port.arriving[:at] if other[2] == sender]:
-                    port.arriving.remove(earlier)
-                    simulation.record_loss(port.index, earlier, "on its way")
-        last = max((other[0] + 1 for other in port.inbox), default=place)
-        heappush(port.inbox, (min(max(last, place), self.scheduler.now), *envelope[1:]))
+            envelope = self.simulation.duplicate_message(port.index, envelope)
+
+        arrives = earliest_arrival
+        for queued in port.inbox:
+            arrives = max(arrives, as_envelope(queued).arrives + 1)
+        arrives = min(arrives, self.scheduler.now)  # it has to be receivable at once
+        heappush(port.inbox, with_arrival_time(envelope, arrives))
+
+    def _remove_from_channel(self, port: Port, envelope: RawEnvelope) -> None:
+        """Take a message out of transit. On a FIFO channel, those that it overtakes are lost."""
+        position = port.arriving.index(envelope)
+        del port.arriving[position]
+        sender = as_envelope(envelope).sender
+        if not self.simulation.is_fifo_channel(sender, port.index):
+            return
+        for earlier in port.arriving[:position]:
+            if as_envelope(earlier).sender == sender:
+                port.arriving.remove(earlier)
+                self.simulation.record_loss(port.index, earlier, "on its way")
 
     def _crash(self, port: Port) -> None:
-        if not port.ended:
-            self.simulation.lifecycle.crash(port)
-            while port.inbox:
-                self.simulation.record_loss(
-                    port.index, port.inbox.pop(), f"device {port.index} is down"
-                )
+        """Crash a running device. It loses its inbox, but messages in transit stay in transit."""
+        if port.ended:
+            return
+        self.simulation.lifecycle.crash(port)
+        reason = f"device {port.index} is down"
+        while port.inbox:
+            self.simulation.record_loss(port.index, port.inbox.pop(), reason)
+
+
+def _is_possible(step: AttackStep, port: Port) -> bool:
+    """Return whether a device can take a step: a restart if it is down, and otherwise the rest."""
+    if port.device is None:
+        return False
+    is_down = port.ended and port.main_task is None
+    if step.kind == "restart":
+        return is_down
+    return not is_down

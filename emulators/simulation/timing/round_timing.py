@@ -1,8 +1,13 @@
 """Synchronous timing: all devices work in rounds.
 
 A message sent in round r can be received from round r+1 on. A round ends when every living device
-has called ``wait_for_next_round()`` or returned. A device that sleeps holds its round, but not for
-`LONG_SLEEP` or longer: such a device wants the others to go on meanwhile.
+has called ``wait_for_next_round()`` or returned. A device that sleeps holds up the round, unless it
+sleeps for `LONG_SLEEP` or longer: such a device wants the others to go on meanwhile.
+
+A message waits in `arriving` of its port, and moves to `inbox` when its round starts. A task that
+has finished its round is in none of the scheduler's queues, only in a list of the timing model.
+Whenever nothing is ready to run, the scheduler calls `_on_idle`, which starts the next round if no
+device is still working on this one.
 """
 
 from __future__ import annotations
@@ -14,7 +19,8 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.blame import OLD_RELEASE_BUG_HINT, calls_program
 from emulators.base.errors import Failure, PollingError, Unresponsive
-from emulators.events.envelopes import RawEnvelope
+from emulators.Device import Device
+from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
 from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
@@ -26,18 +32,18 @@ if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 MAX_POLLS_PER_ROUND = 1000
-"""How often a device may look into its empty inbox within one round."""
+"""How often a device may poll its empty inbox within one round."""
 LONG_SLEEP = ticks(5)
-"""Ticks of virtual time for which nobody waits: a device that sleeps as long misses rounds."""
-_LONGEST_ROUND = ticks(600)
-"""Ticks of virtual time after which a round that is held up never ends."""
+"""A device that sleeps for at least this many ticks misses rounds, instead of holding them up."""
+_MAX_ROUND_OVERRUN = ticks(600)
+"""A round that is overdue by more than this many ticks is reported as never ending."""
+_MAX_REPORTED_DEVICES = 20
 
-
-_by_number = attrgetter("number")
+_task_number = attrgetter("number")
 
 
 class RoundTiming(Timing):
-    """Timing of a synchronous network, whose rounds last 0.1 virtual seconds."""
+    """The timing model of a synchronous network, whose rounds last 0.1 virtual seconds."""
 
     in_rounds = True
     simulation: Simulation
@@ -47,20 +53,28 @@ class RoundTiming(Timing):
         self.deadlock_detector = simulation.deadlock_detector
         self.on_round_started: Callable[[], object] = lambda: None
         self.ports_with_mail: list[Port] = []
+        """The ports that have messages in `arriving`."""
         self.waiting_tasks: list[Task] = []
+        """The main tasks that wait for the next round."""
         self.waiting_threads: list[Task] = []
+        """All other tasks that wait for the next round."""
         self.devices_still_working = 0
+        """The number of living devices whose main task awaits neither a round nor a message."""
         self.round_end = 0
-        self._asleep: set[int] = set()
-        self._listeners: list[tuple[Port, Task]] = []
-        self._living = 0
-        self._hooked: list[tuple[Port, str]] = []
+        """The earliest time at which the next round can start."""
+        self._living_devices = 0
+        self._long_sleeps: set[int] = set()  # the serial numbers of their timers
+        self._listeners: list[tuple[Port, Task]] = []  # they await a message, without a timeout
+        self._hooks: list[tuple[Port, str]] = []  # each `before_round` and `after_round` to call
+
+    # -- messages
 
     def latency(self) -> int:
-        """Return how long a message takes: the ticks to the end of this round."""
-        now, end = self.scheduler.now, self.round_end
-        if now < end:  # asked for at every message: max() takes longer
-            return end - now
+        """Return how long a message takes, which is the number of ticks left in this round."""
+        now = self.scheduler.now
+        round_end = self.round_end
+        if now < round_end:  # hot path: `max` would be slower
+            return round_end - now
         return 0
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
@@ -73,52 +87,149 @@ class RoundTiming(Timing):
         """Remove and return one of the messages that arrived before this round, or None."""
         inbox = port.inbox
         if inbox:
-            return inbox.pop() if len(inbox) == 1 else self._take_any(port)
+            return inbox.pop() if len(inbox) == 1 else self._take_one_of_several(port)
         if port.empty_polls:
             self.record_empty_poll(port)
-        else:  # the usual case, without a call
+        else:  # hot path: the first empty poll of a round is counted without a call
             port.empty_polls = 1
         return None
 
-    def _take_any(self, port: Port) -> RawEnvelope:
-        """Remove and return the message that a person has picked, or else a random one.
+    def _take_one_of_several(self, port: Port) -> RawEnvelope:
+        """Remove and return the message that the user has picked, or else a random one.
 
-        A FIFO channel keeps its order.
+        If the random message is on a FIFO channel, that channel's oldest one is taken instead.
         """
-        inbox, simulation = port.inbox, self.simulation
-        for number, envelope in enumerate(inbox if simulation.picked_serial else ()):
-            if envelope[1] == simulation.picked_serial:
-                return inbox.pop(number)
-        number = self.scheduler.choices.below(len(inbox))
-        sender = inbox[number][2]
-        if simulation.fifo and simulation.is_fifo_channel(sender, port.index):
-            number = min(
-                (place for place, other in enumerate(inbox) if other[2] == sender),
-                key=lambda place: inbox[place][1],
-            )
-        inbox[number], inbox[-1] = inbox[-1], inbox[number]
+        inbox = port.inbox
+        simulation = self.simulation
+        if simulation.picked_serial:
+            for index, envelope in enumerate(inbox):
+                if as_envelope(envelope).serial == simulation.picked_serial:
+                    return inbox.pop(index)
+
+        index = self.scheduler.choices.below(len(inbox))
+        if simulation.fifo:
+            _, _, sender, _, _, _, _, _ = inbox[index]  # hot path: a plain tuple
+            if simulation.is_fifo_channel(sender, port.index):
+                index = _index_of_oldest(inbox, sender)
+        # The order of the inbox does not matter, and popping from its end is faster.
+        inbox[index], inbox[-1] = inbox[-1], inbox[index]
         return inbox.pop()
 
     def record_empty_poll(self, port: Port) -> None:
-        """Count how often a device finds its inbox empty; raise an error for an endless loop."""
-        port.empty_polls += not self.simulation.picked_serial
-        if port.empty_polls <= MAX_POLLS_PER_ROUND or self.simulation.picked_serial:
+        """Count an empty poll, and raise `PollingError` if there are too many in this round."""
+        simulation = self.simulation
+        if simulation.picked_serial:
+            return  # the device may only be kept waiting for the message that the user has picked
+        port.empty_polls += 1
+        if port.empty_polls <= MAX_POLLS_PER_ROUND:
             return
+
         error = PollingError(
             f"it asked for a message {MAX_POLLS_PER_ROUND} times in round "
-            f"{self.simulation.number_of_rounds} without calling wait_for_next_round()",
+            f"{simulation.number_of_rounds} without calling wait_for_next_round()",
             "in a synchronous network nothing new arrives within a round: "
             "call self.medium.wait_for_next_round() in the loop",
         )
-        if self.simulation.first_release and port.empty_polls == port.polled_at + 1:
+        if simulation.first_release and port.empty_polls == port.polled_at + 1:
+            # The count is really a time, because `EventTiming` reproduces a bug of that release.
             error.hint = OLD_RELEASE_BUG_HINT
         if port.empty_polls > 2 * MAX_POLLS_PER_ROUND and self.scheduler.current_task() is not None:
-            # The exception is swallowed in the loop: report it from here, and do not come back.
-            self.simulation.diagnostics.report_error(
-                port, error, place=self.simulation.diagnostics.current_location()
-            )
+            # The loop keeps swallowing the error. Report it from here, and never resume the task.
+            diagnostics = simulation.diagnostics
+            diagnostics.report_error(port, error, place=diagnostics.current_location())
             self.scheduler.suspend()
         raise error
+
+    def withdraw(self, port: Port, arrived: bool = False) -> list[RawEnvelope]:
+        """Remove and return the messages in transit to a device; with `arrived` also its inbox."""
+        if port in self.ports_with_mail:
+            self.ports_with_mail.remove(port)
+        return super().withdraw(port, arrived)
+
+    # -- the run and its devices
+
+    def begin(self) -> None:
+        """Start the first round."""
+        self._enroll_devices()
+        self._start_round()
+
+    def take_over(self) -> None:
+        """Continue an asynchronous run in rounds.
+
+        Messages that have arrived can be received at once, and all others in the next round.
+        """
+        now = self.scheduler.now
+        for port in self.simulation.ports.values():
+            arrived = []
+            in_flight = []
+            for envelope in port.inbox:
+                if as_envelope(envelope).arrives <= now:
+                    arrived.append(envelope)
+                else:
+                    in_flight.append(envelope)
+            port.inbox[:] = arrived
+            port.arriving.extend(in_flight)
+            if in_flight:
+                self.ports_with_mail.append(port)
+            port.empty_polls = 0
+        self._enroll_devices()
+        self.round_end = now + ROUND
+
+    def hand_over(self) -> None:
+        """Wake all tasks that wait for a round or a message, before the run turns asynchronous."""
+        simulation = self.simulation
+        scheduler = self.scheduler
+        scheduler.on_idle = None
+        simulation.transport.due_rounds.clear()
+        if simulation.fault_injector is not None:
+            simulation.fault_injector.convert_rounds_to_times()
+        self.ports_with_mail.clear()
+
+        scheduler.ready.extend(self.waiting_tasks + self.waiting_threads)
+        self.waiting_tasks = []
+        self.waiting_threads = []
+        for _, task in self._listeners:
+            scheduler.wake(task)
+        self._listeners = []
+
+    def _enroll_devices(self) -> None:
+        """Count the running devices, collect their round hooks, and start to watch for idleness."""
+        self._living_devices = len(self.simulation.running_ports())
+        self.devices_still_working = self._living_devices
+        self._hooks = [
+            (port, name)
+            for port in self.simulation.ports.values()
+            for name in ("before_round", "after_round")
+            if _overrides(port.device, name)
+        ]
+        self.scheduler.on_idle = self._on_idle
+
+    def handle_device_end(self, port: Port) -> None:
+        """Stop counting a device that has ended, so that no round waits for it."""
+        self._living_devices -= 1
+        self.devices_still_working -= 1
+
+    def leave_round(self, port: Port) -> None:
+        """Remove a crashing device from the round, so that the others do not wait for it."""
+        if port.main_task not in self._finished_tasks():
+            self.devices_still_working -= 1
+        crashing = [task for task in self.scheduler.tasks if task.owner is port]
+        self.waiting_tasks = [task for task in self.waiting_tasks if task not in crashing]
+        self.waiting_threads = [task for task in self.waiting_threads if task not in crashing]
+        self._listeners = [(owner, task) for owner, task in self._listeners if owner is not port]
+        self._living_devices -= 1
+
+    def join_round(self, port: Port) -> None:
+        """Add a restarted device to the current round."""
+        self._living_devices += 1
+        self.devices_still_working += 1
+
+    def _finished_tasks(self) -> set[Task]:
+        """Return the main tasks that await the next round, and all tasks that await a message."""
+        listening_tasks = {task for _, task in self._listeners}
+        return listening_tasks.union(self.waiting_tasks)
+
+    # -- ending a round
 
     def wait_for_round(self, port: Port, task: Task) -> None:
         """Suspend the running task until all devices have finished this round."""
@@ -130,258 +241,237 @@ class RoundTiming(Timing):
             self.waiting_threads.append(task)
         self.scheduler.yield_until_ready()
 
-    # -- rounds
+    def _on_idle(self) -> bool:
+        """Start the next round if all devices have finished this one.
 
-    def begin(self) -> None:
-        """Begin the first round."""
-        self._enroll()
-        self._start_round()
-
-    def take_over(self) -> None:
-        """Switch a run to rounds; messages that have arrived can be received in the first one."""
-        now = self.scheduler.now
-        for port in self.simulation.ports.values():
-            late = [envelope for envelope in port.inbox if envelope[0] > now]
-            port.inbox[:] = [envelope for envelope in port.inbox if envelope[0] <= now]
-            port.arriving.extend(late)
-            if late:
-                self.ports_with_mail.append(port)
-            port.empty_polls = 0
-        self._enroll()
-        self.round_end = now + ROUND
-
-    def hand_over(self) -> None:
-        """Wake all tasks that wait for a round or message, before the run switches to `async`."""
-        simulation, scheduler = self.simulation, self.scheduler
-        scheduler.on_idle = None
-        simulation.transport.due_rounds.clear()
-        if simulation.fault_injector is not None:
-            simulation.fault_injector.convert_rounds_to_times()
-        self.ports_with_mail.clear()
-        scheduler.ready.extend([*self.waiting_tasks, *self.waiting_threads])
-        self.waiting_tasks, self.waiting_threads = [], []
-        listeners, self._listeners = self._listeners, []
-        for _, task in listeners:
-            scheduler.wake(task)
-
-    def _enroll(self) -> None:
-        """Count the running devices, and find those with `before_round` or `after_round`."""
-        self._living = self.devices_still_working = len(self.simulation.running_ports())
-        self._hooked = [
-            (port, name)
-            for port in self.simulation.ports.values()
-            for name in ("before_round", "after_round")
-            if self._overrides(port, name)
-        ]
-        self.scheduler.on_idle = self._idle
-
-    def _overrides(self, port: Port, name: str) -> bool:
-        from emulators.Device import Device
-
-        return port.device is not None and getattr(type(port.device), name) is not getattr(
-            Device, name
-        )
-
-    def handle_device_end(self, port: Port) -> None:
-        """Expect nothing more from a device that has ended."""
-        self._living -= 1
-        self.devices_still_working -= 1
-
-    def leave_round(self, port: Port) -> None:
-        """Remove a crashing device from the round, so that the others do not wait for it."""
-        mine = [task for task in self.scheduler.tasks if task.owner is port]
-        listening = [task for _, task in self._listeners]
-        if port.main_task not in self.waiting_tasks and port.main_task not in listening:
-            self.devices_still_working -= 1
-        self.waiting_tasks = [task for task in self.waiting_tasks if task not in mine]
-        self.waiting_threads = [task for task in self.waiting_threads if task not in mine]
-        self._listeners = [one for one in self._listeners if one[0] is not port]
-        self._living -= 1
-
-    def join_round(self, port: Port) -> None:
-        """Add a restarted device to the present round."""
-        self._living += 1
-        self.devices_still_working += 1
-
-    def withdraw(self, port: Port, arrived: bool = False) -> list[RawEnvelope]:
-        """Remove and return the messages in transit to a device; with `arrived` also its inbox."""
-        if port in self.ports_with_mail:
-            self.ports_with_mail.remove(port)
-        return super().withdraw(port, arrived)
-
-    def _idle(self) -> bool:
-        """Begin the next round if all devices have finished this one; return whether it began."""
-        if not self._living and not self._something_planned():
+        Return True if a round has started or the run was stopped for an endless round. After False,
+        the scheduler goes on with its next timer, if there is one.
+        """
+        if not self._living_devices and not self._has_pending_round_faults():
             return False
-        late = self.devices_still_working and self.devices_still_working - self._represented()
-        if late > 0 and late > self._long_asleep():
-            return self._waited_long_enough()
+        if self.devices_still_working:
+            late_devices = self.devices_still_working - self._count_devices_finished_by_thread()
+            if late_devices > 0 and late_devices > self._count_long_sleepers():
+                return self._stop_if_round_is_endless()
         timers = self.scheduler.timers
-        if timers and timers[0][0] < self.round_end:
-            return False
-        return self._next_round()
+        if timers:
+            earliest_due_time, _, _ = timers[0]
+            if earliest_due_time < self.round_end:
+                return False  # that timer still belongs to this round
+        return self._advance_to_next_round()
 
-    def _long_asleep(self) -> int:
-        """Count the devices that sleep for so long that the others go on without them."""
-        now = self.scheduler.now
+    def _count_devices_finished_by_thread(self) -> int:
+        """Count the devices whose main task is blocked while a thread awaits a round or a message.
+
+        The main task typically joins that thread, so it cannot finish the round itself.
+        """
+        ports = {task.owner for task in self.waiting_threads}
+        ports.update(port for port, _ in self._listeners)
+        listening_tasks = {task for _, task in self._listeners}
+        count = 0
+        for port in ports:
+            main_task = port.main_task
+            if main_task is None or port.ended:
+                continue
+            if main_task.wait_reason and main_task not in listening_tasks:
+                count += 1
+        return count
+
+    def _count_long_sleepers(self) -> int:
+        """Count the devices that sleep for so long that the others go on without them.
+
+        A long sleep is remembered, so that it still counts when little of it is left.
+        """
         if not self.waiting_tasks or self.simulation.first_release:
             return 0
-        self._asleep = {
-            serial
-            for time, serial, task in self.scheduler.timers
-            if isinstance(task, Task) and task is task.owner.main_task
-            if serial in self._asleep or time - now >= LONG_SLEEP
-        }
-        return len(self._asleep)
+        long_sleeps = set()
+        for due_time, serial, item in self.scheduler.timers:
+            if not isinstance(item, Task) or item is not item.owner.main_task:
+                continue
+            if serial in self._long_sleeps or due_time - self.scheduler.now >= LONG_SLEEP:
+                long_sleeps.add(serial)
+        self._long_sleeps = long_sleeps
+        return len(long_sleeps)
 
-    def _waited_long_enough(self) -> bool:
-        """Stop the run if a device never finishes its round; return whether it did."""
-        passed = self.scheduler.now - self.round_end
-        if passed > _LONGEST_ROUND:
-            self._report_endless_round(seconds(passed))
-            self.scheduler.stop("round")
-        return passed > _LONGEST_ROUND
+    def _stop_if_round_is_endless(self) -> bool:
+        """Report a failure and stop the run if the round is long overdue. Return whether it is."""
+        overrun = self.scheduler.now - self.round_end
+        if overrun <= _MAX_ROUND_OVERRUN:
+            return False
+        self._report_endless_round(seconds(overrun))
+        self.scheduler.stop("round")
+        return True
 
-    def _report_endless_round(self, passed: float) -> None:
+    def _report_endless_round(self, overrun_seconds: float) -> None:
+        """Report where the devices are that hold up the round. A single one gets the blame."""
         simulation = self.simulation
-        waiting = {*self.waiting_tasks, *(task for _, task in self._listeners)}
-        late = [port for port in simulation.running_ports() if port.main_task not in waiting]
-        alone = late[0] if len(late) == 1 else None
-        simulation.diagnostics.report(
-            Failure(
-                device=alone.index if alone else None,
-                when=self.describe_time(),
-                problem=f"the round does not end: it has lasted for {passed:.0f} virtual seconds",
-                place=simulation.waiting_location(alone) if alone else None,
-                last_message=describe_last_message(alone) if alone else "",
-                details=[
-                    f"device {port.index} is at {simulation.waiting_location(port) or 'its beginning'}"
-                    for port in late[:20]
-                ]
-                if not alone
-                else [],
-                hint=(
-                    "call self.medium.wait_for_next_round() in the loop: a round ends when every "
-                    "device has called it, however long that takes"
-                ),
-            )
+        finished_tasks = self._finished_tasks()
+        late_ports = [
+            port for port in simulation.running_ports() if port.main_task not in finished_tasks
+        ]
+
+        device = None
+        location = None
+        last_message = ""
+        details = []
+        if len(late_ports) == 1:
+            port = late_ports[0]
+            device = port.index
+            location = simulation.waiting_location(port)
+            last_message = describe_last_message(port)
+        else:
+            for port in late_ports[:_MAX_REPORTED_DEVICES]:
+                where = simulation.waiting_location(port) or "its beginning"
+                details.append(f"device {port.index} is at {where}")
+
+        failure = Failure(
+            device=device,
+            when=self.describe_time(),
+            problem=(
+                f"the round does not end: it has lasted for {overrun_seconds:.0f} virtual seconds"
+            ),
+            place=location,
+            last_message=last_message,
+            details=details,
+            hint=(
+                "call self.medium.wait_for_next_round() in the loop: a round ends when every "
+                "device has called it, however long that takes"
+            ),
         )
+        simulation.diagnostics.report(failure)
 
-    def _represented(self) -> int:
-        """Count the devices whose `run` waits for a thread that waits for the next round."""
-        ports = {task.owner for task in self.waiting_threads} | {
-            port for port, _ in self._listeners
-        }
-        listening = {task for _, task in self._listeners}
-        mains = [port.main_task for port in ports if port.main_task is not None and not port.ended]
-        return sum(1 for main in mains if main.wait_reason and main not in listening)
+    # -- starting a round
 
-    def _next_round(self) -> bool:
+    def _advance_to_next_round(self) -> bool:
+        """End this round and start the next one. Return False if there is no next one.
+
+        That is so at a limit, in a deadlock, and if nothing could happen in another round.
+        """
         self._run_hooks("after_round")
-        simulation, scheduler = self.simulation, self.scheduler
-        most = simulation.limits.rounds
-        if most is not None and simulation.number_of_rounds >= most:
+        simulation = self.simulation
+        scheduler = self.scheduler
+        max_rounds = simulation.limits.rounds
+        if max_rounds is not None and simulation.number_of_rounds >= max_rounds:
             scheduler.stop("rounds")
             return False
-        if not self._anything_to_come():
-            return False
+
+        if not self._needs_another_round():
+            if not scheduler.timers:
+                return False
+            # Only a timer can wake a device now, so skip the empty rounds before it.
+            earliest_due_time, _, _ = scheduler.timers[0]
+            self.round_end = max(self.round_end, earliest_due_time)
+
         scheduler.now = max(scheduler.now, self.round_end)
         if scheduler.now >= scheduler.deadline:
             scheduler.stop("time")
             return False
-        if (
-            scheduler.now >= self.deadlock_detector.next_check_time
-            and self.deadlock_detector.check()
-        ):
+        detector = self.deadlock_detector
+        if scheduler.now >= detector.next_check_time and detector.check():
             return False
         self._start_round()
         return True
 
-    def _something_planned(self) -> bool:
+    def _needs_another_round(self) -> bool:
+        """Return whether a task or a fault awaits a round, or a listening device has a message."""
+        if self.waiting_tasks or self.waiting_threads or self._has_pending_round_faults():
+            return True
+        return any(port.arriving or port.inbox for port, _ in self._listeners)
+
+    def _has_pending_round_faults(self) -> bool:
+        """Return whether the scenario begins or ends a fault in a later round."""
         injector = self.simulation.fault_injector
         return injector is not None and injector.has_pending_round_faults
 
-    def _anything_to_come(self) -> bool:
-        if self.waiting_tasks or self.waiting_threads or self._something_planned():
-            return True
-        return self._mail_for_listeners()
-
-    def _mail_for_listeners(self) -> bool:
-        """Whether a message or timer can still wake one of the devices, which all wait."""
-        scheduler = self.scheduler
-        if any(port.arriving or port.inbox for port, _ in self._listeners):
-            return True
-        if scheduler.timers:
-            self.round_end = max(self.round_end, scheduler.timers[0][0])
-        return bool(scheduler.timers)
-
     def _start_round(self) -> None:
+        """Start a round: inject its faults, fill the inboxes, and wake the waiting tasks."""
         simulation = self.simulation
         simulation.number_of_rounds += 1
         self.round_end = self.scheduler.now + ROUND
         simulation.observers.emit("round", None, simulation.number_of_rounds)
         if simulation.fault_injector is not None:
             simulation.fault_injector.begin_round(simulation.number_of_rounds)
-        self._hand_out()
+        self._fill_inboxes()
         self._run_hooks("before_round")
-        arrived, self.waiting_tasks = self.waiting_tasks, []
-        threads, self.waiting_threads = self.waiting_threads, []
-        self.devices_still_working += len(arrived)
-        arrived.sort(key=_by_number)  # who slept in this round arrived last
-        self.scheduler.ready.extend(arrived)
-        self.scheduler.ready.extend(threads)
+
+        self.devices_still_working += len(self.waiting_tasks)
+        # A device that slept has finished the last round late, but keeps its place in the order.
+        self.waiting_tasks.sort(key=_task_number)
+        self.scheduler.ready.extend(self.waiting_tasks)
+        self.scheduler.ready.extend(self.waiting_threads)
+        self.waiting_tasks = []
+        self.waiting_threads = []
         self._wake_listeners()
         self.on_round_started()
 
-    def _hand_out(self) -> None:
+    def _fill_inboxes(self) -> None:
         """Move the messages that are due in this round into the inboxes."""
-        ports_with_mail, self.ports_with_mail = self.ports_with_mail, []
+        ports_with_mail = self.ports_with_mail
+        self.ports_with_mail = []
         for port in ports_with_mail:
             if self.simulation.transport.due_rounds:
-                self._hand_out_what_is_due(port)
-            else:
+                self._move_due_messages(port)
+            else:  # no message is delayed
                 port.inbox += port.arriving
                 port.arriving.clear()
 
-    def _hand_out_what_is_due(self, port: Port) -> None:
-        due, late = self.simulation.transport.due_rounds, []
+    def _move_due_messages(self, port: Port) -> None:
+        """Move the arriving messages of a port into its inbox, except those due in later rounds."""
+        due_rounds = self.simulation.transport.due_rounds
+        delayed = []
         for envelope in port.arriving:
-            if due.get(envelope[1], 0) > self.simulation.number_of_rounds:
-                late.append(envelope)
+            _, serial, _, _, _, _, _, _ = envelope  # hot path: a plain tuple
+            if due_rounds.get(serial, 0) > self.simulation.number_of_rounds:
+                delayed.append(envelope)
             else:
-                due.pop(envelope[1], None)
+                due_rounds.pop(serial, None)
                 port.inbox.append(envelope)
-        port.arriving[:] = late
-        if late:
+        port.arriving[:] = delayed
+        if delayed:
             self.ports_with_mail.append(port)
 
     @calls_program
     def _run_hooks(self, name: str, only: Port | None = None) -> None:
-        for port, hooked in self._hooked:
-            if only is not None and port is not only:
+        """Call `before_round` or `after_round`, as `name` says, on the devices that define it.
+
+        Devices that have ended or are paused are skipped. `only` restricts the call to one device.
+        """
+        for port, hook_name in self._hooks:
+            if hook_name != name or (only is not None and port is not only):
                 continue
-            if hooked == name and not port.ended and not self._stands_still(port):
-                self.scheduler.callback_owner = port
-                try:
-                    getattr(port.device, name)()
-                except (Exception, Unresponsive, SystemExit) as error:
-                    self.simulation.diagnostics.report_error(port, error, f"in {name}")
-                finally:
-                    self.scheduler.callback_owner = None
+            if port.ended or self._is_paused(port):
+                continue
+            self.scheduler.callback_owner = port
+            try:
+                getattr(port.device, name)()
+            except (Exception, Unresponsive, SystemExit) as error:
+                self.simulation.diagnostics.report_error(port, error, f"in {name}")
+            finally:
+                self.scheduler.callback_owner = None
+
+    def _is_paused(self, port: Port) -> bool:
+        """Return whether the scenario or the user keeps a device from running."""
+        injector = self.simulation.fault_injector
+        return injector is not None and port.index in injector.paused_until
+
+    # -- early timeouts
 
     def ticks_to_next_round(self, port: Port) -> int | None:
-        """Return the ticks for which a device still waits for the next round, if it does."""
-        waits = any(task.owner is port for task in (*self.waiting_tasks, *self.waiting_threads))
-        return ROUND - port.ticks_ahead % ROUND if waits else None
+        """Return the ticks until a device's next round, or None if none of its tasks awaits it."""
+        if any(task.owner is port for task in self.waiting_tasks + self.waiting_threads):
+            return ROUND - port.ticks_ahead % ROUND
+        return None
 
     def advance_device_time(self, port: Port, duration: int) -> None:
-        """Let time pass for one device alone, which gets a round of its own after 0.1 s."""
-        before, port.ticks_ahead = port.ticks_ahead, port.ticks_ahead + duration
-        if before // ROUND == port.ticks_ahead // ROUND:
+        """Let time pass for one device only. If that completes a round, it gets an extra round."""
+        rounds_ahead = port.ticks_ahead // ROUND
+        port.ticks_ahead += duration
+        if port.ticks_ahead // ROUND == rounds_ahead:
             return
-        self._run_hooks("after_round", port)
-        self._run_hooks("before_round", port)
-        self.devices_still_working += port.main_task in self.waiting_tasks
+        self._run_hooks("after_round", only=port)
+        self._run_hooks("before_round", only=port)
+        if port.main_task in self.waiting_tasks:
+            self.devices_still_working += 1
         for tasks in (self.waiting_tasks, self.waiting_threads):
             self.scheduler.ready.extend(task for task in tasks if task.owner is port)
             tasks[:] = [task for task in tasks if task.owner is not port]
@@ -389,77 +479,98 @@ class RoundTiming(Timing):
     # -- waiting for a message
 
     def timeout_clock(self) -> int:
-        """Return the time in ticks at which this round began, if all have lasted equally long."""
+        """Return the number of the round in ticks, so that a long round counts like any other."""
         return self.simulation.number_of_rounds * ROUND
 
     def timeout_in_ticks(self, timeout: float) -> int:
-        """Return a timeout in rounds as ticks."""
-        return (int if self.rounds_timeouts_down else ceil)(timeout) * ROUND
+        """Convert a timeout from rounds to ticks, after rounding it to whole rounds."""
+        rounds = int(timeout) if self.rounds_timeouts_down else ceil(timeout)
+        return rounds * ROUND
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
-        """Wait until a message arrives, for at most `duration` ticks."""
+        """Wait for a message and receive it. Return None if `duration` ticks pass first.
+
+        It also returns None if another timing model takes over during the wait.
+        """
         task = port.current_task()
-        end = None if duration is None else self.timeout_clock() + port.ticks_ahead + duration
+        # An early timeout raises `ticks_ahead` during the wait, which brings the deadline closer.
+        deadline = None
+        if duration is not None:
+            deadline = self.timeout_clock() + port.ticks_ahead + duration
+
         while not port.inbox:
-            if end is None:
+            if deadline is None:
                 self._listen(port, task)
-            elif self.timeout_clock() + port.ticks_ahead < end:
-                self.scheduler.input_count += 1
+            elif self.timeout_clock() + port.ticks_ahead < deadline:
+                self.scheduler.input_count += 1  # counting down a timeout is not a deadlock
                 port.wait_for_next_round()
             elif self.rounds_timeouts_down:
                 return None
             else:
-                break  # looking again and again without waiting counts as polling
+                break  # still call `receive`, so that a loop of zero timeouts counts as polling
             if self.simulation.timing is not self:
                 return None
         return port.receive()
 
     def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
-        """Wait for a message from one of `sources`, and look for it in each round."""
+        """Wait for a message from one of `sources`, by checking for one in each round."""
         while (message := port.receive_from(sources)) is None:
             port.wait_for_next_round()
             if self.simulation.timing is not self and not self.simulation.first_release:
+                # Another timing model has taken over during the wait.
                 return self.simulation.timing.await_from(port, sources)
         return message
 
     def _listen(self, port: Port, task: Task) -> None:
+        """Suspend the running task until a round starts in which its device has a message."""
         if task is port.main_task:
             self.devices_still_working -= 1
         self._listeners.append((port, task))
         self.scheduler.park("a message")
 
-    def _hears(self, port: Port) -> bool:
-        """Whether a waiting device has a message in its inbox and is not paused."""
-        return bool(port.inbox) and not self._stands_still(port)
-
-    def _stands_still(self, port: Port) -> bool:
-        return (
-            self.simulation.fault_injector is not None
-            and port.index in self.simulation.fault_injector.paused_until
-        )
-
     def _wake_listeners(self) -> None:
-        woken = [(port, task) for port, task in self._listeners if self._hears(port)]
-        if not woken:
-            return
-        self._listeners = [one for one in self._listeners if one not in woken]
-        for port, task in woken:
+        """Wake the tasks that await a message, if their device has one and is not paused."""
+        still_listening = []
+        for port, task in self._listeners:
+            if not port.inbox or self._is_paused(port):
+                still_listening.append((port, task))
+                continue
             if task is port.main_task:
                 self.devices_still_working += 1
             self.scheduler.wake(task)
+        self._listeners = still_listening
+
+    # -- timers and the time
 
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Call `callback` as device `index` after `delay` rounds."""
-        self.simulation.lifecycle.call_later(
-            index, self.scheduler.now + round(delay * ROUND), callback
-        )
+        time = self.scheduler.now + round(delay * ROUND)
+        self.simulation.lifecycle.call_later(index, time, callback)
 
     def now(self) -> float:
         """Return the number of the round."""
-        self.scheduler.input_count += 1
+        self.scheduler.input_count += 1  # a device that reads the clock may not be repeating itself
         return self.simulation.number_of_rounds
 
     def describe_time(self) -> str:
-        """Return the present round in words."""
+        """Return the current round and time as a phrase for a report."""
         time = f"{seconds(self.scheduler.now):.6g} virtual seconds"
         return f"in round {self.simulation.number_of_rounds} ({time})"
+
+
+def _overrides(device: Device | None, method_name: str) -> bool:
+    """Return whether a device exists, and its class overrides this method of `Device`."""
+    if device is None:
+        return False
+    return getattr(type(device), method_name) is not getattr(Device, method_name)
+
+
+def _index_of_oldest(inbox: list[RawEnvelope], sender: int) -> int:
+    """Return the position of the message from `sender` that has the lowest serial number."""
+    candidates = []
+    for index, envelope in enumerate(inbox):
+        _, serial, source, _, _, _, _, _ = envelope  # hot path: a plain tuple
+        if source == sender:
+            candidates.append((serial, index))
+    _, oldest_index = min(candidates)
+    return oldest_index

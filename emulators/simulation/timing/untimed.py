@@ -337,8 +337,10 @@ class UntimedTiming(EventTiming):
             if wait_reason == "receive":
                 actions.append(EnabledAction("nothing", port.index, number))
             if wait_reason in ("receive", "listen", "listen for a time"):
-                for serial in self._receivable_serials(port, self.awaited_sources.get(task)):
-                    actions.append(EnabledAction("message", port.index, number, serial))
+                serials = self._receivable_serials(port, self.awaited_sources.get(task))
+                actions += [
+                    EnabledAction("message", port.index, number, serial) for serial in serials
+                ]
         return actions
 
     def _numbered_tasks(self, port: Port) -> list[tuple[int, Task]]:
@@ -379,9 +381,11 @@ class UntimedTiming(EventTiming):
             if not self.faults_left[kind]:
                 continue
             for port in self.simulation.running_ports():
-                for envelope in map(as_envelope, port.inbox):
-                    if self.options.where.allows_on_channel(kind, envelope.sender, port.index):
-                        faults.append(EnabledAction(kind, port.index, subject=envelope.serial))
+                faults += [
+                    EnabledAction(kind, port.index, subject=envelope.serial)
+                    for envelope in map(as_envelope, port.inbox)
+                    if self.options.where.allows_on_channel(kind, envelope.sender, port.index)
+                ]
         return faults
 
     def _device_faults(self) -> list[EnabledAction]:
@@ -390,9 +394,11 @@ class UntimedTiming(EventTiming):
         for kind in ("crash", "restart"):
             if not self.faults_left[kind]:
                 continue
-            for port in self.simulation.running_ports():
-                if self._allows_device_fault(kind, port):
-                    faults.append(EnabledAction(kind, port.index))
+            faults += [
+                EnabledAction(kind, port.index)
+                for port in self.simulation.running_ports()
+                if self._allows_device_fault(kind, port)
+            ]
         return faults
 
     def _allows_device_fault(self, kind: str, port: Port) -> bool:
