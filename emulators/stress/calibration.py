@@ -46,13 +46,13 @@ class Calibration:
     """The usual behavior of a program. All times are in virtual seconds."""
 
     duration: float
-    """The time of the last send in a run without faults."""
+    """The time of the last send in a run without faults, but at least five latencies."""
     messages: int
     """How many messages that run sends."""
     latency: float
     """The median time that a message is in transit."""
     timeout: float
-    """How long a victim typically waits before it acts on its own."""
+    """How long a victim typically waits before it acts on its own, but at least eight latencies."""
     timeouts_by_class: dict[str, float]
     """The longest such wait for each class of devices. Classes that only react are missing."""
     role_attributes: frozenset[str]
@@ -80,7 +80,10 @@ class Calibration:
         return max([self.timeout, *self.timeouts_by_class.values()])
 
     def wake_delay_of(self, device: object) -> float:
-        """Return a wait that is long enough for a device to time out, if it ever does."""
+        """Return a wait that is long enough for a device to time out, if it ever does.
+
+        If no timeout was measured for its class, the usual one is assumed, up to one second.
+        """
         timeout = self.timeouts_by_class.get(type(device).__name__, min(self.timeout, 1.0))
         return 2 * timeout
 

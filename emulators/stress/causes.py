@@ -38,6 +38,7 @@ def list_causes(config: RunConfig, faulty_messages: Iterable[MessageName]) -> li
     """Return everything that may be removed from a run with a shared clock, after a placeholder.
 
     A faulty message for which the attack has no fault owes its fate to the network's random draws.
+    The first field of each cause numbers its group, which `minimize` tries to remove in bulk.
     """
     attack = config.attack or Attack()
     network = config.network or Network()

@@ -17,6 +17,7 @@ from emulators.runs.failure_model import FailureModel
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
 UNLIMITED_TIME = 1e7
 """The time limit, in virtual seconds, of a run that ends only when its steps run out."""
 CLOCK_READ_TICKS = ticks(0.001)

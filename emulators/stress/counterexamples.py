@@ -227,6 +227,7 @@ class _Minimizer:
         else:
             runs = self._add_smaller_runs(shrinker.shrink(original), effort)
 
+        # The easiest run is last. The original one needs no replay, because it has just had one.
         for run in reversed(runs):
             if run is original:
                 break

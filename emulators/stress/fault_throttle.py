@@ -12,7 +12,7 @@ from random import Random
 from emulators.events.model import Observer, RawEvent
 
 _UNCHECKED_RUNS_THRESHOLD = 2
-"""Throttling starts when unchecked runs outnumber checked ones by this many, at full strength."""
+"""Throttling starts once the unthrottled runs have this many more unchecked than checked ones."""
 _UNTHROTTLED_SHARE = 0.1
 """The share of runs that stay at full strength even then."""
 _LEVEL_DECAY = 0.15

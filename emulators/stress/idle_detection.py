@@ -24,6 +24,7 @@ from emulators.stress.calibration import Calibration
 if TYPE_CHECKING:
     from emulators.properties.guard import PropertyGuard
     from emulators.simulation.simulation import Simulation
+
 _HISTORY_LENGTH = 4
 """A message is compared with this many distinct earlier ones of the same channel and class."""
 _MIN_REPETITIONS_AT_REST = 10

@@ -37,7 +37,11 @@ class ListComparison(NamedTuple):
 
     @property
     def conflict_score(self) -> int:
-        """How strongly the list conflicts with the others, from 0 to 4."""
+        """How strongly the list conflicts with the others, from 0 to 4.
+
+        Conflicts with newer lists alone score 1. One or two outdated conflicts score 2 or 3, and 4
+        if the list has also lost items.
+        """
         if not self.outdated_conflicts:
             return 1 if self.newer_conflicts else 0
         return 4 if self.has_lost_items else 1 + self.outdated_conflicts

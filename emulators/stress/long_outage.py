@@ -119,6 +119,7 @@ class LongOutageAdversary(TimedAdversary):
         busy_seconds = min(self._fault_seconds, self._calibration.duration)
         if self._model.faults_until:
             busy_seconds = min(busy_seconds, self._model.faults_until)
+        # Squaring favors early times, and some outages may begin with the very first messages.
         start = ticks(busy_seconds * self._outage_rng.random() ** 2)
         return start if self._outage_rng.random() < 0.7 else 0
 

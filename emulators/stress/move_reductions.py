@@ -23,6 +23,8 @@ _MESSAGE_GROUPINGS = (
 )
 """Ways to group messages by their `MessageOrigin`, those that give the largest groups first."""
 _STRETCH_LENGTHS = (2, 3, 5)
+"""How many consecutive moves `drop_small_parts` tries to remove at once."""
+_MIN_TAIL_GROWTH = 8
 
 
 def causal_past(moves: list[Move]) -> list[Move]:
@@ -114,9 +116,11 @@ def drop_beginning(moves: list[Move]) -> Iterator[list[Move]]:
     length = len(moves)
     offending = [index for index, move in enumerate(moves) if move.shows_violation]
     tail_length = length - offending[0] if offending else 1
-    while len(moves) == length and 3 * tail_length < 2 * length:
+    while 3 * tail_length < 2 * length:
         yield [moves[0], *moves[-tail_length:]]
-        tail_length += max(8, tail_length // 2)
+        if len(moves) != length:  # the variant was accepted
+            return
+        tail_length += max(_MIN_TAIL_GROWTH, tail_length // 2)
 
 
 def drop_message_groups(moves: list[Move]) -> Iterator[list[Move]]:

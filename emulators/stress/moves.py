@@ -40,6 +40,7 @@ from emulators.stress.replayable_draws import DrawsByKind, ReplayableDraws
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
 CueCall = tuple[str, CueArguments]
 """The name of the method that a cue calls, and its arguments."""
 CONSTRUCTION = -1

@@ -31,6 +31,7 @@ from emulators.visualization.narration.guarded_calls import beside_run
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
 _HEAD_LINES = 20
 _TAIL_LINES = 50
 _MIN_OMITTED_LINES = 10

@@ -17,6 +17,7 @@ from emulators.scenarios.attack import MessageName
 if TYPE_CHECKING:
     from emulators.kernel.scheduler import Scheduler
     from emulators.simulation.simulation import Simulation
+
 DrawsByKind = dict[Hashable, list[Any]]
 """The results of some draws, by kind: a range of durations, "below", "random" or "bits"."""
 _HARMLESS_DRAW = 0.99
@@ -64,7 +65,7 @@ class ReplayableDraws:
         self._queues[owner] = queues
 
     def move_to(self, drawn: DrawsByKind, owner: Hashable) -> None:
-        """Remove the draws that an owner has made so far from `by_owner`, and append to `drawn`."""
+        """Take an owner's draws so far out of `by_owner`, and append them to `drawn`."""
         for kind, values in self.by_owner.pop(owner, {}).items():
             drawn.setdefault(kind, []).extend(values)
 

@@ -21,6 +21,7 @@ from emulators.stress.calibration import Calibration
 if TYPE_CHECKING:
     from emulators.simulation.faults.attack_injector import AttackInjector
     from emulators.simulation.simulation import Simulation
+
 _FEATURE_PROBABILITIES = {
     "long outage": 0.12,
     "slow faults": 0.2,
@@ -121,6 +122,7 @@ class EarlyTimeoutAdversary(SideAdversary):
     def __init__(self, model: FailureModel, calibration: Calibration, rng: Random) -> None:
         super().__init__(model, calibration, rng)
         self._timeouts_left = rng.choice((1, 2, 3))
+        # This rate spreads the timeouts over the messages of a run, or over the first 200 of them.
         self._base_rate = self._timeouts_left / min(calibration.messages, 200)
         self._first_send_bonus = rng.choice((0, 0.2, 0.5))
         self._senders_and_classes: set[tuple[int, type]] = set()

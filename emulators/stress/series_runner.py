@@ -200,6 +200,7 @@ class SeriesRunner:
             extras = ExtraStepFaults.from_seed(model, calibration, seed)
 
         def store_state(state: ListComparisons, length: int) -> None:
+            """Archive a state that the adversary, created below, reached after `length` steps."""
             assert archive is not None
             archive.add(state, _Prefix(seed, adversary.steps_taken, length))
 

@@ -12,6 +12,7 @@ from emulators.scenarios.fault_kinds import FAULT_KINDS
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
 MAX_READABLE_MESSAGES = 40
 """The most messages that a run may have for a person to step through it."""
 _FAULT_WEIGHT = 10

@@ -58,6 +58,7 @@ from emulators.stress.list_comparisons import ListComparisons, ListHistory
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
 StepIterator = Iterator[AttackStep]
 _MAX_DELIVERIES = 40
 """Bounds a burst of deliveries, because devices may keep answering each other forever."""
@@ -353,6 +354,7 @@ class StepAdversary(Observer):
         """Give a passive favored device a request, and only as many peers as it needs to answer."""
         sent_before = self._run.sent
         self._new_messages.clear()
+        # The request itself is turning point 1, so a cut comes while it is being answered.
         cut_choices = [2, 2, 2, 3] + [NO_CUT] * self._style.no_cut_weight
         self._plan = self._plan._replace(cut_at_turn=self._rng.choice(cut_choices))
         self._group = {self._favored}
@@ -388,7 +390,7 @@ class StepAdversary(Observer):
     # -- which messages arrive
 
     def _deliver_new_messages(self, allow_stale: bool = False) -> StepIterator:
-        """Deliver the new messages that get through, and the replies to them, until none is left.
+        """Deliver the new messages that get through, and the replies to them, up to a limit.
 
         The others stay in transit. With `allow_stale`, the favored device may first get stale ones.
         """
@@ -593,7 +595,7 @@ def _choose_stale_message(envelopes: list[RawEnvelope], rng: Random) -> RawEnvel
         if type(value) is int and name not in ("_source", "_destination")
     ]
     no_field = ""
-    chosen_field = rng.choice([*integer_fields, *integer_fields, no_field])
+    chosen_field = rng.choice(integer_fields * 2 + [no_field])  # a real field is twice as likely
 
     def field_value(envelope: RawEnvelope) -> int:
         value = fields_of(envelope).get(chosen_field)

@@ -23,6 +23,7 @@ from emulators.stress.thread_races import RaceInjector
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
 _MAX_WALK_STEPS = 120
 _MAX_CALM_TIMEOUTS = 10
 """A period without faults lasts at most this many of the program's longest timeouts."""
@@ -52,6 +53,7 @@ class _WalkStyle(NamedTuple):
     @classmethod
     def draw(cls, rng: Random, model: FailureModel, calibration: Calibration) -> _WalkStyle:
         """Draw a style, without the faults that the model forbids."""
+        # The timeout rate is relative to the length of a run, so that a run has a few timeouts.
         typical_messages = min(max(calibration.messages, 10), 30)
         style = cls(
             timeout_rate=rng.choice((0.5, 1, 2, 3)) / typical_messages,
@@ -108,6 +110,7 @@ class RandomWalkAdversary(StepAdversary):
         device = rng.choice(self._devices)
         delivered = self._channels.delivered[device]
         last_device = self.steps_taken[-1].device
+        # Late messages mostly have to wait until no other ones are left.
         late_rate = 0.05 if on_time else 0.7
         waiting = late if late and rng.random() < late_rate else on_time
 
@@ -148,8 +151,9 @@ class RandomWalkAdversary(StepAdversary):
 class ThrottledStepAdversary(StepAdversary):
     """A step adversary that adds a period without faults after its episodes.
 
-    Depending on its throttle `level`, it also adds one before them, and has only one episode
-    without crashes. The other `arguments` are those of `StepAdversary`.
+    From the throttle `level` `CALM_START` on, it also adds such a period before them. At
+    `FEW_FAULTS`, its style has a single episode and no crashes. The other `arguments` are those of
+    `StepAdversary`.
     """
 
     def __init__(self, level: ThrottleLevel, *arguments: Any) -> None:

@@ -373,6 +373,7 @@ class TimedAdversary(Adversary):
         name = self._injector.current_message
         if name is None or name.destination == name.sender:
             return
+        # After healing, the faults are still drawn, but no longer applied.
         for fault in self._tamperer.faults(name, envelope):
             if now <= self._heal_time:
                 self._injector.plan(fault)

@@ -29,6 +29,7 @@ from emulators.stress.size import RunSize, SizeObserver
 if TYPE_CHECKING:
     from emulators.properties.property import Property
     from emulators.simulation.faults.adversary import Adversary
+
 NO_FAILURE_PROPERTY = "no_failure"
 """The name under which a crash of the program or a deadlock is reported."""
 EFFORT_PROPERTY = "effort"
@@ -123,7 +124,7 @@ class Trial:
         self.last_device = item.owner.index
         diagnostics = self.emulator.diagnostics
         if self._is_decided or diagnostics.failures or diagnostics.todos:
-            self.scheduler.stop("moves")
+            self.scheduler.stop("moves")  # the stop reason of a run that is cut off on purpose
         self._task_steps += 1
         is_time_check_due = self._task_steps % _STEPS_PER_TIME_CHECK == 0
         if is_time_check_due and program_time() - self._start_time > MAX_CPU_SECONDS:
@@ -167,6 +168,7 @@ class Trial:
 
         A deadlock counts as a defect only if there are no properties.
         """
+        # The reason "moves" means that the trial or its adversary has cut the run off.
         if self.emulator.stopped_by == "moves":
             return None
         # Termination comes last, because any other property says more about the bug.

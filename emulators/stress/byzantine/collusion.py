@@ -8,6 +8,9 @@ thus get just enough votes for a threshold, while others stay just below it.
 
 In some runs, the Byzantine devices also send out of turn: before anyone else does, whenever an
 honest device says something new, or a while after that.
+
+The *topic* of a message is its class together with its tags, such as the name of a phase; see
+`message_topic`. The *voters* are the honest devices among the victims.
 """
 
 from __future__ import annotations
@@ -32,6 +35,7 @@ from emulators.stress.calibration import Calibration
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
 FieldChanges = dict[PartPath, Scalar]
 """The new values of some parts of a message. If it is empty, the message stays as it is."""
 VersionOrder = tuple[int, ...]
@@ -178,7 +182,10 @@ class CollusionStrategy:
         return self._order.index(device)
 
     def are_on_opposite_sides(self, device: int, other: int) -> bool:
-        """Return whether the run's first topic has one honest voter in front, and the other not."""
+        """Return whether two honest voters are treated differently in the run's first topic.
+
+        That is the case if exactly one of them belongs to the front of the order.
+        """
         voters = self._order[: self._voter_count]
         if not self._audiences or device not in voters or other not in voters:
             return False
@@ -196,17 +203,18 @@ class CollusionStrategy:
         """
         rng = self.rng
         voters = self._voter_count
-        most = max(1, voters - len(self.byzantine_devices))
+        # Typical sizes of the front. A size that is listed several times is that much more likely.
+        large = max(1, voters - len(self.byzantine_devices))
         half = (voters + rng.randrange(2)) // 2  # rounded up or down
         previous = next(reversed(self._audiences.values()), None)
 
         if self._strategy == "split":
             if previous is not None:
                 return previous
-            return _Audience(rng.choice([half] * 5 + [most, 0]), _FIRST, _SECOND)
+            return _Audience(rng.choice([half] * 5 + [large, 0]), _FIRST, _SECOND)
         if self._strategy == "withhold":
             if previous is None:
-                sizes = [most] * 5 + [voters, half]
+                sizes = [large] * 5 + [voters, half]
             else:
                 sizes = [1] * 3 + [previous.front_size] * 2
             sizes.append(rng.randint(1, voters))
@@ -217,7 +225,7 @@ class CollusionStrategy:
             size = rng.choice((1, previous.front_size, previous.front_size))
             return _Audience(size, _FIRST, rng.choice((_SECOND, _NOTHING)))
         return _Audience(
-            front_size=rng.choice((1, half, most, rng.randint(0, voters))),
+            front_size=rng.choice((1, half, large, rng.randint(0, voters))),
             front_versions=rng.choice((_FIRST, _FIRST, _BOTH)),
             rest_versions=rng.choice((_NOTHING, _SECOND, _SECOND, _BOTH_REVERSED)),
         )

@@ -17,6 +17,7 @@ from emulators.stress.channels import fields_of, serial_of
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
 TIMED_COLLUSION_RATE = 0.7
 """The share of timed runs in which devices collude, if the model has Byzantine devices."""
 STEP_COLLUSION_RATE = 0.8
@@ -63,8 +64,9 @@ class TimedCollusionInjector:
         if delay and self._run.in_rounds:
             delay = ROUND
         self._send_forgeries(strategy.react_to(envelope, self._run), delay)
-        crosses_sides = strategy.are_on_opposite_sides(name.sender, name.destination)
-        if strategy.delays_between_sides and crosses_sides:
+        if not strategy.delays_between_sides:
+            return
+        if strategy.are_on_opposite_sides(name.sender, name.destination):
             self._injector.plan(Fault("hold", lasts=self._timeout, message=name))
 
     def _replace_with_versions(self, name: MessageName, envelope: RawEnvelope) -> None:

@@ -19,6 +19,7 @@ from emulators.simulation.faults.message_forger import forge_from_scratch
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
+
 _MAX_PATTERNS = 12
 ANY_CLASS = ""
 """Stands for a sender of any class in `MessageCatalog.has_route`."""
@@ -101,6 +102,8 @@ class MessageCatalog:
         """Return the fields that always hold an address, each with "sender" or "destination"."""
         ends = {}
         for path, _ in iter_message_parts(fields):
+            if len(path) != 1:  # only top-level fields are tracked
+                continue
             for end in ("sender", "destination"):
                 addresses = self._address_values.get((kind, path, end))
                 # A single value could be a constant that happens to equal an address.

@@ -100,8 +100,9 @@ class MessageTamperer:
     def faults(self, name: MessageName, envelope: RawEnvelope) -> Iterator[Fault]:
         """Yield the faults that a Byzantine device applies to a message that it is sending."""
         _, serial, _, _, _, fields, _, sent_at = envelope
-        groups = {"device": None, "kind": name.kind, "time": sent_at, "message": serial}
-        key = (name.destination, groups[self._consistent_per])
+        # Messages to one destination are treated alike if they agree in the run's chosen trait.
+        traits = {"device": None, "kind": name.kind, "time": sent_at, "message": serial}
+        key = (name.destination, traits[self._consistent_per])
         if key not in self._tamperings:
             self._tamperings[key] = self._draw_tampering()
         tampering = self._tamperings[key]
@@ -142,14 +143,18 @@ class MessageTamperer:
             return
         key = self._target_field(name.kind, list(changeable))
         occurrences = changeable[key]
-        if salt % 3 != 0:
-            occurrences = [occurrences[salt // 3 % len(occurrences)]]
+        # The divisions extract several choices from one salt, so that equal salts give equal lies.
+        changes_all_occurrences = salt % 3 == 0
+        occurrence_choice = salt // 3
+        value_choice = salt // 64
+        if not changes_all_occurrences:
+            occurrences = [occurrences[occurrence_choice % len(occurrences)]]
         for path, value in occurrences:
             if isinstance(value, (list, tuple)):
                 yield Fault("shorten", message=name, path=path)
                 continue
             candidates = self.observed_values.candidates_for(key, value, self._is_plausible)
-            new_value = candidates[salt // 64 % len(candidates)]
+            new_value = candidates[value_choice % len(candidates)]
             if new_value != value:
                 yield Fault("change", message=name, path=path, value=new_value)
 
