@@ -183,7 +183,8 @@ def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
                 # Recordings depend on the iteration order that `set.copy` gives.
                 copied[name] = memo[id(value)] = value.copy()
             elif cls in BUILTIN_BY_LEGACY_TYPE:
-                # A value that is callable only for the older syntax is sent as a built-in one.
+                # The legacy syntax `self.index()` needs callable numbers and lists. Send them as
+                # ordinary ones.
                 copied[name] = BUILTIN_BY_LEGACY_TYPE[cls](value)
             else:
                 copied[name] = deep_copy(value, memo)

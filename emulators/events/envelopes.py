@@ -110,7 +110,7 @@ class Envelope(NamedTuple):
         # `read` may call a method of the student's message. Hide the active run meanwhile, so that
         # the method cannot affect it, for example by drawing a random number.
         active_run = thread_state.active
-        thread_state.active = (None, None, {})
+        thread_state.active = (None, None, {})  # no scheduler, no emulator, no devices
         try:
             return read(open_envelope(self), name)
         finally:

@@ -155,7 +155,7 @@ def _has_consistent_schedule(header: _Header) -> bool:
     """Return whether the options that fix the schedule of a run agree with the rest of a header.
 
     A header has at most one of them: the `plan` of a search, the `attack` of an adversary, or the
-    `lives` (incarnations) of real processes. A run with real processes must have the last.
+    `lives` (incarnations) of real processes. A run with real processes must have `lives`.
     """
     options = header.options
     has_plan = options.plan is not msgspec.UNSET

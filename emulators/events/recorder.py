@@ -91,7 +91,8 @@ class Recorder(Observer):
     def _flush(self) -> None:
         """Write the buffered events, each with the decisions that came before it.
 
-        Decisions after the last event stay in the buffer, because they belong to the next line.
+        A line stores its decisions in the field `c`. Decisions after the last event stay in the
+        buffer, because they belong to the next line.
         """
         lines: list[RecordingLine] = []
         decisions: list[Decision] = []
@@ -128,7 +129,11 @@ class Recorder(Observer):
                 self.write_error = error.strerror or str(error)
 
     def _make_finish_line(self, ended: str, time: int) -> RecordingLine:
-        """Return the last line: the outcome, the event count, any checksum, and last decisions."""
+        """Return the last line of the recording.
+
+        Its subject (`s`) has the outcome `ended`, the number of events, and the checksum if there
+        is one. Its decisions (`c`) are those that were made after the last event.
+        """
         summary = [ended, self._event_count]
         if self._checksum is not None:
             summary.append(self._checksum)
@@ -164,7 +169,8 @@ def write_recording(
 ) -> None:
     """Write a complete recording.
 
-    The last of `lines` must be the ``finish`` line. It gets a checksum of the lines before it.
+    The last of `lines` must be of the kind (`e`) ``finish``. A checksum of the lines before it is
+    appended to its subject (`s`).
     """
     file.write(_encode_header(header))
     checksum = 0

@@ -81,8 +81,8 @@ _encoder = msgspec.json.Encoder()
 def encode_lines(lines: list[RecordingLine]) -> bytes:
     """Encode lines of a recording as JSON Lines.
 
-    Converting values to canonical JSON is slow, so it is done only where the encoder needs it. The
-    lines that need it are changed in place.
+    Converting values to canonical JSON is slow, so it is done only if the encoder fails or would
+    lose a value. The fields (`f`) and the subject (`s`) of those lines are then replaced in place.
     """
     try:
         data = _encoder.encode_lines(lines)

@@ -111,7 +111,7 @@ class Recorded:
         self.is_undamaged = True
         """Whether no line is missing or repeated, nor changed if there is a checksum."""
 
-        # These facts help to tell by the rules of which release the recording was made.
+        # A replay uses these facts to work out which release made the recording.
         self.longest_round = 0
         """The duration of the longest round, in ticks."""
         self.in_transit = 0
@@ -162,7 +162,8 @@ class Recorded:
     @property
     def _current_line_number(self) -> int:
         """The number of the line being scanned, which follows the header and the events so far."""
-        return self.event_count + 2
+        header_lines = 1
+        return header_lines + self.event_count + 1
 
     def _decode_lines(self) -> Iterator[tuple[bytes, RecordingLine]]:
         """Yield each remaining line as text and in decoded form.
@@ -182,7 +183,9 @@ class Recorded:
                 if not text.endswith(b"\n"):  # the run was killed while it wrote this line
                     return
                 raise self.damaged_line_error(self._current_line_number) from None
-            if _is_too_deep(text, [line.f, line.s]) or not 0 <= line.t < _TIME_LIMIT:
+            fields_and_subject = [line.f, line.s]
+            has_valid_time = 0 <= line.t < _TIME_LIMIT
+            if _is_too_deep(text, fields_and_subject) or not has_valid_time:
                 raise self.damaged_line_error(self._current_line_number)
             yield text, line
 
@@ -216,7 +219,10 @@ class Recorded:
         return RecordingLine("finish", last_time, s=["interrupted", self.event_count])
 
     def _gather_facts(self, text: bytes, line: RecordingLine) -> None:
-        """Update what is known about the run from one line, given as text and in decoded form."""
+        """Update `in_transit` and the `has_…` flags from one line, given as text and decoded.
+
+        A replay uses them to work out which release made the recording.
+        """
         kind = line.e
         self.in_transit += _IN_TRANSIT_CHANGE.get(kind, 0)
         if kind == "invoke":

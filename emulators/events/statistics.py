@@ -295,7 +295,7 @@ def estimated_size(value: Any, depth: int = 0) -> int:
 
 
 def _total_size(values: Iterable[Any], depth: int) -> int:
-    """Return the sum of `estimated_size` for some values."""
+    """Return the sum of `estimated_size` for values that are nested `depth` levels deep."""
     size = 0
     for value in values:
         # Hot path: numbers and strings are handled here, which saves a call for each.

@@ -152,7 +152,8 @@ class ConsolePrinter(Observer):
     def _on_device_event(self, event: RawEvent) -> None:
         """Print an event that involves one device and no message, such as a crash."""
         kind, _, device, detail = event
-        # The detail describes the device, such as how slow it is. A timeout's names its cause.
+        # The detail, such as "3 times slower", replaces the usual phrase. For a timeout it only
+        # says who caused it, and is not printed.
         if detail and kind != "timeout":
             self._print_action(device, f"is {detail}")
         else:
@@ -184,6 +185,7 @@ class ConsolePrinter(Observer):
         print(f"\t{sentence}")
 
     def _on_live(self, event: RawEvent) -> None:
+        """Print that a live run, in which all work comes from the user, begins or ends."""
         _, _, _, is_live = event
         _print_heading("LIVE" if is_live else "ON TO THE END")
 
@@ -210,6 +212,7 @@ class ConsolePrinter(Observer):
         _print_heading(f"NOW {timing_model.upper()}")
 
     def _on_log(self, event: RawEvent) -> None:
+        """Print a line that a device logs, with the name of its log file if it has one."""
         _, _, device, line = event
         prefix = self._device_name(device)
         log_name = getattr(line, "name", "")  # only a `LogLine` has one

@@ -36,7 +36,7 @@ ACTION_KINDS = (
     "live",
     "end",
 )
-"""The actions that cause a fault, those that end one, and those that have nothing to do with it."""
+"""All kinds of actions: those that cause a fault, those that end one, and all others."""
 _STORED_KINDS = {*ACTION_KINDS, "deliver"} - {"isolate"}
 """The kinds that a recording may contain. ``deliver`` is the ``pick`` of a run that a search has
 found, and ``isolate`` is stored as a ``partition``.

@@ -190,7 +190,10 @@ class Attack(NamedTuple):
 
 
 def _trim_unused_fields(fault_or_step: Fault | AttackStep) -> tuple[Any, ...]:
-    """Drop the trailing fields, from `invention` on, if none of them is set."""
+    """Return the array that a recording stores for a fault or a step.
+
+    The trailing fields, from `invention` on, are left out if none of them is set.
+    """
     first_optional = fault_or_step._fields.index("invention")
     if any(fault_or_step[first_optional:]):
         return fault_or_step

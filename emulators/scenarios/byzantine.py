@@ -98,7 +98,8 @@ class _Anything(Liar):
         """Drop the message, or give any of its fields one of the scenario's `values`."""
         if message.destination == self.index:
             return [message]
-        if self.choices.below(2):
+        is_dropped = self.choices.below(2) == 1
+        if is_dropped:
             return []
         for name, value in list(vars(message).items()):
             alternatives = self._find_alternatives(message, name, value)
@@ -251,7 +252,8 @@ class Pretender(Device):
         """Send a received message on to `other`, as this device's own and with a random value."""
         message.source = self.index
         message.destination = other
-        set_payload(message, self.medium._emulator.draw(2), self._scenario_values())
+        random_bit = self.medium._emulator.draw(2)
+        set_payload(message, random_bit, self._scenario_values())
         self.medium.send(message)
 
     def _scenario_values(self) -> dict[str, tuple[Any, ...]]:

@@ -78,7 +78,10 @@ class Latency(ConfigTable):
         return ""
 
     def _field_in_ticks(self, name: str, in_rounds: bool) -> int:
-        """Return the time in the field `name` in ticks. `in_rounds` is as for `to_ticks`."""
+        """Return the time in the field `name`, converted to ticks.
+
+        A time without a unit counts as rounds if `in_rounds`, and as seconds otherwise.
+        """
         return to_ticks(getattr(self, name), in_rounds)
 
     def make_sampler(self, choices: DecisionSource, in_rounds: bool) -> LatencySampler:
@@ -130,7 +133,7 @@ class Latency(ConfigTable):
         """Return a sampler that gives `delay` with some `probability`, and else `otherwise`."""
         delay = self._field_in_ticks("delay", in_rounds)
         usual_latency = self._field_in_ticks("otherwise", in_rounds)
-        probability = self.probability or 0.0
+        probability = 0.0 if self.probability is None else self.probability
         return lambda: delay if choices.random() < probability else usual_latency
 
 

@@ -62,7 +62,7 @@ class Network(ConfigTable):
     byzantine: tuple[Byzantine, ...] = config_field(list_of(Byzantine.read, "byzantine"), ())
     clocks: tuple[ClockRule, ...] = config_field(list_of(ClockRule.read, "clock"), (), key="clock")
     explicit_keys: frozenset[str] = field(default=frozenset(), compare=False, repr=False)
-    """The keys that the user has set. Even with a default value, they override a lecture's."""
+    """The keys that the user has set. They override a lecture's network even at their default."""
 
     @classmethod
     def parse(cls, mapping: Mapping[str, Any], where: str = "the network") -> Network:
