@@ -2,16 +2,19 @@
 
     from emulators.monitor import DistributedMonitor
 
-From the top; each file uses only what stands below it:
+Start reading at the top. Each module uses only those below it:
 
-distributed_monitor         DistributedMonitor: threads wait here, tasks run here
-zeromq_sockets              messages in and out, and who is connected
-suzuki_kasami               the algorithm, without clock and sockets: events in, actions out
-lost_token_recovery         a lost token is noticed and made again, once
-mutual_exclusion_messages   the documented bytes of requests and tokens, and messages of our own
+distributed_monitor         DistributedMonitor, in which threads wait and tasks run
+zeromq_sockets              sends and receives frames, and notices when a process dies
+suzuki_kasami               the algorithm as a state machine: events go in, actions come out
+lost_token_recovery         detects a lost token, and regenerates it exactly once
+membership                  which of the other processes are alive
+pending_commits             changes that wait for a majority to have a copy
+protocol_actions            the tickets, actions and timeouts of the state machine
+mutual_exclusion_messages   the wire format of requests, tokens and our own control frames
 
-The simulator runs `suzuki_kasami` as it is. How to use the library:
-docs/how-to/monitor.md. How a lost token is made again: docs/design/real-processes.md.
+The simulator runs `suzuki_kasami` unchanged. docs/how-to/monitor.md shows how to use the library,
+and docs/design/real-processes.md explains how a lost token is regenerated.
 """
 
 from emulators.monitor.distributed_monitor import DistributedMonitor as DistributedMonitor

@@ -1,7 +1,8 @@
 """DistributedMonitor: shared state that one process at a time may change, for real programs.
 
-Tasks run in the thread that calls `execute`. One thread more for each monitor does what has to be
-done in between: it answers requests, repeats what was lost, and finds out who is gone.
+A task runs in the thread that calls `execute`. Each monitor also has a background thread, which
+answers requests, retransmits lost frames, and detects dead processes. One lock guards the protocol
+state that the threads share.
 """
 
 from __future__ import annotations
@@ -43,8 +44,10 @@ from emulators.monitor.zeromq_sockets import (
 
 log = logging.getLogger("emulators.monitor")
 
-_TICK = 0.1  # seconds: how late a repetition may be
-_PATIENCE = 2.0  # seconds after which it is said for which processes this one waits
+_TICK = 0.1
+"""The longest that the background thread sleeps, in seconds, and so how late a timeout can be."""
+_ABSENCE_WARNING_DELAY = 2.0
+"""The seconds after which the monitor logs which processes it is still waiting for."""
 
 
 class SerializableState(Protocol):
@@ -59,23 +62,26 @@ class SerializableState(Protocol):
 
 S = TypeVar("S", bound=SerializableState)
 R = TypeVar("R")
-_Turn = SimpleQueue["EnterAction | DoneAction | MonitorError"]
+_Mailbox = SimpleQueue["EnterAction | DoneAction | MonitorError"]
+"""The queue on which a thread waits for the protocol's answers to its ticket."""
 
 
 class DistributedMonitor(Generic[S]):
-    """Monitor with shared state that several processes use, one at a time.
+    """A monitor whose shared state several processes use, one at a time.
 
-    `addresses` are those of all processes, ``host:port``, in the same order everywhere; `index` is
-    the place of this one. Begins as soon as all others have answered, and after `start_delay`
-    seconds at the latest. `finish_timeout` is how many seconds `die` waits for somebody who takes
-    the token.
+    `addresses` lists all processes as ``host:port``, in the same order everywhere, and `index` is
+    the position of this one. The monitor begins as soon as all the others have answered, and after
+    `start_delay` seconds at the latest. The other options are:
 
-    `detection`: seconds of silence after which a process is not waited for, if a majority agrees.
-    `presume_dead`: seconds after which it counts as dead whatever the others say; None: never.
-    `secret_key` and `public_keys` (one for each process): CURVE keys as ``zmq.curve_keypair()``
-    makes them. Without keys only loopback addresses are accepted, unless `insecure`.
+    - `finish_timeout`: how many seconds `die` waits for another process to take the token.
+    - `detection`: the seconds of silence after which a process is no longer waited for, provided
+      that a majority agrees.
+    - `presume_dead`: the seconds of silence after which a process counts as dead, whatever the
+      others say. None means never.
+    - `secret_key`, `public_keys`: CURVE keys from ``zmq.curve_keypair()``, with one public key for
+      each process. Without keys, only loopback addresses are accepted, unless `insecure` is true.
 
-    Raises `MonitorError`: a wrong parameter, an address that cannot be used, pyzmq is missing.
+    Raises `MonitorError` if an argument is wrong, an address cannot be used, or pyzmq is missing.
     """
 
     def __init__(
@@ -92,28 +98,29 @@ class DistributedMonitor(Generic[S]):
         public_keys: Sequence[bytes] | None = None,
         insecure: bool = False,
     ) -> None:
-        import_zmq()
-        keys = _checked_keys(secret_key, public_keys, len(addresses))
-        _check(index, addresses, keys is not None or insecure)
+        import_zmq()  # a missing pyzmq is reported before any other problem
+        keys = _make_keys(secret_key, public_keys, len(addresses))
+        _check_addresses(index, addresses, allow_remote=keys is not None or insecure)
         self.index = index
         self.addresses = tuple(addresses)
         self._finish_timeout = finish_timeout
         self._state = state_type()
-        first = _fitting(self._state.serialize())
-        self._bytes: bytes | None = first
+        initial_bytes = _serialize(self._state)
+        # The bytes that `_state` currently represents, or None if it may be half changed.
+        self._state_bytes: bytes | None = initial_bytes
         self._lock = threading.Lock()
-        self._turns: dict[Ticket, _Turn] = {}
-        self._closed = False
-        self._stopping = False
-        self._looked = 0.0
-        self._patient_until = monotonic() + _PATIENCE
+        self._mailboxes: dict[Ticket, _Mailbox] = {}
+        self._closed = False  # no new tasks are accepted
+        self._stopping = False  # the background thread should end
+        self._subscribers_checked_at = 0.0
+        self._absence_warning_at = monotonic() + _ABSENCE_WARNING_DELAY
         self._finished = threading.Event()
-        self._here = threading.local()
-        self._endpoint = MonitorSockets(index, addresses, keys)
+        self._thread_state = threading.local()
+        self._sockets = MonitorSockets(index, addresses, keys)
         self._algorithm = Algorithm(
             index,
             len(addresses),
-            first,
+            initial_bytes,
             monotonic(),
             incarnation=secrets.randbits(31),
             timing=Timing(
@@ -128,73 +135,67 @@ class DistributedMonitor(Generic[S]):
         self._thread = threading.Thread(target=self._serve, name=f"monitor {index}", daemon=True)
         self._thread.start()
 
-    # -- for the program
+    # -- the public interface
 
     def execute(self, predicate: Callable[[S], bool] | None, task: Callable[[S], R]) -> R:
         """Wait until the predicate is true, then run ``task(state)`` with exclusive access.
 
-        Waits until then; a predicate of None is always true. Returns what the task returns, when
-        its effect is safe in a majority of the processes that are there. If the predicate or the
-        task raises, the state stays as it was before, and the token is free. Raises `UpdateLost`
-        when the others went on without this process, and `MonitorClosed` after `die`.
+        A predicate of None is always true. The task's result is returned once a majority of the
+        living processes has a copy of its changes. If the predicate or the task raises an
+        exception, the state stays as it was, and the token is released.
+
+        Raises `UpdateLost` if the others have continued without this process, and `MonitorClosed`
+        after `die`.
         """
         with self.when(predicate) as state:
             return task(state)
 
     @contextmanager
     def when(self, predicate: Callable[[S], bool] | None = None) -> Iterator[S]:
-        """Context manager: give exclusive access to the state when the predicate is true.
+        """Give a `with` statement exclusive access to the state, once the predicate is true.
 
-        As `execute` otherwise.
+        This is like `execute`, with the body of the statement as the task.
         """
-        if getattr(self._here, "inside", False):
+        if getattr(self._thread_state, "is_in_task", False):
             raise MonitorError("a task must not wait for the monitor that is executing it")
-        ticket, turn = self._queue()
+        ticket, mailbox = self._request_access()
         try:
-            state = self._entered(ticket, turn, predicate)
-            self._here.inside = True
+            state = self._wait_for_access(ticket, mailbox, predicate)
+            self._thread_state.is_in_task = True
             try:
                 yield state
-                data = _fitting(state.serialize())
+                new_bytes = _serialize(state)
             finally:
-                self._here.inside = False
+                self._thread_state.is_in_task = False
         except BaseException:
-            self._bytes = None  # the state may be half changed
-            self._act(lambda: self._algorithm.withdraw(ticket, monotonic()))
-            self._turns.pop(ticket, None)
+            self._state_bytes = None  # the state may be half changed
+            self._call_algorithm(lambda: self._algorithm.withdraw(ticket, monotonic()))
+            self._mailboxes.pop(ticket, None)
             raise
-        self._bytes = data
-        self._act(lambda: self._algorithm.executed(ticket, data, monotonic()))
-        done = turn.get()
-        self._turns.pop(ticket, None)
-        if isinstance(done, MonitorError):
-            raise done
-        if isinstance(done, DoneAction) and done.lost:
-            raise UpdateLost(
-                "the other processes presumed this one dead, so the task's changes were undone"
-            )
+        self._commit(ticket, mailbox, new_bytes)
 
     def die(self) -> None:
-        """Leave the group: pass on the token, say goodbye, and close the sockets. May be repeated.
+        """Leave the group: pass on the token, say goodbye, and close the sockets.
 
-        Waits for somebody who takes the token, at most `finish_timeout` seconds.
+        This waits at most `finish_timeout` seconds for another process to take the token. Calling
+        it again does nothing.
         """
         with self._lock:
             if self._closed:
                 return
             self._closed = True
-            closed = MonitorClosed("the monitor was closed before the task was done")
+            error = MonitorClosed("the monitor was closed before the task was done")
             for ticket in self._algorithm.waiting_tickets():
-                self._turns[ticket].put(closed)
+                self._mailboxes[ticket].put(error)
                 self._algorithm.withdraw(ticket, monotonic())
-        self._act(lambda: self._algorithm.leave(monotonic()))
+        self._call_algorithm(lambda: self._algorithm.leave(monotonic()))
         self._finished.wait(self._finish_timeout)
-        self._act(self._algorithm.goodbye)
+        self._call_algorithm(self._algorithm.goodbye)
         with self._lock:
             self._stopping = True
-        self._endpoint.wake()
+        self._sockets.wake()
         self._thread.join()
-        self._abandon(closed)
+        self._fail_waiting_threads(error)
 
     def __enter__(self) -> DistributedMonitor[S]:
         return self
@@ -207,129 +208,166 @@ class DistributedMonitor(Generic[S]):
     ) -> None:
         self.die()
 
-    # -- the thread that calls
+    # -- in the calling thread
 
-    def _queue(self) -> tuple[Ticket, _Turn]:
-        turn: _Turn = SimpleQueue()
+    def _request_access(self) -> tuple[Ticket, _Mailbox]:
+        """Ask for exclusive access. Return the ticket, and the queue for the answers to it."""
+        mailbox: _Mailbox = SimpleQueue()
         with self._lock:
             if self._closed:
                 raise MonitorClosed("the monitor is closed")
             ticket = self._algorithm.want(monotonic())
-            self._turns[ticket] = turn
-            self._do()
-        return ticket, turn
+            self._mailboxes[ticket] = mailbox
+            self._perform_actions()
+        return ticket, mailbox
 
-    def _entered(self, ticket: Ticket, turn: _Turn, predicate: Callable[[S], bool] | None) -> S:
-        """Wait until this process has exclusive access and the predicate is true."""
+    def _wait_for_access(
+        self, ticket: Ticket, mailbox: _Mailbox, predicate: Callable[[S], bool] | None
+    ) -> S:
+        """Wait until the ticket has exclusive access and the predicate holds. Return the state."""
         while True:
-            entered = turn.get()
-            if isinstance(entered, MonitorError):
-                raise entered
-            assert isinstance(entered, EnterAction)
-            if self._bytes != entered.state:
-                self._bytes = None
-                self._state.deserialize(entered.state)
-                self._bytes = entered.state
+            answer = mailbox.get()
+            if isinstance(answer, MonitorError):
+                raise answer
+            assert isinstance(answer, EnterAction)
+            if self._state_bytes != answer.state:
+                self._state_bytes = None  # in case `deserialize` fails halfway
+                self._state.deserialize(answer.state)
+                self._state_bytes = answer.state
             if predicate is None or predicate(self._state):
                 return self._state
-            self._act(lambda: self._algorithm.refused(ticket, monotonic()))
+            self._call_algorithm(lambda: self._algorithm.refused(ticket, monotonic()))
 
-    def _act(self, what: Callable[[], object]) -> None:
+    def _commit(self, ticket: Ticket, mailbox: _Mailbox, new_bytes: bytes) -> None:
+        """End exclusive access with a new state, and wait until a majority has a copy of it."""
+        self._state_bytes = new_bytes
+        self._call_algorithm(lambda: self._algorithm.executed(ticket, new_bytes, monotonic()))
+        answer = mailbox.get()
+        self._mailboxes.pop(ticket, None)
+        if isinstance(answer, MonitorError):
+            raise answer
+        if isinstance(answer, DoneAction) and answer.lost:
+            raise UpdateLost(
+                "the other processes presumed this one dead, so the task's changes were undone"
+            )
+
+    def _call_algorithm(self, call: Callable[[], object]) -> None:
+        """Make a call to the protocol under the lock, and perform the actions that result."""
         with self._lock:
-            what()
-            self._do()
+            call()
+            self._perform_actions()
 
-    # -- the thread of the monitor
+    # -- in the background thread
 
     def _serve(self) -> None:
+        """Run the background thread. If it fails, close the monitor and fail all waiting tasks."""
         try:
             while not self._stopping:
-                with self._lock:
-                    wait = self._algorithm.deadline() - monotonic()
-                happened = self._endpoint.poll(min(wait, _TICK))
-                with self._lock:
-                    for one in happened:
-                        if isinstance(one, FrameArrived):
-                            self._algorithm.receive(one.frame, monotonic(), one.sender)
-                        else:
-                            self._algorithm.on_process_died(one.index, monotonic())
-                    self._look_around(monotonic())
-                    self._do()
+                self._handle_next_events()
         except Exception as error:
             log.exception("the monitor cannot continue")
             with self._lock:
                 self._closed = True
-                self._abandon(MonitorError(f"the monitor cannot continue: {error}"))
+                self._fail_waiting_threads(MonitorError(f"the monitor cannot continue: {error}"))
         finally:
-            self._endpoint.close()
+            self._sockets.close()
             self._finished.set()
 
-    def _look_around(self, now: float) -> None:
-        """Run timeouts that are due, and find out which other processes are connected."""
-        if now >= self._patient_until:
-            self._patient_until = inf
+    def _handle_next_events(self) -> None:
+        """Wait for network events or the next timeout, and pass them to the protocol."""
+        with self._lock:
+            timeout = self._algorithm.deadline() - monotonic()
+        events = self._sockets.poll(min(timeout, _TICK))
+        with self._lock:
+            for event in events:
+                if isinstance(event, FrameArrived):
+                    self._algorithm.receive(event.frame, monotonic(), event.sender)
+                else:
+                    self._algorithm.on_process_died(event.index, monotonic())
+            self._run_periodic_work(monotonic())
+            self._perform_actions()
+
+    def _run_periodic_work(self, now: float) -> None:
+        """Warn about absent processes, look for new subscribers, and run timeouts, when due."""
+        if now >= self._absence_warning_at:
+            self._absence_warning_at = inf  # warn only once
             for index in self._algorithm.peers:
                 if self._algorithm.peers[index].last_heard is None:
                     log.warning("waiting for process %d at %s", index, self.addresses[index])
-        if now >= self._looked + _TICK:
-            self._looked = now
-            for index in self._endpoint.new_subscribers():
+        if now >= self._subscribers_checked_at + _TICK:
+            self._subscribers_checked_at = now
+            for index in self._sockets.new_subscribers():
                 self._algorithm.on_subscribed(index, now)
-        if self._algorithm.deadline() <= now:
+        if now >= self._algorithm.deadline():
             self._algorithm.tick(now)
 
-    def _abandon(self, error: MonitorError) -> None:
-        """End the waiting of all threads with an error."""
-        for turn in list(self._turns.values()):
-            turn.put(error)
+    # -- in any thread
 
-    def _do(self) -> None:
-        """Carry out the actions that the protocol requests, such as to send a frame."""
+    def _fail_waiting_threads(self, error: MonitorError) -> None:
+        """Make every thread that waits for this monitor raise `error`."""
+        for mailbox in list(self._mailboxes.values()):
+            mailbox.put(error)
+
+    def _perform_actions(self) -> None:
+        """Perform all the actions that the protocol has queued. The caller must hold the lock."""
         while actions := self._algorithm.take():
             for action in actions:
-                self._do_one(action)
+                self._perform_action(action)
         if self._algorithm.finished:
             self._finished.set()
 
-    def _do_one(self, action: ProtocolAction) -> None:
+    def _perform_action(self, action: ProtocolAction) -> None:
+        """Send a frame, log a note, or pass an answer to the thread that waits for it."""
         if self._stopping:
             return
         if isinstance(action, Send):
-            self._endpoint.publish(action.frame)
+            self._sockets.publish(action.frame)
         elif isinstance(action, Note):
             log.log(logging.WARNING if action.warning else logging.INFO, "%s", action.text)
-        elif action.ticket in self._turns:
-            self._turns[action.ticket].put(action)
+        elif action.ticket in self._mailboxes:
+            self._mailboxes[action.ticket].put(action)
 
 
-def _fitting(data: object) -> bytes:
+def _serialize(state: SerializableState) -> bytes:
+    """Serialize the shared state. Raise `MonitorError` unless it gives bytes that fit a frame."""
+    data: object = state.serialize()
     if not isinstance(data, bytes):
         raise MonitorError(f"serialize() has to return bytes, not {type(data).__name__}")
-    if len(data) > MAX_FRAME_BYTES // 2:
-        raise MonitorError(f"a state of {len(data)} bytes; the limit is {MAX_FRAME_BYTES // 2}")
+    max_bytes = MAX_FRAME_BYTES // 2
+    if len(data) > max_bytes:
+        raise MonitorError(f"a state of {len(data)} bytes; the limit is {max_bytes}")
     return data
 
 
-def _checked_keys(
-    secret: bytes | None, public: Sequence[bytes] | None, processes: int
+def _make_keys(
+    secret_key: bytes | None, public_keys: Sequence[bytes] | None, process_count: int
 ) -> MonitorKeys | None:
-    if (secret is None) != (public is None):
-        raise MonitorError("secret_key and public_keys go together: give both or neither")
-    if secret is None or public is None:
+    """Check and combine the keys that a monitor was given. Return None if there are none."""
+    if secret_key is None and public_keys is None:
         return None
-    if len(public) != processes:
-        raise MonitorError(f"{len(public)} public keys for {processes} addresses")
-    return MonitorKeys(secret, list(public))
+    if secret_key is None or public_keys is None:
+        raise MonitorError("secret_key and public_keys go together: give both or neither")
+    if len(public_keys) != process_count:
+        raise MonitorError(f"{len(public_keys)} public keys for {process_count} addresses")
+    return MonitorKeys(secret_key, list(public_keys))
 
 
-def _check(index: int, addresses: Sequence[str], trusted: bool) -> None:
+def _check_addresses(index: int, addresses: Sequence[str], allow_remote: bool) -> None:
+    """Raise `MonitorError` unless the addresses are valid and distinct, and include `index`.
+
+    Without `allow_remote`, they must also all be on this computer.
+    """
     if not 0 <= index < len(addresses):
         raise MonitorError(f"index {index} of {len(addresses)} addresses; the first one is 0")
-    parsed = [parse_address(address) for address in addresses]
-    if len({(resolve_host(host), port) for host, port in parsed}) < len(addresses):
+    endpoints = [parse_address(address) for address in addresses]
+    distinct_endpoints = {(resolve_host(host), port) for host, port in endpoints}
+    if len(distinct_endpoints) < len(addresses):
         raise MonitorError("two processes have the same address")
+    if allow_remote:
+        return
     for address in addresses:
-        if not trusted and not is_loopback(parse_address(address)[0]):
+        host, _ = parse_address(address)
+        if not is_loopback(host):
             raise MonitorError(
                 f"{address} is not on this computer: give secret_key and public_keys, or "
                 "insecure=True if everyone on the network may read and change the state"

@@ -1,22 +1,23 @@
-"""The recovery of a lost token: one process asks the others what they know, and creates it again.
+"""Recovers a lost token: one process polls the others for what they know, and regenerates it.
 
-The token is missing when whoever had it last is gone, or when nobody has claimed it for the
-detection time. Then the first process (by index) that is alive takes a census, with a ballot that
-no other process uses and that is larger than all known, as in Paxos (Lamport 1998). Whoever answers
-promises to believe no token of a lower epoch any more, and tells the newest body that it knows. The
-census decides when all that are not gone have answered, or a majority in the detection time:
+The token is missing if its last holder is dead, or if nobody has claimed it for the detection time.
+The living process with the lowest index then starts a poll. As in Paxos (Lamport 1998), the poll
+has a ballot number that no other process uses and that is larger than all known ones. A process
+that replies promises to reject tokens of lower epochs, and reports the newest token state that it
+knows. The poll is decided when all living processes have replied, or a majority has and the
+detection time is over:
 
-- Who has the token, and knows of nothing newer than anybody else: it may go on, in the new epoch.
-- Nobody: the one who asked makes the token again, in the new epoch, from the newest body.
+- If a process holds the token, and nobody knows a newer one, it continues in the new epoch.
+- Otherwise the polling process regenerates the token in the new epoch, from the newest state.
 
-An execution is reported as done when a majority has a copy of it. Two majorities have a
-process in common, so a new token knows all that was done. And of two tokens at most one can find a
-majority: nothing that is done with the other one counts.
+An execution is reported as done when a majority has a copy of it. Any two majorities have a process
+in common, so a new token includes everything that was done. And of two tokens, at most one can find
+a majority, so nothing counts that is done with the other.
 
-Other programs know no epochs, so the epoch is in LN: it is the age of a body, the sum of LN,
-divided by 2**20. Whoever begins an epoch makes its own entry larger. To a process of another make
-that is a process with many requests. Such a process promises nothing: its token is believed if it
-is newer than all that is known here.
+Third-party programs know nothing of epochs, so the epoch is encoded in LN. It is the token's age,
+the sum of LN, divided by 2**20. A process begins an epoch by increasing its own entry, which to a
+third-party program looks like many requests. Such a program promises nothing. Its token is accepted
+if it is newer than everything that is known here.
 """
 
 from __future__ import annotations
@@ -39,26 +40,30 @@ from emulators.monitor.mutual_exclusion_messages import (
 # The solution of lecture 14 imports Note, Send and Timing from this module.
 from emulators.monitor.protocol_actions import Note, ProtocolAction, Send, Timing  # noqa: F401
 
-_EPOCH = 20
+_EPOCH_SHIFT = 20
+"""The bits of a token's age above this many are its epoch."""
 
 
 def epoch_of(body_or_age: TokenState | int) -> int:
-    """Return the epoch of a token content, which grows each time a lost token is replaced."""
+    """Return the epoch of a token state or age. It grows each time the token is recovered."""
     age = body_or_age if isinstance(body_or_age, int) else body_or_age.age
-    return age >> _EPOCH
+    return age >> _EPOCH_SHIFT
 
 
 def enter_epoch(body: TokenState, number: int, index: int) -> TokenState:
-    """Return a token content with a new epoch, that process `index` begins."""
+    """Return the token state `body` moved to epoch `number`, which process `index` begins.
+
+    The epoch is derived from the sum of LN, so this raises that process's entry in LN.
+    """
     ln = list(body.ln)
-    ln[index] += (number - epoch_of(body)) << _EPOCH
+    ln[index] += (number - epoch_of(body)) << _EPOCH_SHIFT
     if ln[index] > MAX_FIELD_VALUE:
         raise OverflowError("the epochs are used up: restart all processes")
     return replace(body, ln=tuple(ln))
 
 
 class TokenProtocol(Protocol):
-    """The part of a process's token protocol that the recovery uses."""
+    """The part of `suzuki_kasami.Protocol` that the recovery uses."""
 
     index: int
     process_count: int
@@ -73,234 +78,276 @@ class TokenProtocol(Protocol):
         """Use the token, request it, or pass it on."""
 
     def adopt_token_state(self, body: TokenState) -> None:
-        """Store the newest known state of the token."""
+        """Store `body` as the newest known state of the token."""
 
     def take_regenerated_token(self, body: TokenState) -> None:
-        """Take the token in a new epoch."""
+        """Become the holder of a token with the state `body`, which begins a new epoch."""
 
     def give_up_initial_token(self) -> None:
-        """Give up the initial token."""
+        """Give up the token that process 0 starts with, because another one is in use."""
 
     def publish(self, control: ControlFrame, to: int | None = None) -> None:
-        """Send a frame, to one process or to all."""
+        """Send a control frame to the process `to`, or by default to all."""
 
     def emit(self, action: ProtocolAction) -> None:
-        """Have an action carried out."""
+        """Queue an action for the code that drives the protocol."""
 
 
 class TokenRecovery:
-    """Finds out whether the token is lost, and replaces it after asking all processes.
-
-    `holder` had the token last, as far as is known. `promised_ballot` is the largest ballot that was
-    answered: bodies of lower epochs are not believed.
-    """
+    """Detects that the token is lost, and regenerates it after polling all processes."""
 
     def __init__(self, protocol: TokenProtocol) -> None:
         self._protocol = protocol
         self.holder: int | None = None
+        """The process that had the token last, as far as this one knows."""
         self.promised_ballot = 0
-        self._has_left = False  # who should have had the token has ended in good order
+        """The largest ballot that this process has backed. It rejects tokens of lower epochs."""
+        self._holder_has_left = False  # the process that should have the token said goodbye
         self._suspect_at = inf  # when the token counts as missing
-        self._answers: dict[int, RecoveryReply] | None = None  # in a census of our own
-        self._patience_ends = inf  # of a census of our own: then a majority is enough
-        self._asked = 0.0
+        # The state of our own poll. `_replies` is None unless one is running.
+        self._replies: dict[int, RecoveryReply] | None = None
+        self._majority_suffices_at = inf
+        self._request_sent_at = 0.0
 
     @property
     def knows_token(self) -> bool:
-        """Whether this process knows that a token exists or existed."""
+        """Whether this process knows that a token exists or has existed."""
         return self._suspect_at != inf
 
     @property
     def is_pending(self) -> bool:
-        """Whether this process has voted, and does not know the result yet."""
+        """Whether this process has taken part in a poll, and does not know the result yet."""
         return self.promised_ballot > epoch_of(self._protocol.newest)
 
     def accepts(self, body: TokenState) -> bool:
-        """Return whether to accept a token content: not from an epoch before the last vote."""
+        """Return whether a token state is from an epoch that we have not promised to reject."""
         return epoch_of(body) >= self.promised_ballot
 
     # -- signs of the token
 
     def record_holder(self, holder: int, now: float) -> None:
-        """Note which process has the token, or would have it if it had not left before."""
+        """Record that a process has the token, or was sent it after leaving. This ends our poll."""
         peers = self._protocol.peers
-        self._has_left = holder in peers and peers[holder].has_left
-        self.holder = None if self._has_left else holder
-        self._answers = None
-        self._suspect_at = now + self._detection
+        self._holder_has_left = holder in peers and peers[holder].has_left
+        self.holder = None if self._holder_has_left else holder
+        self._replies = None
+        self._restart_loss_timer(now)
 
     def heard_of_token(self, now: float) -> None:
-        """Note that a token exists, so that its loss can be noticed from now on."""
+        """Record that a token exists, so that its loss can be detected from now on."""
         if not self.knows_token:
-            self._suspect_at = now + self._detection
+            self._restart_loss_timer(now)
 
     def on_token_handed_on(self, index: int, now: float) -> None:
-        """Note that a process which leaves has passed on the token, if it had it.
+        """Record that process `index` has left the group without the token.
 
-        If nobody has it then, it was still on its way to the process.
+        If it was the last known holder, it has either passed the token on, or left while the token
+        was still on its way to it.
         """
         if index == self.holder:
             self.holder = None
-            self._has_left = True
-            self._suspect_at = now + self._detection
+            self._holder_has_left = True
+            self._restart_loss_timer(now)
 
     def on_process_ended(self, index: int, now: float) -> None:
-        """Note that a process has ended; if it had the token, that is lost."""
+        """Record that a process has ended. If it had the token, the token is lost."""
         if index == self.holder:
             self.holder = None
             self._suspect_at = now
         self.tick(now)
 
     @property
-    def _detection(self) -> float:
+    def _detection_time(self) -> float:
         return self._protocol.timing.detection
 
-    def _due(self, now: float) -> float:
-        """Return when this process starts the search, later than those with a smaller index."""
+    def _restart_loss_timer(self, now: float) -> None:
+        """Wait another detection time before the token counts as missing."""
+        self._suspect_at = now + self._detection_time
+
+    def _poll_start_time(self, now: float) -> float:
+        """Return when this process should start a poll for the token.
+
+        It leaves one detection time to each living process with a lower index, so that usually only
+        one process polls.
+        """
         peers = self._protocol.peers
-        before = [index for index in peers.alive(now) if index < self._protocol.index]
-        missing = min(self._suspect_at, peers.silent_since(self.holder) + self._detection)
-        return missing + len(before) * self._detection
+        holder_timeout = peers.silent_since(self.holder) + self._detection_time
+        missing_at = min(self._suspect_at, holder_timeout)
+        predecessors = [index for index in peers.alive(now) if index < self._protocol.index]
+        return missing_at + len(predecessors) * self._detection_time
 
     def deadline(self) -> float:
         """Return the time at which `tick` has to be called next."""
-        return inf if self._answers is None else self._asked + self._protocol.timing.retransmit
+        if self._replies is None:
+            return inf
+        return self._request_sent_at + self._protocol.timing.retransmit
 
     def tick(self, now: float) -> None:
-        """Start the search for a token that seems lost, or repeat its unanswered questions."""
+        """Continue the poll that is running, or start one if the token seems to be lost."""
         protocol = self._protocol
-        if self._answers is not None:
-            self._go_on(now)
-        elif not protocol.ready or (protocol.holds and not self.is_pending) or now < self._due(now):
-            pass
-        elif self.holder is not None and protocol.peers.is_foreign(self.holder):
-            self._suspect_at = now + self._detection  # it will not say so, but there it is
+        if self._replies is not None:
+            self._continue_poll(now)
+            return
+        has_valid_token = protocol.holds and not self.is_pending
+        if not protocol.ready or has_valid_token or now < self._poll_start_time(now):
+            return
+        if self.holder is not None and protocol.peers.is_foreign(self.holder):
+            # A third-party program never announces that it has the token, but it is still there.
+            self._restart_loss_timer(now)
         else:
-            self._start(now)
+            self._start_poll(now)
 
-    # -- taking a census
+    # -- running a poll
 
-    def _start(self, now: float) -> None:
+    def _start_poll(self, now: float) -> None:
+        """Ask all processes about the token, with a new ballot."""
+        self.promised_ballot = self._next_ballot()
+        self._replies = {}
+        self._majority_suffices_at = now + self._detection_time
+        self._protocol.emit(Note("the token is missing: asking all processes"))
+        self._send_request(now)
+        self._try_to_decide(now)
+
+    def _next_ballot(self) -> int:
+        """Return a ballot that is larger than all known ones, and that no other process can use.
+
+        The ballots of a process equal its index modulo the number of processes.
+        """
         protocol = self._protocol
-        largest = max(self.promised_ballot, epoch_of(protocol.newest) + 1)
-        self.promised_ballot = (
-            largest // protocol.process_count + 1
-        ) * protocol.process_count + protocol.index
-        self._answers = {}
-        self._patience_ends = now + self._detection
-        protocol.emit(Note("the token is missing: asking all processes"))
-        self._ask(now)
-        self._conclude(now)
+        largest_known = max(self.promised_ballot, epoch_of(protocol.newest) + 1)
+        next_round = largest_known // protocol.process_count + 1
+        return next_round * protocol.process_count + protocol.index
 
-    def _ask(self, now: float) -> None:
-        self._asked = now
+    def _send_request(self, now: float) -> None:
+        self._request_sent_at = now
         self._protocol.publish(RecoveryRequest(self._protocol.index, self.promised_ballot))
 
-    def _go_on(self, now: float) -> None:
-        if now >= self._asked + self._protocol.timing.retransmit:
-            self._ask(now)
-        self._conclude(now)
+    def _continue_poll(self, now: float) -> None:
+        """Repeat the request of our poll if that is due, and decide the poll if possible."""
+        if now >= self._request_sent_at + self._protocol.timing.retransmit:
+            self._send_request(now)
+        self._try_to_decide(now)
 
     def on_recovery_reply(self, answer: RecoveryReply, now: float) -> None:
-        """Handle the vote of another process in this process's search for the lost token."""
-        if self._answers is None or answer.ballot != self.promised_ballot:
+        """Handle another process's reply to our poll for the lost token."""
+        if self._replies is None or answer.ballot != self.promised_ballot:
             return
         if answer.promised_ballot > self.promised_ballot:
             self._promise(answer.promised_ballot, now)
-        elif (
-            epoch_of(answer.body) >= self.promised_ballot - 1
-        ):  # an epoch runs over into the next one
+        elif epoch_of(answer.body) >= self.promised_ballot - 1:
+            # Ordinary use can carry a token into the next epoch, so the ballot needs a larger lead.
             self.promised_ballot = epoch_of(answer.body) + 1
-            self._start(now)
+            self._start_poll(now)
         else:
-            self._answers[answer.sender] = answer
-            self._conclude(now)
+            self._replies[answer.sender] = answer
+            self._try_to_decide(now)
 
     def _promise(self, ballot: int, now: float) -> None:
-        """Vote for the search of another process, and stop an own one."""
+        """Back the poll of another process, and abandon our own."""
         self.promised_ballot = ballot
-        self._answers = None
-        self._suspect_at = now + self._detection
+        self._replies = None
+        self._restart_loss_timer(now)
 
-    def _conclude(self, now: float) -> None:
-        """Decide from the answers which process continues with the token."""
-        if self._answers is None:
+    def _try_to_decide(self, now: float) -> None:
+        """If our poll has enough replies, decide which process continues with the token."""
+        if self._replies is None:
             return
         protocol = self._protocol
-        answers = [self._own_answer(self.promised_ballot), *self._answers.values()]
-        newest = max(answers, key=lambda one: (one.body.age, one.holds))
-        if not self._have_enough_answered(newest.holds, now):
+        replies = [self._make_reply(self.promised_ballot), *self._replies.values()]
+        newest = max(replies, key=lambda reply: (reply.body.age, reply.holds))
+        if not self._has_enough_replies(token_is_found=newest.holds, now=now):
             return
-        for answer in answers:
-            protocol.rn = list(map(max, protocol.rn, answer.rn))
+        for reply in replies:  # merge the requests that the processes know of
+            protocol.rn = list(map(max, protocol.rn, reply.rn))
         if newest.holds and newest.sender != protocol.index:
-            self._answers = None
-            self._suspect_at = now + self._detection
+            # Another process still has the token, and may keep it.
+            self._replies = None
+            self._restart_loss_timer(now)
             protocol.publish(RecoveryGrant(protocol.index, self.promised_ballot), newest.sender)
         elif newest.holder is not None and protocol.peers.is_foreign(newest.holder):
+            # The token went to a third-party program, which does not answer polls.
             self.record_holder(newest.holder, now)
+        elif newest.holds:
+            self._begin_epoch(newest.body, now)
         else:
-            self._begin_epoch(newest.body, now, is_new=not newest.holds)
+            self._regenerate_token(newest.body, now)
 
-    def _have_enough_answered(self, found: bool, now: float) -> bool:
-        """Return whether enough processes have answered: all, or a majority after a timeout."""
-        assert self._answers is not None
+    def _has_enough_replies(self, token_is_found: bool, now: float) -> bool:
+        """Return whether our poll can be decided.
+
+        It can if all voters have replied. A majority is enough if the token has been found, if only
+        silent processes are missing, or if the detection time is over.
+        """
+        assert self._replies is not None
+        voters = self._find_voters(self._replies)
+        replied = voters & set(self._replies)
+        if replied == voters:
+            return True
+        has_majority = 2 * (len(replied) + 1) > len(voters) + 1  # this process counts too
+        if not has_majority:
+            return False
+        still_expected = (voters - replied) & set(self._protocol.peers.alive(now))
+        return token_is_found or not still_expected or now >= self._majority_suffices_at
+
+    def _find_voters(self, replies: dict[int, RecoveryReply]) -> set[int]:
+        """Return the other members that we or any of the replies know of, except dead ones."""
         peers = self._protocol.peers
-        known = {index for answer in self._answers.values() for index in answer.members}
-        known = (known | set(peers.members()) | set(self._answers)) - {self._protocol.index}
-        asked = {index for index in known if not peers[index].is_dead}
-        answered = asked & set(self._answers)
-        is_majority = (len(answered) + 1) * 2 > len(asked) + 1
-        patient = now < self._patience_ends and not asked & set(peers.alive(now)) <= answered
-        return answered == asked or (is_majority and (found or not patient))
+        known = set(peers.members())
+        for sender, reply in replies.items():
+            known.add(sender)
+            known.update(reply.members)
+        known.discard(self._protocol.index)
+        return {index for index in known if not peers[index].is_dead}
 
-    def _begin_epoch(self, body: TokenState, now: float, is_new: bool) -> None:
-        """Take the token in a new epoch, and tell all others."""
+    def _regenerate_token(self, body: TokenState, now: float) -> None:
+        """Create a new token from `body`, the newest known state of the lost one."""
+        # This detects which of our own changes are lost, so it must come before the new epoch
+        # raises our entry in LN.
+        self._protocol.adopt_token_state(body)
+        if self._holder_has_left:
+            note = Note("the token arrived after its receiver had left, and is regenerated")
+        else:
+            note = Note("the token was lost with its holder, and is regenerated", warning=True)
+        self._protocol.emit(note)
+        self._begin_epoch(body, now)
+
+    def _begin_epoch(self, body: TokenState, now: float) -> None:
+        """Take the token into the epoch of the promised ballot, and tell all other processes."""
         protocol = self._protocol
-        if is_new:
-            protocol.adopt_token_state(
-                body
-            )  # before our entry in LN grows: work of ours may be lost
-            how = (
-                "arrived after its receiver had left"
-                if self._has_left
-                else "was lost with its holder"
-            )
-            text = f"the token {how}, and is regenerated"
-            protocol.emit(Note(text, warning=not self._has_left))
         protocol.take_regenerated_token(enter_epoch(body, self.promised_ballot, protocol.index))
         self.record_holder(protocol.index, now)
-        protocol.publish(TokenCopy(protocol.index, True, protocol.newest))
+        protocol.publish(TokenCopy(protocol.index, holds=True, body=protocol.newest))
         protocol.advance(now)
 
-    # -- taking part in one
+    # -- taking part in a poll
 
-    def _own_answer(self, ballot: int) -> RecoveryReply:
+    def _make_reply(self, ballot: int) -> RecoveryReply:
+        """Return what this process knows about the token, as a reply to the poll with `ballot`."""
         protocol = self._protocol
         return RecoveryReply(
-            protocol.index,
-            ballot,
-            self.promised_ballot,
-            protocol.holds,
-            self.holder,
-            tuple(protocol.peers.members()),
-            tuple(protocol.rn),
-            protocol.newest,
+            sender=protocol.index,
+            ballot=ballot,
+            promised_ballot=self.promised_ballot,
+            holds=protocol.holds,
+            holder=self.holder,
+            members=tuple(protocol.peers.members()),
+            rn=tuple(protocol.rn),
+            body=protocol.newest,
         )
 
     def on_recovery_request(self, census: RecoveryRequest, now: float) -> None:
-        """Answer the search of another process, and accept no older token from now on."""
+        """Reply to another process's poll, and reject tokens from before its ballot from now on."""
         self._protocol.give_up_initial_token()
         if census.ballot > self.promised_ballot:
             self._promise(census.ballot, now)
-        self._protocol.publish(self._own_answer(census.ballot), census.sender)
+        self._protocol.publish(self._make_reply(census.ballot), census.sender)
 
     def on_recovery_grant(self, grant: RecoveryGrant, now: float) -> None:
-        """Continue with the token that the search has found here."""
+        """Continue with our token, which another process's poll has found here."""
         if grant.ballot == self.promised_ballot:
             self.resume(now)
 
     def resume(self, now: float) -> None:
-        """Continue with the token of this process in a new epoch."""
+        """If this process holds a token that a poll has frozen, continue with it in a new epoch."""
         if self._protocol.holds and self.is_pending:
-            self._begin_epoch(self._protocol.newest, now, is_new=False)
+            self._begin_epoch(self._protocol.newest, now)

@@ -1,4 +1,8 @@
-"""What one process knows about the others."""
+"""What one process of a monitor knows about the others: which are alive, silent or dead.
+
+A member is a process that uses this library and is not dead. A foreign process is a third-party
+program that knows only requests and tokens. It sends no heartbeats, so its silence means nothing.
+"""
 
 from __future__ import annotations
 
@@ -9,107 +13,121 @@ from math import inf
 
 @dataclass
 class PeerState:
-    """State of another process as this one knows it.
-
-    `deaf`: frames may not reach it yet.
-    """
+    """What this process knows about another one."""
 
     not_subscribed: bool = False
+    """Whether our frames may not reach it yet."""
     last_heard: float | None = None
     incarnation: int | None = None
+    """A number that changes whenever it restarts. Only this library announces one."""
     is_dead: bool = False
     has_left: bool = False
+    """Whether it has said goodbye."""
 
     @property
     def uses_this_library(self) -> bool:
-        """Whether the process uses this implementation, not another one."""
+        """Whether the process is known to use this library rather than another implementation."""
         return self.incarnation is not None
 
 
 class Membership:
-    """Table of the other processes in the group: which are alive, silent or gone.
+    """The state of all the other processes, by index, as process `me` of `number` sees it.
 
-    `detection` seconds without a sign make one silent. `presume` seconds make it gone; None never.
+    A process counts as silent after `detection` seconds without a frame, and as dead after
+    `presume` seconds, unless that is None. With `deaf`, no process counts as subscribed at first.
     """
 
     def __init__(
         self, me: int, number: int, detection: float, presume: float | None, deaf: bool = False
     ) -> None:
-        self._all = {index: PeerState(deaf) for index in range(number) if index != me}
-        self._detection = detection
-        self._presume = presume
+        self._peers = {
+            index: PeerState(not_subscribed=deaf) for index in range(number) if index != me
+        }
+        self._silence_timeout = detection
+        self._death_timeout = presume
 
     def __getitem__(self, index: int) -> PeerState:
-        return self._all[index]
+        return self._peers[index]
 
     def __iter__(self) -> Iterator[int]:
-        return iter(self._all)
+        return iter(self._peers)
 
     def mark_heard(self, index: int, now: float) -> None:
-        """Note that a frame of a process has arrived, so that it is alive."""
-        peer = self._all[index]
-        peer.last_heard, peer.is_dead = now, peer.has_left
+        """Record that a frame has arrived from a process. It is alive, unless it said goodbye."""
+        peer = self._peers[index]
+        peer.last_heard = now
+        peer.is_dead = peer.has_left
 
     def update_incarnation(self, index: int, incarnation: int) -> bool:
-        """Note that a process has started again; return whether its earlier life has ended."""
-        peer = self._all[index]
-        before, peer.incarnation = peer.incarnation, incarnation
-        if before is None or before == incarnation:
-            return False
-        peer.is_dead = peer.has_left = False
-        return True
+        """Record the incarnation that a process announces. Return whether it has restarted."""
+        peer = self._peers[index]
+        has_restarted = peer.incarnation is not None and peer.incarnation != incarnation
+        peer.incarnation = incarnation
+        if has_restarted:
+            peer.is_dead = False
+            peer.has_left = False
+        return has_restarted
 
     def mark_left(self, index: int) -> None:
-        """Note that a process has left the group for ever."""
-        self._all[index].is_dead = self._all[index].has_left = True
+        """Record that a process has left the group for good."""
+        peer = self._peers[index]
+        peer.is_dead = True
+        peer.has_left = True
 
     def presume_silent_dead(self, now: float) -> list[int]:
-        """Return the processes that are taken for crashed after a long silence."""
-        found = []
-        for index, peer in self._all.items():
+        """Mark the processes as dead that have been silent for too long, and return them."""
+        if self._death_timeout is None:
+            return []
+        newly_dead = []
+        for index, peer in self._peers.items():
             silence = 0.0 if peer.last_heard is None else now - peer.last_heard
-            if self._presume is not None and not peer.is_dead and silence > self._presume:
+            if not peer.is_dead and silence > self._death_timeout:
                 peer.is_dead = True
-                found.append(index)
-        return found
+                newly_dead.append(index)
+        return newly_dead
 
     def all_answered(self) -> bool:
-        """Return whether all processes have answered and use this implementation."""
-        return all(peer.uses_this_library for peer in self._all.values())
+        """Return whether all processes have answered, and use this library."""
+        return all(peer.uses_this_library for peer in self._peers.values())
 
     def members(self) -> list[int]:
-        """Return the processes of this implementation that are not gone."""
+        """Return the processes that use this library and are not dead."""
         return [
             index
-            for index, peer in self._all.items()
+            for index, peer in self._peers.items()
             if peer.uses_this_library and not peer.is_dead
         ]
 
     def alive(self, now: float) -> list[int]:
-        """Return the members that were heard lately."""
-        return [index for index in self.members() if self._audible(index, now)]
+        """Return the members that have been heard from recently."""
+        return [index for index in self.members() if self._was_heard_recently(index, now)]
 
     def silent_since(self, index: int | None) -> float:
-        """Return when one of ours was last heard; infinity for any other, and for this process."""
-        peer = None if index is None else self._all.get(index)
-        return (
-            inf
-            if peer is None or not peer.uses_this_library or peer.last_heard is None
-            else peer.last_heard
-        )
+        """Return when a peer that uses this library was last heard from.
 
-    def _audible(self, index: int, now: float) -> bool:
-        heard = self._all[index].last_heard
-        return heard is not None and now - heard <= self._detection
+        For any other index the result is infinity, because no heartbeats are expected from it.
+        """
+        peer = None if index is None else self._peers.get(index)
+        if peer is None or not peer.uses_this_library or peer.last_heard is None:
+            return inf
+        return peer.last_heard
+
+    def _was_heard_recently(self, index: int, now: float) -> bool:
+        last_heard = self._peers[index].last_heard
+        return last_heard is not None and now - last_heard <= self._silence_timeout
 
     def may_receive_token(self, index: int, now: float) -> bool:
         """Return whether it is safe to send the token to a process."""
-        peer = self._all[index]
-        return not peer.is_dead and (
-            self._audible(index, now) if peer.uses_this_library else not peer.not_subscribed
-        )
+        peer = self._peers[index]
+        if peer.is_dead:
+            return False
+        if peer.uses_this_library:
+            return self._was_heard_recently(index, now)
+        return not peer.not_subscribed
 
     def is_foreign(self, index: int) -> bool:
-        """Return whether a process of another implementation is connected."""
-        peer = self._all.get(index, PeerState())
+        """Return whether a process is connected and uses another implementation."""
+        peer = self._peers.get(index)
+        if peer is None:
+            return False
         return peer.last_heard is not None and not peer.uses_this_library and not peer.is_dead

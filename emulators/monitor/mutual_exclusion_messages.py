@@ -1,60 +1,78 @@
-"""Messages between the processes of a distributed monitor, called frames: their format in bytes.
+"""The messages between the processes of a monitor, called frames, and their wire format.
 
-All numbers are signed and big-endian. A process is called by its number on the wire, which is its
-index + 1. The documented format (32 bits each number):
+All numbers are signed and big-endian. On the wire, a process is identified by its number, which is
+its index plus 1. In the documented format, each number has 32 bits:
 
     request     0 | sender | RN of the sender
-    token       recipient | q | q numbers of processes | n numbers LN | state
+    token       recipient | q | q process numbers | n entries of LN | state
 
-Both are published to everybody; who is not concerned ignores them. What is ours begins with a
-negative number, so for every other process it is a frame for somebody else:
+Both are published to all processes, which ignore what does not concern them. The control frames of
+this library begin with a negative number, so a third-party program takes them to be for somebody
+else:
 
     to all      -1 | kind | sender | …
     to one      -(number + 1) | kind | sender | …
 
-`decode_frame` raises `MalformedFrame` for bytes that are no frame.
+`decode_frame` raises `MalformedFrame` for bytes that are not a valid frame.
 """
 
 from __future__ import annotations
 
 import struct
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
+from enum import IntEnum
 
 TO_ALL = -1
 MAX_FIELD_VALUE = 2**31 - 1
 """The largest number that a field of the documented format can hold."""
 
-_INT = struct.Struct(">i")
-_REQUEST = struct.Struct(">iii")
-_LONG = struct.Struct(">q")
+_REQUEST_MARKER = 0
+"""The first number of a request."""
+_INT_BYTES = 4
+_LONG_BYTES = 8
+_OWN_TOPIC_BYTES = 3
+"""The length of the topics with which this library subscribes to requests and tokens."""
+
+
+class _ControlKind(IntEnum):
+    """The second number of a control frame."""
+
+    HELLO = 1
+    HEARTBEAT = 2
+    TOKEN_COPY = 3
+    COPY_ACK = 4
+    COPY_REQUEST = 5
+    RECOVERY_REQUEST = 6
+    RECOVERY_REPLY = 7
+    RECOVERY_GRANT = 8
+    GOODBYE = 9
 
 
 class MalformedFrame(ValueError):
-    """Raised for received bytes that are no valid frame; the text says why."""
+    """Raised for received bytes that are not a valid frame. The text says why."""
 
 
 @dataclass(frozen=True)
 class TokenState:
-    """Content of a token: queue of waiting processes, served requests, shared state.
-
-    `queue` holds indices. Every execution makes an entry of `ln` larger, so `age`, their sum, says
-    which of two bodies is the newer one.
-    """
+    """The content of a token, also called its body."""
 
     queue: tuple[int, ...]
+    """The indices of the processes that wait for the token."""
     ln: tuple[int, ...]
+    """The number of the last request that was served, for each process."""
     state: bytes
+    """The shared state of the monitor."""
 
     @property
     def age(self) -> int:
-        """Number of requests served so far; of two tokens, the one with fewer is out of date."""
+        """The sum of LN. It grows with every execution, so the newer token has the higher age."""
         return sum(self.ln)
 
 
 @dataclass(frozen=True)
 class RequestFrame:
-    """Frame: the sender requests the token; its requests are numbered."""
+    """A request for the token. Each process numbers its requests."""
 
     sender: int
     number: int
@@ -62,7 +80,7 @@ class RequestFrame:
 
 @dataclass(frozen=True)
 class TokenFrame:
-    """Frame with the token, for one recipient."""
+    """The token, on its way to one recipient."""
 
     recipient: int
     body: TokenState
@@ -70,7 +88,7 @@ class TokenFrame:
 
 @dataclass(frozen=True)
 class HelloFrame:
-    """Frame: the sender is new, and asks all others for an answer."""
+    """Announces that the sender has just started, and asks all the others to answer."""
 
     sender: int
     incarnation: int
@@ -78,21 +96,21 @@ class HelloFrame:
 
 @dataclass(frozen=True)
 class HeartbeatFrame:
-    """Frame: the sender is alive; says whether it has the token, and how new its copy is.
-
-    `knows_token`: it knows that there is a token in use.
-    """
+    """Shows that the sender is alive, and says what it knows of the token."""
 
     sender: int
     incarnation: int
     age: int
+    """The age of the sender's copy of the token."""
     holds: bool
+    """Whether the sender has the token."""
     knows_token: bool
+    """Whether the sender knows that a token is in use."""
 
 
 @dataclass(frozen=True)
 class TokenCopy:
-    """Frame with a copy of the newest token content that the sender knows."""
+    """A copy of the newest token state that the sender knows, and whether it holds the token."""
 
     sender: int
     holds: bool
@@ -101,28 +119,25 @@ class TokenCopy:
 
 @dataclass(frozen=True)
 class CopyAck:
-    """Frame: the sender has a copy of the recipient's last change.
-
-    `received_token_age` is the age of the last token that the sender has received itself, or -1.
-    """
+    """Confirms that the sender has a copy of the recipient's changes."""
 
     sender: int
     number: int
+    """The recipient's entry in LN, in the sender's copy."""
     received_token_age: int
+    """The age of the last token that the sender has received itself, or -1."""
 
 
 @dataclass(frozen=True)
 class CopyRequest:
-    """Frame: the sender requests a copy of the newest token content."""
+    """Asks for a copy of the newest token state."""
 
     sender: int
 
 
 @dataclass(frozen=True)
 class RecoveryRequest:
-    """Frame that starts the search for a lost token, with the number of its ballot. Whoever
-    answers believes no token of an epoch before this ballot.
-    """
+    """Starts a poll for a lost token. Those who reply reject tokens of epochs before `ballot`."""
 
     sender: int
     ballot: int
@@ -130,24 +145,25 @@ class RecoveryRequest:
 
 @dataclass(frozen=True)
 class RecoveryReply:
-    """Frame with the answer to `RecoveryRequest`: what the sender knows of the token.
-
-    `holder` had the token last, as far as it knows; `members` it has met, and they are not gone.
-    """
+    """The reply to a `RecoveryRequest`, with all that the sender knows of the token."""
 
     sender: int
     ballot: int
+    """The ballot of the request."""
     promised_ballot: int
+    """The largest ballot that the sender has backed."""
     holds: bool
     holder: int | None
+    """The process that had the token last, as far as the sender knows."""
     members: tuple[int, ...]
+    """The processes that the sender has met, and that are not dead."""
     rn: tuple[int, ...]
     body: TokenState
 
 
 @dataclass(frozen=True)
 class RecoveryGrant:
-    """Frame: the recipient has the token, as the search has found, and continues with it."""
+    """Tells the recipient that a poll has found the token with it, and that it may continue."""
 
     sender: int
     ballot: int
@@ -155,12 +171,11 @@ class RecoveryGrant:
 
 @dataclass(frozen=True)
 class GoodbyeFrame:
-    """Frame: the sender leaves the group for ever. `holds`: with the token, because nobody was
-    there to take it.
-    """
+    """Announces that the sender is leaving the group for good."""
 
     sender: int
     holds: bool
+    """Whether it leaves with the token, because nobody was there to take it."""
 
 
 ControlFrame = (
@@ -177,196 +192,265 @@ ControlFrame = (
 ProtocolFrame = RequestFrame | TokenFrame | ControlFrame
 
 
+# -- encoding
+
+
 def encode_request(request: RequestFrame) -> bytes:
     """Convert a request to its 12 bytes."""
-    return _REQUEST.pack(0, request.sender + 1, request.number)
+    return _pack_ints(_REQUEST_MARKER, request.sender + 1, request.number)
 
 
 def encode_token(token: TokenFrame) -> bytes:
     """Convert a token to bytes."""
-    return _INT.pack(token.recipient + 1) + _packed_body(token.body)
-
-
-def _packed_body(body: TokenState) -> bytes:
-    numbers = [len(body.queue), *(index + 1 for index in body.queue), *body.ln]
-    return struct.pack(f">{len(numbers)}i", *numbers) + body.state
-
-
-class _Reader:
-    """Reads the fields of a frame, one after another."""
-
-    def __init__(self, data: bytes, processes: int) -> None:
-        self._data = data
-        self._at = 0
-        self.processes = processes
-
-    def numbers(self, count: int) -> tuple[int, ...]:
-        end = self._at + 4 * count
-        if count < 0 or end > len(self._data):
-            raise MalformedFrame(f"{len(self._data)} bytes are too few")
-        found = struct.unpack_from(f">{count}i", self._data, self._at)
-        self._at = end
-        return found
-
-    def long(self) -> int:
-        if self._at + 8 > len(self._data):
-            raise MalformedFrame(f"{len(self._data)} bytes are too few")
-        (found,) = _LONG.unpack_from(self._data, self._at)
-        self._at += 8
-        return int(found)
-
-    def count(self, what: str) -> int:
-        """Read an integer that must not be negative."""
-        (number,) = self.numbers(1)
-        if number < 0:
-            raise MalformedFrame(f"{what} is {number}")
-        return number
-
-    def index(self, what: str) -> int:
-        """Read the index of a process."""
-        (number,) = self.numbers(1)
-        if not 1 <= number <= self.processes:
-            raise MalformedFrame(f"{what} is {number}, but the processes are 1 to {self.processes}")
-        return number - 1
-
-    def indices(self) -> tuple[int, ...]:
-        size = self.count("a number of processes")
-        if size > self.processes:
-            raise MalformedFrame(f"{size} processes are listed, but there are {self.processes}")
-        return tuple(self.index("a listed process") for _ in range(size))
-
-    def vector(self, what: str) -> tuple[int, ...]:
-        found = self.numbers(self.processes)
-        if min(found) < 0:
-            raise MalformedFrame(f"{what} has the entry {min(found)}")
-        return found
-
-    def body(self) -> TokenState:
-        queue = self.indices()
-        if len(set(queue)) < len(queue):
-            raise MalformedFrame("a process is queued twice")
-        ln = self.vector("LN")
-        state, self._at = self._data[self._at :], len(self._data)
-        return TokenState(queue, ln, state)
-
-    def end(self) -> None:
-        if self._at < len(self._data):
-            raise MalformedFrame(f"{len(self._data) - self._at} bytes too many")
-
-
-def decode_frame(data: bytes, processes: int, me: int) -> ProtocolFrame | None:
-    """Convert received bytes to a frame. Raises `MalformedFrame`.
-
-    None: the frame is for somebody else. A token is returned whoever it is for.
-    """
-    reader = _Reader(data, processes)
-    (kind,) = reader.numbers(1)
-    if kind > 0:
-        if kind > processes:
-            raise MalformedFrame(f"a token for process {kind}, but there are only {processes}")
-        return TokenFrame(kind - 1, reader.body())
-    if kind == 0:
-        request = RequestFrame(reader.index("the sender"), reader.count("RN"))
-        reader.end()
-        return request
-    if kind not in (TO_ALL, _addressed(me)):
-        return None
-    control = _control(reader)
-    reader.end()
-    return control
-
-
-# -- what only we say to each other
-
-
-def _addressed(index: int) -> int:
-    return -(index + 2)
-
-
-def _longs(*numbers: int) -> bytes:
-    return struct.pack(f">{len(numbers)}q", *numbers)
-
-
-def _list(indices: Sequence[int]) -> bytes:
-    return struct.pack(f">{len(indices) + 1}i", len(indices), *(index + 1 for index in indices))
-
-
-def _packed_answer(answer: RecoveryReply) -> bytes:
-    return (
-        _longs(answer.ballot, answer.promised_ballot, answer.holds)
-        + _list([] if answer.holder is None else [answer.holder])
-        + _list(answer.members)
-        + struct.pack(f">{len(answer.rn)}i", *answer.rn)
-        + _packed_body(answer.body)
-    )
-
-
-_KINDS: dict[
-    type[ControlFrame], tuple[int, Callable[..., bytes], Callable[[int, _Reader], ControlFrame]]
-] = {
-    HelloFrame: (1, lambda one: _longs(one.incarnation), lambda s, r: HelloFrame(s, r.long())),
-    HeartbeatFrame: (
-        2,
-        lambda one: _longs(one.incarnation, one.age, one.holds, one.knows_token),
-        lambda s, r: HeartbeatFrame(s, r.long(), r.long(), bool(r.long()), bool(r.long())),
-    ),
-    TokenCopy: (
-        3,
-        lambda one: _longs(one.holds) + _packed_body(one.body),
-        lambda s, r: TokenCopy(s, bool(r.long()), r.body()),
-    ),
-    CopyAck: (
-        4,
-        lambda one: _longs(one.number, one.received_token_age),
-        lambda s, r: CopyAck(s, r.long(), r.long()),
-    ),
-    CopyRequest: (5, lambda one: b"", lambda s, r: CopyRequest(s)),
-    RecoveryRequest: (6, lambda one: _longs(one.ballot), lambda s, r: RecoveryRequest(s, r.long())),
-    RecoveryReply: (
-        7,
-        _packed_answer,
-        lambda s, r: RecoveryReply(
-            s,
-            r.long(),
-            r.long(),
-            bool(r.long()),
-            (*r.indices(), None)[0],
-            r.indices(),
-            r.vector("RN"),
-            r.body(),
-        ),
-    ),
-    RecoveryGrant: (8, lambda one: _longs(one.ballot), lambda s, r: RecoveryGrant(s, r.long())),
-    GoodbyeFrame: (9, lambda one: _longs(one.holds), lambda s, r: GoodbyeFrame(s, bool(r.long()))),
-}
-_READERS = {kind: read for kind, _, read in _KINDS.values()}
+    return _pack_ints(token.recipient + 1) + _pack_token_state(token.body)
 
 
 def encode_control(control: ControlFrame, to: int | None = None) -> bytes:
-    """Convert a frame of this implementation to bytes, for one process or for all."""
-    kind, packed, _ = _KINDS[type(control)]
-    address = TO_ALL if to is None else _addressed(to)
-    return _REQUEST.pack(address, kind, control.sender + 1) + packed(control)
+    """Convert a control frame to bytes, addressed to the process `to` or by default to all."""
+    address = TO_ALL if to is None else _control_address(to)
+    kind, payload = _pack_control(control)
+    return _pack_ints(address, kind, control.sender + 1) + payload
 
 
-def _control(reader: _Reader) -> ControlFrame:
-    (kind,) = reader.numbers(1)
-    read = _READERS.get(kind)
-    if read is None:
-        raise MalformedFrame(f"unknown frame kind {kind}")
-    return read(reader.index("the sender"), reader)
+def _control_address(index: int) -> int:
+    """Return the first number of a control frame that is addressed to one process."""
+    process_number = index + 1
+    return -(process_number + 1)  # -1 is taken by TO_ALL
+
+
+def _pack_control(frame: ControlFrame) -> tuple[_ControlKind, bytes]:
+    """Return the kind of a control frame, and the bytes of all its fields except the sender."""
+    match frame:
+        case HelloFrame():
+            return _ControlKind.HELLO, _pack_longs(frame.incarnation)
+        case HeartbeatFrame():
+            payload = _pack_longs(frame.incarnation, frame.age, frame.holds, frame.knows_token)
+            return _ControlKind.HEARTBEAT, payload
+        case TokenCopy():
+            return _ControlKind.TOKEN_COPY, _pack_longs(frame.holds) + _pack_token_state(frame.body)
+        case CopyAck():
+            return _ControlKind.COPY_ACK, _pack_longs(frame.number, frame.received_token_age)
+        case CopyRequest():
+            return _ControlKind.COPY_REQUEST, b""
+        case RecoveryRequest():
+            return _ControlKind.RECOVERY_REQUEST, _pack_longs(frame.ballot)
+        case RecoveryReply():
+            return _ControlKind.RECOVERY_REPLY, _pack_recovery_reply(frame)
+        case RecoveryGrant():
+            return _ControlKind.RECOVERY_GRANT, _pack_longs(frame.ballot)
+        case GoodbyeFrame():
+            return _ControlKind.GOODBYE, _pack_longs(frame.holds)
+
+
+def _pack_recovery_reply(reply: RecoveryReply) -> bytes:
+    holders = [] if reply.holder is None else [reply.holder]  # an optional value is sent as a list
+    return (
+        _pack_longs(reply.ballot, reply.promised_ballot, reply.holds)
+        + _pack_indices(holders)
+        + _pack_indices(reply.members)
+        + _pack_ints(*reply.rn)
+        + _pack_token_state(reply.body)
+    )
+
+
+def _pack_token_state(body: TokenState) -> bytes:
+    return _pack_indices(body.queue) + _pack_ints(*body.ln) + body.state
+
+
+def _pack_indices(indices: Sequence[int]) -> bytes:
+    """Pack a list of processes as its length, followed by their numbers (index plus 1)."""
+    process_numbers = [index + 1 for index in indices]
+    return _pack_ints(len(process_numbers), *process_numbers)
+
+
+def _pack_ints(*numbers: int) -> bytes:
+    """Pack numbers as signed big-endian integers of 32 bits."""
+    return struct.pack(f">{len(numbers)}i", *numbers)
+
+
+def _pack_longs(*numbers: int) -> bytes:
+    """Pack numbers or flags as signed big-endian integers of 64 bits."""
+    return struct.pack(f">{len(numbers)}q", *numbers)
+
+
+# -- decoding
+
+
+class _FrameReader:
+    """Reads the fields of a frame one after another, and raises `MalformedFrame` for bad ones.
+
+    Where a method takes a `field_name`, that is used in the error message.
+    """
+
+    def __init__(self, data: bytes, process_count: int) -> None:
+        self._data = data
+        self._offset = 0
+        self._process_count = process_count
+
+    def _read_bytes(self, count: int) -> bytes:
+        end = self._offset + count
+        if count < 0 or end > len(self._data):
+            raise MalformedFrame(f"{len(self._data)} bytes are too few")
+        data = self._data[self._offset : end]
+        self._offset = end
+        return data
+
+    def read_int(self) -> int:
+        """Read a 32-bit integer."""
+        return int.from_bytes(self._read_bytes(_INT_BYTES), "big", signed=True)
+
+    def read_long(self) -> int:
+        """Read a 64-bit integer."""
+        return int.from_bytes(self._read_bytes(_LONG_BYTES), "big", signed=True)
+
+    def read_flag(self) -> bool:
+        """Read a Boolean, which is sent as a 64-bit integer."""
+        return self.read_long() != 0
+
+    def read_count(self, field_name: str) -> int:
+        """Read a 32-bit integer that must not be negative."""
+        number = self.read_int()
+        if number < 0:
+            raise MalformedFrame(f"{field_name} is {number}")
+        return number
+
+    def read_index(self, field_name: str) -> int:
+        """Read the number of a process, which counts from 1, and return its index."""
+        number = self.read_int()
+        if not 1 <= number <= self._process_count:
+            raise MalformedFrame(
+                f"{field_name} is {number}, but the processes are 1 to {self._process_count}"
+            )
+        return number - 1
+
+    def read_indices(self) -> tuple[int, ...]:
+        """Read a list of processes that is preceded by its length."""
+        length = self.read_count("a number of processes")
+        if length > self._process_count:
+            raise MalformedFrame(
+                f"{length} processes are listed, but there are {self._process_count}"
+            )
+        return tuple(self.read_index("a listed process") for _ in range(length))
+
+    def read_vector(self, field_name: str) -> tuple[int, ...]:
+        """Read a list with one request number for each process, such as RN or LN."""
+        data = self._read_bytes(_INT_BYTES * self._process_count)
+        vector = struct.unpack(f">{self._process_count}i", data)
+        if min(vector) < 0:
+            raise MalformedFrame(f"{field_name} has the entry {min(vector)}")
+        return vector
+
+    def read_token_state(self) -> TokenState:
+        """Read the content of a token. Its shared state takes up the rest of the frame."""
+        queue = self.read_indices()
+        if len(set(queue)) < len(queue):
+            raise MalformedFrame("a process is queued twice")
+        ln = self.read_vector("LN")
+        state = self._read_bytes(len(self._data) - self._offset)
+        return TokenState(queue, ln, state)
+
+    def check_at_end(self) -> None:
+        """Raise `MalformedFrame` if any bytes are left unread."""
+        if self._offset < len(self._data):
+            raise MalformedFrame(f"{len(self._data) - self._offset} bytes too many")
+
+
+def decode_frame(data: bytes, processes: int, me: int) -> ProtocolFrame | None:
+    """Decode a frame that process `me` of `processes` has received, or raise `MalformedFrame`.
+
+    Return None for a control frame that is addressed to another process. A token is returned
+    whoever it is for, because every process keeps a copy.
+    """
+    reader = _FrameReader(data, processes)
+    address = reader.read_int()
+    if address > 0:  # the number of a token's recipient
+        if address > processes:
+            raise MalformedFrame(f"a token for process {address}, but there are only {processes}")
+        return TokenFrame(address - 1, reader.read_token_state())
+    frame: ProtocolFrame
+    if address == _REQUEST_MARKER:
+        frame = RequestFrame(reader.read_index("the sender"), reader.read_count("RN"))
+    elif address in (TO_ALL, _control_address(me)):
+        frame = _read_control(reader)
+    else:
+        return None
+    reader.check_at_end()
+    return frame
+
+
+def _read_control(reader: _FrameReader) -> ControlFrame:
+    """Read a control frame whose address has been read already."""
+    code = reader.read_int()
+    try:
+        kind = _ControlKind(code)
+    except ValueError:
+        raise MalformedFrame(f"unknown frame kind {code}") from None
+    sender = reader.read_index("the sender")
+    return _read_control_fields(reader, kind, sender)
+
+
+def _read_control_fields(reader: _FrameReader, kind: _ControlKind, sender: int) -> ControlFrame:
+    """Read the fields that follow the sender in a control frame, and return the frame."""
+    match kind:
+        case _ControlKind.HELLO:
+            return HelloFrame(sender, incarnation=reader.read_long())
+        case _ControlKind.HEARTBEAT:
+            return HeartbeatFrame(
+                sender,
+                incarnation=reader.read_long(),
+                age=reader.read_long(),
+                holds=reader.read_flag(),
+                knows_token=reader.read_flag(),
+            )
+        case _ControlKind.TOKEN_COPY:
+            return TokenCopy(sender, holds=reader.read_flag(), body=reader.read_token_state())
+        case _ControlKind.COPY_ACK:
+            return CopyAck(sender, number=reader.read_long(), received_token_age=reader.read_long())
+        case _ControlKind.COPY_REQUEST:
+            return CopyRequest(sender)
+        case _ControlKind.RECOVERY_REQUEST:
+            return RecoveryRequest(sender, ballot=reader.read_long())
+        case _ControlKind.RECOVERY_REPLY:
+            return _read_recovery_reply(reader, sender)
+        case _ControlKind.RECOVERY_GRANT:
+            return RecoveryGrant(sender, ballot=reader.read_long())
+        case _ControlKind.GOODBYE:
+            return GoodbyeFrame(sender, holds=reader.read_flag())
+
+
+def _read_recovery_reply(reader: _FrameReader, sender: int) -> RecoveryReply:
+    ballot = reader.read_long()
+    promised_ballot = reader.read_long()
+    holds = reader.read_flag()
+    holders = reader.read_indices()  # an optional value is sent as a list
+    holder = holders[0] if holders else None
+    members = reader.read_indices()
+    rn = reader.read_vector("RN")
+    body = reader.read_token_state()
+    return RecoveryReply(sender, ballot, promised_ballot, holds, holder, members, rn, body)
+
+
+# -- subscriptions
 
 
 def subscription_topics(me: int, processes: int) -> list[bytes]:
-    """Return the topics (first bytes of frames) to which process `me` subscribes.
+    """Return the ZeroMQ topics, which are prefixes of frames, that process `me` subscribes to.
 
-    Three bytes cover what is documented, requests and tokens for anybody. No process of another
-    make needs to begin a topic so (`hears`).
+    Requests and tokens begin with a 32-bit number from 0 to `processes`, so a prefix of three bytes
+    covers 256 of these numbers. A third-party program has no need for a topic of that length, which
+    lets `is_token_subscription` tell its subscriptions from ours.
     """
-    numbers = [b"\0\0" + bytes([high]) for high in range((processes >> 8) + 1)]
-    return [*numbers, _INT.pack(TO_ALL), _INT.pack(_addressed(me))]
+    topics = [
+        _pack_ints(first_number)[:_OWN_TOPIC_BYTES] for first_number in range(0, processes + 1, 256)
+    ]
+    topics.append(_pack_ints(TO_ALL))
+    topics.append(_pack_ints(_control_address(me)))
+    return topics
 
 
 def is_token_subscription(topic: bytes, index: int) -> bool:
-    """Return whether a process of another implementation subscribes to its tokens."""
-    return len(topic) != 3 and _INT.pack(index + 1).startswith(topic)
+    """Return whether a topic is a third-party subscription to the tokens for process `index`."""
+    if len(topic) == _OWN_TOPIC_BYTES:  # only this library subscribes like that
+        return False
+    token_prefix = _pack_ints(index + 1)
+    return token_prefix.startswith(topic)

@@ -1,4 +1,8 @@
-"""Changes that wait for a majority to have a copy."""
+"""Tracks the changes of one process until a majority of the processes has a copy of them.
+
+A change is identified by its number, which is the process's own entry in the token's list LN. These
+numbers only grow, so a copy that includes one change also includes all earlier ones.
+"""
 
 from __future__ import annotations
 
@@ -15,52 +19,64 @@ class _Commit:
 
     ticket: Ticket
     number: int
-    at: float
+    sent_at: float
 
 
 class PendingCommits:
-    """Changes of one process, until a majority of the members has a copy."""
+    """The changes of one process that are not replicated yet. It is false if there are none."""
 
     def __init__(self) -> None:
-        self._open: list[_Commit] = []
-        self._copies: dict[int, int] = {}  # member -> our entry in LN of its copy
+        self._commits: list[_Commit] = []  # the oldest comes first
+        self._acknowledged: dict[int, int] = {}  # process -> our newest change in its copy
 
     def __bool__(self) -> bool:
-        return bool(self._open)
+        return bool(self._commits)
 
     def add(self, ticket: Ticket, number: int, now: float) -> None:
         """Add a change that waits for copies."""
-        self._open.append(_Commit(ticket, number, now))
+        self._commits.append(_Commit(ticket, number, now))
 
     def record_acknowledgement(self, index: int, number: int) -> None:
-        """Note that a process has a copy of all changes up to a number."""
-        self._copies[index] = max(number, self._copies.get(index, 0))
+        """Record that process `index` has a copy of all changes up to `number`."""
+        self._acknowledged[index] = max(number, self._acknowledged.get(index, 0))
 
     def forget(self, index: int) -> None:
         """Forget the copies of a process that has ended."""
-        self._copies.pop(index, None)
+        self._acknowledged.pop(index, None)
 
     def pop_replicated(self, members: Collection[int]) -> Iterator[Ticket]:
-        """Remove and return the changes of which a majority has a copy."""
-        while self._open:
-            number = self._open[0].number
-            copies = 1 + sum(self._copies.get(index, -1) >= number for index in members)
-            if copies * 2 <= len(members) + 1:
+        """Remove the changes of which a majority has a copy, and yield their tickets.
+
+        The group consists of this process and the other processes in `members`.
+        """
+        group_size = len(members) + 1
+        while self._commits:
+            oldest = self._commits[0]
+            replicas = [
+                index for index in members if self._acknowledged.get(index, -1) >= oldest.number
+            ]
+            copy_count = len(replicas) + 1  # this process has a copy too
+            if 2 * copy_count <= group_size:
                 return
-            yield self._open.pop(0).ticket
+            del self._commits[0]
+            yield oldest.ticket
 
     def pop_lost(self, number: int) -> Iterator[Ticket]:
-        """Remove and return the changes that a newer token content does not include."""
-        for commit in [one for one in self._open if number < one.number]:
-            self._open.remove(commit)
+        """Remove the changes that a newer token lacks, and yield their tickets.
+
+        `number` identifies the last change of this process that the token includes.
+        """
+        lost_commits = [commit for commit in self._commits if commit.number > number]
+        for commit in lost_commits:
+            self._commits.remove(commit)
             yield commit.ticket
 
     @property
     def last_sent_time(self) -> float:
-        """Time at which a copy of the first change was last sent; infinity if there is none."""
-        return self._open[0].at if self._open else inf
+        """When a copy of the oldest pending change was last sent, or infinity if there is none."""
+        return self._commits[0].sent_at if self._commits else inf
 
     def mark_resent(self, now: float) -> None:
-        """Note that copies of all changes are sent again."""
-        for commit in self._open:
-            commit.at = now
+        """Record that a copy of all pending changes has been sent again."""
+        for commit in self._commits:
+            commit.sent_at = now

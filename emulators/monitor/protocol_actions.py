@@ -1,4 +1,4 @@
-"""The tickets, actions and timeouts of the token protocol."""
+"""What the token protocol exchanges with the code that drives it: tickets, actions and timeouts."""
 
 from __future__ import annotations
 
@@ -7,19 +7,19 @@ from dataclasses import dataclass, field
 
 @dataclass(eq=False)
 class Ticket:
-    """Request of a thread in this process for exclusive access.
-
-    `rejected_state` is the state with which its predicate was false, and `rejected_at` when that was.
-    """
+    """The request of a thread in this process for exclusive access."""
 
     rejected_state: bytes | None = None
+    """The state for which the thread's predicate was last false."""
     rejected_at: float = 0.0
+    """When the predicate was last false."""
     superseded: bool = field(default=False, repr=False)
+    """Whether the token turned out to be stale while the thread had access."""
 
 
 @dataclass(frozen=True)
 class Send:
-    """Action: publish a frame, to one process or to all."""
+    """Action: publish a frame, for the process `to` or by default for all."""
 
     frame: bytes
     to: int | None = None
@@ -35,7 +35,7 @@ class EnterAction:
 
 @dataclass(frozen=True)
 class DoneAction:
-    """Action: report that a change is safe on other processes, or `pop_lost`."""
+    """Action: report that the change of a ticket is safely replicated, or that it is `lost`."""
 
     ticket: Ticket
     lost: bool = False
@@ -43,7 +43,7 @@ class DoneAction:
 
 @dataclass(frozen=True)
 class Note:
-    """Action: write a line to the log. `warning`: it should not have happened."""
+    """Action: write a line to the log. A `warning` is about something that should not happen."""
 
     text: str
     warning: bool = False
@@ -54,19 +54,17 @@ ProtocolAction = Send | EnterAction | DoneAction | Note
 
 @dataclass(frozen=True)
 class Timing:
-    """Timeouts of the protocol in seconds.
-
-    start       begin after this time though not everybody has answered
-    beat        between two signs of life
-    detection   a process is silent after so long without one, and a token lost
-    repeat      until a frame without an answer is sent again
-    patience    until a predicate is asked again though the state has not changed
-    presume     a process is gone after so long without a sign; None: only if that is certain
-    """
+    """The timeouts of the protocol, in seconds."""
 
     start: float = 5.0
+    """When to begin, even if not all processes have answered."""
     heartbeat: float = 0.5
+    """The interval between two heartbeats."""
     detection: float = 2.0
+    """How long without a sign of it before a process counts as silent, or the token as lost."""
     retransmit: float = 0.25
+    """When to resend a frame that has not been answered."""
     predicate_retry: float = 1.0
+    """When to evaluate a false predicate again, even if the state has not changed."""
     presume: float | None = None
+    """How long a process may be silent before it is presumed dead. None means forever."""

@@ -1,24 +1,27 @@
-"""Token protocol of the distributed monitor, as a state machine without clock, threads and sockets.
+"""The monitor's token protocol, as a state machine without clocks, threads or sockets.
 
-Suzuki and Kasami, "A distributed mutual exclusion algorithm", ACM TOCS 3(4), 1985, with the state
-in the token. Whoever runs a `Protocol` tells it what happens and when (`now`, in
-seconds of any clock that does not go back) and does what `take` returns. Rules beyond the paper:
+The algorithm is from Suzuki and Kasami, "A distributed mutual exclusion algorithm", ACM TOCS 3(4),
+1985, with the shared state in the token. As in the paper, RN lists the last request number of each
+process, and the token's LN lists the last one that was served.
 
-- Every execution makes LN of its process larger, also one that needed no request. So the sum of LN,
-  the age, orders all bodies of the token. An older token than the newest body known is dropped.
-- Everybody hears every token, and keeps its body as a copy. A token that nobody waits for stays,
-  and a `TokenCopy` of it goes out. An execution is done when a majority of the members has a copy.
-- A request is repeated, and so is a token that its recipient does not acknowledge.
-- A predicate that was false is asked again only after the state has changed (or after `patience`).
+The code that drives a `Protocol` tells it what happens and when, and carries out the actions that
+`take` returns. `now` is always in seconds, on any clock that does not go backward.
 
-What happens when the token is lost is in lost_token_recovery.py.
+These rules go beyond the paper:
+
+- Every execution increases its process's entry in LN, even if it needed no request. So the sum of
+  LN, the age, orders all states of the token. A token older than the newest known state is dropped.
+- Every process sees every token, and keeps a copy of its state. If nobody waits for the token, it
+  stays, and a `TokenCopy` is sent. An execution is done when a majority of the members has a copy.
+- Requests are retransmitted, and so is a token that its recipient does not acknowledge.
+- A false predicate is evaluated again only when the state has changed, or after `predicate_retry`.
+
+lost_token_recovery.py deals with the loss of the token.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import Any
 
 from emulators.monitor.lost_token_recovery import TokenRecovery
 from emulators.monitor.membership import Membership
@@ -55,21 +58,26 @@ from emulators.monitor.protocol_actions import (
     Timing,
 )
 
+_NO_AGE = -1
+"""Lower than the age of any token."""
+
 
 @dataclass
-class _Sent:
-    """A token that was sent, until its recipient confirms that it has arrived."""
+class _UnconfirmedToken:
+    """A token that has been sent, and that its recipient has not acknowledged yet."""
 
     token: TokenFrame
-    at: float
+    sent_at: float
 
 
 class Protocol:
-    """State machine of one process in the token protocol of the distributed monitor.
+    """The state machine of one process in the token protocol of the distributed monitor.
 
-    `state` is the first state, the same in all processes. `incarnation` is another number in each
-    life of a process. All indices begin with 0. `deaf`: a frame that is sent to a process of
-    another make may get lost until `on_subscribed` says that it does not: it gets no token before.
+    - `me`, `number`: the index of this process, counted from 0, and the number of processes.
+    - `state`: the initial shared state, which must be the same in all processes.
+    - `incarnation`: a number that differs each time the process is started.
+    - `deaf`: frames to a third-party program may be lost until `on_subscribed` is called for it, so
+      it is not sent the token before then.
     """
 
     def __init__(
@@ -88,286 +96,355 @@ class Protocol:
         self.timing = timing or Timing()
         self.peers = Membership(me, number, self.timing.detection, self.timing.presume, deaf)
         self.rn = [0] * number
-        self.newest = TokenState((), (0,) * number, state)
+        """The highest known request number of each process."""
+        self.newest = TokenState(queue=(), ln=(0,) * number, state=state)
+        """The newest known state of the token."""
         self.holds = me == 0
+        """Whether this process has the token."""
         self.ready = False
+        """Whether this process has stopped waiting for the others to start."""
         self.leaving = False
         self.recovery = TokenRecovery(self)
         self._incarnation = incarnation
-        self._tickets: list[Ticket] = []
-        self._inside: Ticket | None = None
-        self._asked: float | None = None  # when the request that is open was last sent
-        self._sent: _Sent | None = None
-        self._taken = self._last_sent = -1  # age of the token when it last came and left
+        self._waiting_tickets: list[Ticket] = []
+        self._active_ticket: Ticket | None = None  # it has exclusive access
+        self._request_sent_at: float | None = None  # None unless a request is open
+        self._unconfirmed: _UnconfirmedToken | None = None
+        self._received_age = _NO_AGE  # of the token when it last arrived here
+        self._sent_age = _NO_AGE  # of the token when it last left
         self._commits = PendingCommits()
-        self._begin_at = now + self.timing.start
-        self._beat_at = now
+        self._start_deadline = now + self.timing.start
+        self._next_heartbeat_at = now
         self._actions: list[ProtocolAction] = []
         self.tick(now)
 
-    # -- what the user of a protocol does
+    # -- calls from the application
 
     def take(self) -> list[ProtocolAction]:
-        """Return the actions to carry out, such as to send a frame, and clear the list."""
-        actions, self._actions = self._actions, []
+        """Remove and return the actions that the caller must carry out, such as sending frames."""
+        actions = self._actions
+        self._actions = []
         return actions
 
     def want(self, now: float) -> Ticket:
-        """Request exclusive access; return a ticket, which `EnterAction` names later."""
+        """Request exclusive access. Return a ticket, which an `EnterAction` will name later."""
         ticket = Ticket()
-        self._tickets.append(ticket)
+        self._waiting_tickets.append(ticket)
         self.advance(now)
         return ticket
 
     def waiting_tickets(self) -> list[Ticket]:
         """Return the tickets that still wait for exclusive access."""
-        return list(self._tickets)
+        return list(self._waiting_tickets)
 
     def withdraw(self, ticket: Ticket, now: float) -> None:
-        """Cancel a ticket; if it has exclusive access, that ends."""
-        if ticket in self._tickets:
-            self._tickets.remove(ticket)
-        elif ticket is self._inside:
+        """Cancel a ticket. If it has exclusive access, that ends without a change of the state."""
+        if ticket in self._waiting_tickets:
+            self._waiting_tickets.remove(ticket)
+        elif ticket is self._active_ticket:
             self.release_unchanged(ticket, now)
 
     def executed(self, ticket: Ticket, state: bytes, now: float) -> None:
-        """End exclusive access with a new state; report `DoneAction` once enough processes have it."""
-        if self._left(ticket):
+        """End exclusive access with a new state. A `DoneAction` follows when it is safe or lost."""
+        was_superseded = self._end_access(ticket)
+        if was_superseded:
             self.emit(DoneAction(ticket, lost=True))
         else:
-            if self.rn[self.index] == self.newest.ln[self.index] and self.peers.members():
-                self._count_request()  # other programs need not know that there was none
-            self._serve_own(state)
+            # Members order copies by their age, so LN must grow even if no request was needed.
+            # Third-party programs keep no copies, and need not know.
+            if not self._has_unserved_request() and self.peers.members():
+                self._increment_request_number()
+            self._update_token(state)
             self._commits.add(ticket, self.rn[self.index], now)
-            if not self._hand_on(now):
-                self.publish(TokenCopy(self.index, True, self.newest))
-        self._report_safe_changes()
+            if not self._pass_token_to_waiter(now):
+                self.publish(TokenCopy(self.index, holds=True, body=self.newest))
+        self._report_replicated_changes()
         self.advance(now)
 
     def refused(self, ticket: Ticket, now: float) -> None:
-        """End exclusive access because the predicate is false; the ticket waits for a new state."""
-        ticket.rejected_state, ticket.rejected_at = self.newest.state, now
-        self._tickets.append(ticket)
+        """End exclusive access because the predicate is false. The ticket waits for a new state."""
+        ticket.rejected_state = self.newest.state
+        ticket.rejected_at = now
+        self._waiting_tickets.append(ticket)
         self.release_unchanged(ticket, now)
 
     def release_unchanged(self, ticket: Ticket, now: float) -> None:
-        """End exclusive access with the state as it was."""
-        if not self._left(ticket):
-            self._serve_own(self.newest.state)
-            self._hand_on(now)
+        """End exclusive access, and leave the state as it was."""
+        was_superseded = self._end_access(ticket)
+        if not was_superseded:
+            self._update_token(self.newest.state)
+            self._pass_token_to_waiter(now)
         self.advance(now)
 
     def leave(self, now: float) -> None:
-        """Begin to leave the group: pass the token to another process. `finished` says when
-        that is done.
-        """
+        """Begin to leave the group, by passing the token on. `finished` says when that is done."""
         self.leaving = True
         self.advance(now)
 
     def goodbye(self) -> None:
-        """Send the frame that says that this process leaves for ever."""
+        """Tell the other processes that this one is leaving for good."""
         self.publish(GoodbyeFrame(self.index, self.holds))
 
     @property
     def finished(self) -> bool:
-        """Whether this process can end, because it has nothing that others need."""
-        if not self.leaving or self._inside is not None:
+        """Whether this process is leaving and can end, because it has nothing that others need."""
+        if not self.leaving or self._active_ticket is not None:
             return False
         others = [index for index in self.peers if not self.peers[index].is_dead]
-        awaited = self._asked is not None and any(map(self.peers.is_foreign, others))
-        looking = self.recovery.is_pending
-        busy = self.holds or self._sent is not None or bool(self._commits) or awaited or looking
-        return not busy or not others
+        if not others:
+            return True
+        # A third-party program does not understand a goodbye, and may still answer our request.
+        has_open_request = self._request_sent_at is not None
+        if has_open_request and any(self.peers.is_foreign(index) for index in others):
+            return False
+        has_token = self.holds or self._unconfirmed is not None
+        return not (has_token or self._commits or self.recovery.is_pending)
 
-    # -- what happens to a process
+    # -- events from the network and the clock
 
     def receive(self, data: bytes, now: float, sender: int | None = None) -> None:
-        """Handle the bytes of a frame that has arrived."""
+        """Decode and handle a frame. `sender` is the process that it came from, if known."""
         try:
             frame = decode_frame(data, self.process_count, self.index)
             if frame is not None:
-                sender = _sender(frame, sender, self.index)
+                sender = _identify_sender(frame, sender, self.index)
         except MalformedFrame as error:
             self.emit(Note(f"dropped a frame of {len(data)} bytes: {error}", warning=True))
             return
         if sender is not None:
             self.peers.mark_heard(sender, now)
-        if frame is not None:
+        if frame is not None:  # otherwise it was addressed to another process
             self.handle(frame, now, sender)
 
     def handle(self, frame: ProtocolFrame, now: float, sender: int | None) -> None:
-        """Handle a decoded frame."""
-        _HANDLERS[type(frame)](self, frame, now, sender)
-        self._get_ready(now)
+        """Handle a decoded frame, and then do whatever it has made possible."""
+        self._dispatch(frame, now, sender)
+        self._check_ready(now)
         self.advance(now)
 
+    def _dispatch(self, frame: ProtocolFrame, now: float, sender: int | None) -> None:  # noqa: C901
+        """Call the handler for the type of a frame."""
+        match frame:
+            case RequestFrame():
+                self._on_request(frame)
+            case TokenFrame():
+                self._on_token(frame, now, sender)
+            case HelloFrame():
+                self._on_hello(frame, now)
+            case HeartbeatFrame():
+                self._on_heartbeat(frame, now)
+            case TokenCopy():
+                self._on_copy(frame, now)
+            case CopyAck():
+                self._on_copy_ack(frame)
+            case CopyRequest():
+                self._on_copy_request(frame)
+            case GoodbyeFrame():
+                self._on_goodbye(frame, now)
+            case RecoveryRequest():
+                self.recovery.on_recovery_request(frame, now)
+            case RecoveryReply():
+                self.recovery.on_recovery_reply(frame, now)
+            case RecoveryGrant():
+                self.recovery.on_recovery_grant(frame, now)
+
     def on_subscribed(self, index: int, now: float) -> None:
-        """Note that a process has subscribed, so that frames reach it."""
+        """Record that a process has subscribed, so that our frames reach it."""
         self.peers[index].not_subscribed = False
         self.advance(now)
 
     def on_process_died(self, index: int, now: float) -> None:
-        """Note that a process has certainly ended."""
+        """Record that a process has certainly ended."""
         if index in self.peers and not self.peers[index].is_dead:
             self.peers[index].is_dead = True
             self._process_ended(index, now)
 
     def tick(self, now: float) -> None:
-        """Handle all timeouts that are due; call this at the `deadline` at the latest."""
+        """Handle all timeouts that are due. Call this no later than at the `deadline`."""
         for index in self.peers.presume_silent_dead(now):
             self._process_ended(index, now)
-        self._get_ready(now)
-        if now >= self._beat_at:
-            self._beat(now)
-        self._repeat(now)
+        self._check_ready(now)
+        if now >= self._next_heartbeat_at:
+            self._send_heartbeat(now)
+        self._retransmit(now)
         self.recovery.tick(now)
         self.advance(now)
 
-    def _get_ready(self, now: float) -> None:
-        """Start to take part when all processes have answered, or after a timeout."""
-        if not self.ready and (self.peers.all_answered() or now >= self._begin_at):
+    def _check_ready(self, now: float) -> None:
+        """Start to take part once all processes have answered, or after a timeout."""
+        if not self.ready and (self.peers.all_answered() or now >= self._start_deadline):
             self.ready = True
-            self._beat_at = now
+            self._next_heartbeat_at = now
 
     def deadline(self) -> float:
         """Return the time at which `tick` has to be called next."""
-        repeat = self.timing.retransmit
-        times = [self._beat_at, self.recovery.deadline(), self._commits.last_sent_time + repeat]
+        retransmit = self.timing.retransmit
+        deadlines = [
+            self._next_heartbeat_at,
+            self.recovery.deadline(),
+            self._commits.last_sent_time + retransmit,
+        ]
         if not self.ready:
-            times.append(self._begin_at)
-        if self._asked is not None:
-            times.append(self._asked + repeat)
-        if self._sent is not None:
-            times.append(self._sent.at + repeat)
-        if self._may_move():
-            times += [
-                one.rejected_at + self.timing.predicate_retry
-                for one in self._tickets
-                if one.rejected_state is not None
-            ]
-        return min(times)
+            deadlines.append(self._start_deadline)
+        if self._request_sent_at is not None:
+            deadlines.append(self._request_sent_at + retransmit)
+        if self._unconfirmed is not None:
+            deadlines.append(self._unconfirmed.sent_at + retransmit)
+        if self._can_advance():
+            deadlines.extend(
+                ticket.rejected_at + self.timing.predicate_retry
+                for ticket in self._waiting_tickets
+                if ticket.rejected_state is not None
+            )
+        return min(deadlines)
 
-    # -- turns
+    # -- taking turns
 
     def advance(self, now: float) -> None:
-        """Let a waiting thread enter, or request the token for it; else pass the token on."""
-        if not self._may_move():
+        """Let a waiting thread enter, or request the token for it. Otherwise pass the token on."""
+        if not self._can_advance():
             return
         ticket = self._next_ticket(now)
         if not self.holds:
             if ticket is not None:
-                self._count_request()
-                self._ask(now)
+                self._increment_request_number()
+                self._send_request(now)
         elif ticket is not None:
-            self._tickets.remove(ticket)
-            self._inside = ticket
+            self._waiting_tickets.remove(ticket)
+            self._active_ticket = ticket
             self.emit(EnterAction(ticket, self.newest.state))
-        elif self._hand_on(now):
-            pass
-        elif self.leaving:
-            self._hand_on_unasked(now)
+        else:
+            was_passed = self._pass_token_to_waiter(now)
+            if not was_passed and self.leaving:
+                self._pass_token_to_anyone(now)
 
-    def _may_move(self) -> bool:
-        """Return whether this process can do anything before a frame or timeout comes."""
-        idle = self.ready and self._inside is None and not self.recovery.is_pending
-        return idle and (self.holds or self._asked is None)
+    def _can_advance(self) -> bool:
+        """Return whether this process is free to use, request or pass on the token."""
+        if not self.ready or self._active_ticket is not None or self.recovery.is_pending:
+            return False
+        return self.holds or self._request_sent_at is None
 
     def _next_ticket(self, now: float) -> Ticket | None:
-        state, patience = self.newest.state, self.timing.predicate_retry
-        for ticket in self._tickets:
-            changed = ticket.rejected_state is None or ticket.rejected_state != state
-            if changed or now - ticket.rejected_at >= patience:
+        """Return the first waiting ticket whose predicate is worth evaluating, if there is one."""
+        for ticket in self._waiting_tickets:
+            is_new_state = ticket.rejected_state != self.newest.state
+            if is_new_state or now - ticket.rejected_at >= self.timing.predicate_retry:
                 return ticket
         return None
 
-    def _left(self, ticket: Ticket) -> bool:
-        """Note that exclusive access has ended; return whether the token was lost meanwhile."""
-        self._inside = None
-        superseded, ticket.superseded = ticket.superseded, False
-        return superseded
+    def _end_access(self, ticket: Ticket) -> bool:
+        """End the exclusive access of a ticket. Return whether the token went stale during it."""
+        self._active_ticket = None
+        was_superseded = ticket.superseded
+        ticket.superseded = False
+        return was_superseded
 
     # -- the rules of Suzuki and Kasami
 
-    def _count_request(self) -> None:
-        """Increase the number of this process's last request."""
+    def _has_unserved_request(self) -> bool:
+        """Return whether the token has yet to record the last request of this process as served."""
+        return self.rn[self.index] != self.newest.ln[self.index]
+
+    def _increment_request_number(self) -> None:
+        """Give this process a request number that has been neither used nor served."""
         number = max(self.rn[self.index], self.newest.ln[self.index]) + 1
         if number > MAX_FIELD_VALUE:
             raise OverflowError("the request numbers are used up: restart all processes")
         self.rn[self.index] = number
 
-    def _ask(self, now: float) -> None:
-        self._asked = now
-        self.emit(Send(encode_request(RequestFrame(self.index, self.rn[self.index]))))
+    def _send_request(self, now: float) -> None:
+        """Ask all processes for the token, with our current request number."""
+        self._request_sent_at = now
+        request = RequestFrame(self.index, self.rn[self.index])
+        self.emit(Send(encode_request(request)))
 
-    def _on_request(self, request: RequestFrame, now: float, sender: int | None) -> None:
+    def _on_request(self, request: RequestFrame) -> None:
+        """Record another process's request for the token. `advance` serves it."""
         self.rn[request.sender] = max(self.rn[request.sender], request.number)
 
     def _on_token(self, token: TokenFrame, now: float, sender: int | None) -> None:
+        """Keep a copy of a token unless it is stale, and take it if it is for this process."""
         age = token.body.age
-        is_mine = token.recipient == self.index
-        if age < self.newest.age or (is_mine and age <= self._last_sent):
-            if is_mine and age > self._taken:
+        is_for_us = token.recipient == self.index
+        is_stale = age < self.newest.age or (is_for_us and age <= self._sent_age)
+        if is_stale:
+            # A retransmission of a token that we have already had deserves no warning.
+            if is_for_us and age > self._received_age:
                 self.emit(Note("dropped a token that is out of date", warning=True))
-        elif self.adopt_if_newer(token.body, of_other_make=not self._is_ours(sender)):
+        elif self.adopt_if_newer(token.body, of_other_make=not self._uses_this_library(sender)):
             self.recovery.record_holder(token.recipient, now)
-            if is_mine:
+            if is_for_us:
                 self.holds = True
-                self._taken = age
-                self._asked = None
+                self._received_age = age
+                self._request_sent_at = None
                 self.recovery.resume(now)
         self._acknowledge(sender)
 
-    def _serve_own(self, state: bytes) -> None:
-        """Note in the token that the requests of this process and of crashed ones are served."""
+    def _update_token(self, state: bytes) -> None:
+        """Put a shared state into our token, and bring its LN and its queue up to date.
+
+        The requests of this process and of dead processes are marked as served.
+        """
         ln = list(self.newest.ln)
         ln[self.index] = self.rn[self.index]
         for index in self.peers:
             if self.peers[index].is_dead:
                 ln[index] = max(ln[index], self.rn[index])
         self.newest = TokenState(self.newest.queue, tuple(ln), state)
-        self.newest = replace(self.newest, queue=tuple(self._line()))
+        # The queue depends on the new LN, so it takes a second step.
+        self.newest = replace(self.newest, queue=tuple(self._waiting_processes()))
 
-    def _line(self) -> list[int]:
-        """Return the processes that wait for the token, in the order in which they get it."""
-        rn, ln = self.rn, self.newest.ln
-        waiting = [index for index in self.peers if rn[index] > ln[index]]
-        first = [index for index in self.newest.queue if index in waiting]
-        return first + [index for index in waiting if index not in first]
+    def _waiting_processes(self) -> list[int]:
+        """Return the processes that wait for the token, in the order in which they will get it."""
+        waiting = [index for index in self.peers if self.rn[index] > self.newest.ln[index]]
+        already_queued = [index for index in self.newest.queue if index in waiting]
+        newcomers = [index for index in waiting if index not in already_queued]
+        return already_queued + newcomers
 
-    def _hand_on(self, now: float) -> bool:
-        """Send the token to the first waiting process; return whether there is one."""
+    def _pass_token_to_waiter(self, now: float) -> bool:
+        """Send the token to the first waiting process that can take it. Return whether one did."""
         if self.recovery.is_pending:
             return False
-        for index in self._line():
+        for index in self._waiting_processes():
             if self.peers.may_receive_token(index, now):
                 self._send_token(index, now)
                 return True
         return False
 
-    def _hand_on_unasked(self, now: float) -> None:
-        """Send the token to any other process, because this one leaves."""
+    def _pass_token_to_anyone(self, now: float) -> None:
+        """Send the token to the next living member in a ring, because this process is leaving."""
         alive = self.peers.alive(now)
         if alive:
-            self._send_token(min(alive, key=lambda index: (index < self.index, index)), now)
+            successor = min(alive, key=lambda index: (index - self.index) % self.process_count)
+            self._send_token(successor, now)
 
     def _send_token(self, recipient: int, now: float) -> None:
-        if self._taken == self.newest.age:  # it was not used, and must not leave as it has come
-            if self.rn[self.index] == self.newest.ln[self.index]:
-                self._count_request()
-            self._serve_own(self.newest.state)
-        line = [index for index in self._line() if index != recipient]
-        self.newest = replace(self.newest, queue=tuple(line))
+        """Give up the token, and send it to another process."""
+        if self._received_age == self.newest.age:
+            # The token was not used here. Its age must still grow, or it would look like a
+            # retransmission of the token that arrived.
+            if not self._has_unserved_request():
+                self._increment_request_number()
+            self._update_token(self.newest.state)
+        queue = tuple(index for index in self._waiting_processes() if index != recipient)
+        self.newest = replace(self.newest, queue=queue)
         token = TokenFrame(recipient, self.newest)
         self.holds = False
-        self._last_sent = self.newest.age
-        self._sent = _Sent(token, now) if self.peers[recipient].uses_this_library else None
+        self._sent_age = self.newest.age
+        if self.peers[recipient].uses_this_library:
+            self._unconfirmed = _UnconfirmedToken(token, now)
+        else:
+            self._unconfirmed = None  # a third-party program sends no acknowledgments
         self.recovery.record_holder(recipient, now)
         self.emit(Send(encode_token(token)))
 
-    # -- copies: what is known of the newest token
+    # -- copies of the token
 
     def adopt_if_newer(self, body: TokenState, of_other_make: bool = False) -> bool:
-        """Accept a token content if it is newer than the known one; return whether it was."""
+        """Adopt a token state unless it is out of date. Return whether it was adopted.
+
+        `of_other_make` says that it comes from a third-party program, which knows no epochs.
+        """
         if body.age < self.newest.age or (self.holds and body.age == self.newest.age):
             return False
         if not of_other_make and not self.recovery.accepts(body):
@@ -376,150 +453,163 @@ class Protocol:
         return True
 
     def adopt_token_state(self, body: TokenState) -> None:
-        """Store `body` as the newest known state of the token, and update the request numbers."""
+        """Store `body` as the newest known state of the token, and drop whatever it outdates."""
         if self.holds and body.age > self.newest.age:
             self.drop_stale_token()
         self.newest = body
         self.rn = list(map(max, self.rn, body.ln))
-        for index in body.queue:  # its request has reached somebody, if not us
-            self.rn[index] = max(self.rn[index], min(body.ln[index] + 1, MAX_FIELD_VALUE))
-        if self._sent is not None and body.age > self._sent.token.body.age:
-            self._sent = None
-        for ticket in self._commits.pop_lost(body.ln[self.index]):
+        # A queued process has an open request, even if that request never reached us.
+        for index in body.queue:
+            open_request = min(body.ln[index] + 1, MAX_FIELD_VALUE)
+            self.rn[index] = max(self.rn[index], open_request)
+        if self._unconfirmed is not None and body.age > self._unconfirmed.token.body.age:
+            self._unconfirmed = None
+        last_served = body.ln[self.index]
+        for ticket in self._commits.pop_lost(last_served):
             self.emit(DoneAction(ticket, lost=True))
-        if self._asked is not None and body.ln[self.index] >= self.rn[self.index]:
-            self._asked = None  # our request is struck out: the next one will be new
+        if last_served >= self.rn[self.index]:
+            self._request_sent_at = None  # our request counts as served, so we need a new one
 
     def take_regenerated_token(self, body: TokenState) -> None:
-        """Take the token in a new epoch, after the old one was lost."""
+        """Become the holder of a token with the state `body`, which begins a new epoch."""
         self.newest = body
         self.rn = list(map(max, self.rn, body.ln))
         self.holds = True
-        self._asked = self._sent = None
+        self._request_sent_at = None
+        self._unconfirmed = None
 
     def drop_stale_token(self) -> None:
         """Give up the token, because another process has a newer one."""
         self.holds = False
-        if self._inside is not None:
-            self._inside.superseded = True
+        if self._active_ticket is not None:
+            self._active_ticket.superseded = True
         text = "the token here is out of date: the other processes presumed this one dead"
         self.emit(Note(text, warning=True))
 
     def give_up_initial_token(self) -> None:
-        """Give up the initial token: others used one before this process started.
+        """Give up the token that process 0 starts with, because the others already have one.
 
-        Then this is not its first life. A token that somebody has sent since is another matter.
+        That happens when process 0 is restarted. A token that it has received since then is kept.
         """
-        if not self.ready and self._taken < 0:
+        if not self.ready and self._received_age == _NO_AGE:
             self.holds = False
 
-    def _is_ours(self, index: int | None) -> bool:
+    def _uses_this_library(self, index: int | None) -> bool:
         return index is not None and self.peers[index].uses_this_library
 
     def _acknowledge(self, sender: int | None) -> None:
-        """Confirm to the sender of a copy which of its changes are stored here."""
-        if sender is not None and self._is_ours(sender):
-            self.publish(CopyAck(self.index, self.newest.ln[sender], self._taken), sender)
+        """Tell the sender of a token or copy which of its changes are stored here."""
+        if sender is not None and self._uses_this_library(sender):
+            self.publish(CopyAck(self.index, self.newest.ln[sender], self._received_age), sender)
 
-    def _on_copy(self, copy: TokenCopy, now: float, sender: int | None) -> None:
-        is_newer = copy.body.age > self.newest.age  # if not, it may have been sent on since
-        if self.adopt_if_newer(copy.body) and copy.holds and is_newer:
+    def _on_copy(self, copy: TokenCopy, now: float) -> None:
+        """Store a copy of the token unless it is out of date, and acknowledge it."""
+        # If the age is not new to us, the sender may have passed the token on since.
+        sender_is_holder = copy.holds and copy.body.age > self.newest.age
+        was_adopted = self.adopt_if_newer(copy.body)
+        if was_adopted and sender_is_holder:
             self.recovery.record_holder(copy.sender, now)
         self._acknowledge(copy.sender)
 
-    def _on_ack(self, ack: CopyAck, now: float, sender: int | None) -> None:
+    def _on_copy_ack(self, ack: CopyAck) -> None:
+        """Record that a process has a copy of our changes, and perhaps the token that we sent."""
         self._commits.record_acknowledgement(ack.sender, ack.number)
-        sent = self._sent
-        if (
-            sent
-            and sent.token.recipient == ack.sender
-            and ack.received_token_age >= sent.token.body.age
-        ):
-            self._sent = None
-        self._report_safe_changes()
+        if self._unconfirmed is not None:
+            token = self._unconfirmed.token
+            if ack.sender == token.recipient and ack.received_token_age >= token.body.age:
+                self._unconfirmed = None
+        self._report_replicated_changes()
 
-    def _report_safe_changes(self) -> None:
-        """Report the changes of which a majority of processes has a copy."""
+    def _on_copy_request(self, request: CopyRequest) -> None:
+        """Send the newest known state of the token to a process that has fallen behind."""
+        holds = self.holds and self.ready
+        self.publish(TokenCopy(self.index, holds, self.newest), request.sender)
+
+    def _report_replicated_changes(self) -> None:
+        """Emit a `DoneAction` for each change that a majority of the processes has stored."""
         for ticket in self._commits.pop_replicated(self.peers.members()):
             self.emit(DoneAction(ticket))
 
-    # -- who is there
+    # -- membership
 
-    def _on_hello(self, hello: HelloFrame, now: float, sender: int | None) -> None:
-        self._alive(hello.sender, hello.incarnation, now)
-        self.publish(self._own_beat(), hello.sender)
+    def _on_hello(self, hello: HelloFrame, now: float) -> None:
+        """Answer a process that has just started with a heartbeat."""
+        self._record_member(hello.sender, hello.incarnation, now)
+        self.publish(self._make_heartbeat(), hello.sender)
 
-    def _on_beat(self, beat: HeartbeatFrame, now: float, sender: int | None) -> None:
-        self._alive(beat.sender, beat.incarnation, now)
-        if beat.knows_token:
+    def _on_heartbeat(self, heartbeat: HeartbeatFrame, now: float) -> None:
+        """Record that a process is alive, and compare what it knows of the token with our view."""
+        self._record_member(heartbeat.sender, heartbeat.incarnation, now)
+        if heartbeat.knows_token:
             self.give_up_initial_token()
-        pending = self.recovery.is_pending
-        if beat.age > self.newest.age:
+        sender_is_holder = heartbeat.holds and heartbeat.age == self.newest.age
+        if heartbeat.age > self.newest.age:  # we have missed a newer token
             if self.holds:
                 self.drop_stale_token()
-            self.publish(CopyRequest(self.index), beat.sender)
-        elif beat.holds and beat.age == self.newest.age and not (self.holds or pending):
-            self.recovery.record_holder(beat.sender, now)
-        if beat.knows_token:
+            self.publish(CopyRequest(self.index), heartbeat.sender)
+        elif sender_is_holder and not self.holds and not self.recovery.is_pending:
+            self.recovery.record_holder(heartbeat.sender, now)
+        if heartbeat.knows_token:
             self.recovery.heard_of_token(now)
 
-    def _on_ask(self, ask: CopyRequest, now: float, sender: int | None) -> None:
-        self.publish(TokenCopy(self.index, self.holds and self.ready, self.newest), ask.sender)
-
-    def _on_goodbye(self, goodbye: GoodbyeFrame, now: float, sender: int | None) -> None:
+    def _on_goodbye(self, goodbye: GoodbyeFrame, now: float) -> None:
+        """Record that a process has left the group, with or without the token."""
         self.peers.mark_left(goodbye.sender)
         if not goodbye.holds:
             self.recovery.on_token_handed_on(goodbye.sender, now)
         self._process_ended(goodbye.sender, now)
 
-    def _alive(self, index: int, incarnation: int, now: float) -> None:
+    def _record_member(self, index: int, incarnation: int, now: float) -> None:
+        """Record that a process uses this library. The holder sends a new member a token copy."""
         is_new = not self.peers[index].uses_this_library
-        if self.peers.update_incarnation(index, incarnation):
-            self._process_ended(index, now)
+        has_restarted = self.peers.update_incarnation(index, incarnation)
+        if has_restarted:
+            self._process_ended(index, now)  # that is, its previous incarnation
         if is_new and self.holds and self.ready:
-            self.publish(TokenCopy(self.index, True, self.newest), index)
+            self.publish(TokenCopy(self.index, holds=True, body=self.newest), index)
 
     def _process_ended(self, index: int, now: float) -> None:
-        """Handle the end of a process: the token is lost if it had it."""
+        """Handle the end of a process. Its copies are lost, and so is the token if it had it."""
         self.emit(Note(f"process {index} is gone"))
         self._commits.forget(index)
-        if self._sent is not None and self._sent.token.recipient == index:
-            self._sent = None
+        if self._unconfirmed is not None and self._unconfirmed.token.recipient == index:
+            self._unconfirmed = None
         if not self.holds:
             self.recovery.on_process_ended(index, now)
-        self._report_safe_changes()
+        self._report_replicated_changes()  # the majority may be smaller now
         self.advance(now)
 
-    def _own_beat(self) -> HeartbeatFrame:
-        holds = self.holds and self.ready
-        seen = holds or self.recovery.knows_token
-        return HeartbeatFrame(self.index, self._incarnation, self.newest.age, holds, seen)
+    def _make_heartbeat(self) -> HeartbeatFrame:
+        """Return a heartbeat that says what this process knows of the token."""
+        holds = self.holds and self.ready  # until then, the initial token may have to be given up
+        knows_token = holds or self.recovery.knows_token
+        return HeartbeatFrame(self.index, self._incarnation, self.newest.age, holds, knows_token)
 
-    def _beat(self, now: float) -> None:
-        timing = self.timing
+    def _send_heartbeat(self, now: float) -> None:
+        """Send a heartbeat, or a hello while this process still waits for the others to start."""
         if self.ready:
-            self.publish(self._own_beat())
-            self._beat_at = now + timing.heartbeat
+            self.publish(self._make_heartbeat())
+            self._next_heartbeat_at = now + self.timing.heartbeat
         else:
             self.publish(HelloFrame(self.index, self._incarnation))
-            self._beat_at = now + min(timing.heartbeat, timing.retransmit)
+            self._next_heartbeat_at = now + min(self.timing.heartbeat, self.timing.retransmit)
 
-    def _repeat(self, now: float) -> None:
-        """Send frames again that were not answered in time."""
-        late = now - self.timing.retransmit
-        if self._asked is not None and self._asked <= late:
-            self._ask(now)
-        if self._sent is not None and self._sent.at <= late:
-            self._sent.at = now
-            self.emit(Send(encode_token(self._sent.token)))
-        if self._commits.last_sent_time <= late:
+    def _retransmit(self, now: float) -> None:
+        """Resend the request, token or token copy that has not been answered in time."""
+        cutoff = now - self.timing.retransmit
+        if self._request_sent_at is not None and self._request_sent_at <= cutoff:
+            self._send_request(now)
+        if self._unconfirmed is not None and self._unconfirmed.sent_at <= cutoff:
+            self._unconfirmed.sent_at = now
+            self.emit(Send(encode_token(self._unconfirmed.token)))
+        if self._commits.last_sent_time <= cutoff:
             self._commits.mark_resent(now)
             self.publish(TokenCopy(self.index, self.holds, self.newest))
 
-    # -- what comes out
+    # -- actions
 
     def publish(self, control: ControlFrame, to: int | None = None) -> None:
-        """Request that a frame is sent, to one process or to all."""
+        """Queue an action that sends a control frame to the process `to`, or by default to all."""
         self.emit(Send(encode_control(control, to), to))
 
     def emit(self, action: ProtocolAction) -> None:
@@ -527,27 +617,17 @@ class Protocol:
         self._actions.append(action)
 
 
-def _sender(frame: ProtocolFrame, sender: int | None, me: int) -> int | None:
-    """Return the sender of a frame. Raises `MalformedFrame` for an impossible one."""
-    said = None if isinstance(frame, TokenFrame) else frame.sender
-    if said == me:
+def _identify_sender(frame: ProtocolFrame, known_sender: int | None, own_index: int) -> int | None:
+    """Return the sender of a frame, or raise `MalformedFrame` if it names an impossible one.
+
+    `known_sender` is the process that the frame really came from, if the transport can tell.
+    """
+    if isinstance(frame, TokenFrame):  # a token does not name its sender
+        return known_sender
+    if frame.sender == own_index:
         raise MalformedFrame("it claims to come from this process")
-    if said is not None and sender is not None and said != sender:
-        raise MalformedFrame(f"it claims to come from process {said}, but comes from {sender}")
-    return said if sender is None else sender
-
-
-_Handler = Callable[[Protocol, Any, float, "int | None"], None]
-_HANDLERS: dict[type[ProtocolFrame], _Handler] = {
-    RequestFrame: Protocol._on_request,
-    TokenFrame: Protocol._on_token,
-    HelloFrame: Protocol._on_hello,
-    HeartbeatFrame: Protocol._on_beat,
-    TokenCopy: Protocol._on_copy,
-    CopyAck: Protocol._on_ack,
-    CopyRequest: Protocol._on_ask,
-    GoodbyeFrame: Protocol._on_goodbye,
-    RecoveryRequest: lambda one, frame, now, sender: one.recovery.on_recovery_request(frame, now),
-    RecoveryReply: lambda one, frame, now, sender: one.recovery.on_recovery_reply(frame, now),
-    RecoveryGrant: lambda one, frame, now, sender: one.recovery.on_recovery_grant(frame, now),
-}
+    if known_sender is not None and frame.sender != known_sender:
+        raise MalformedFrame(
+            f"it claims to come from process {frame.sender}, but comes from {known_sender}"
+        )
+    return frame.sender

@@ -1,10 +1,11 @@
-"""Sockets of a monitor process: it publishes at its own address, and subscribes to all others.
+"""The sockets of a monitor process, which publishes at its address and subscribes to all others.
 
-The publisher is an XPUB, which is told who listens; nobody else sees a difference to PUB.
+The publisher is an XPUB socket. To other processes it looks like a PUB socket, but it also learns
+who subscribes. Each process ignores the frames that do not concern it.
 
-Whoever is not concerned by a frame ignores it. A connection that breaks is looked into: if the
-address of the process refuses a new one, the process is gone, and that is certain. With CURVE keys
-only processes of the group are let in; frames stay as they are.
+When a connection breaks, the address of its process is probed. If it refuses a new connection, the
+process is certainly dead. With CURVE keys, only the processes of the group can connect. The frames
+are the same with and without keys.
 """
 
 from __future__ import annotations
@@ -24,17 +25,25 @@ from emulators.monitor.mutual_exclusion_messages import is_token_subscription, s
 log = logging.getLogger("emulators.monitor")
 
 MAX_FRAME_BYTES = 64 * 1024 * 1024
-"""Bytes; a connection that sends more is closed."""
-_LINGER = 500  # milliseconds for frames that are still to be sent when a socket is closed
-_LOOK_AGAIN = 0.1  # seconds until the address of a lost process is tried again
-_LONGEST_LOOK = 2.0  # seconds for one try
-_ZAP = "inproc://zeromq.zap.01"
-_REFUSED = {errno.ECONNREFUSED, getattr(errno, "WSAECONNREFUSED", errno.ECONNREFUSED)}
+"""The size of the largest frame. A connection that sends a larger one is closed."""
+_LINGER_MS = 500
+"""How long a closed socket keeps trying to send its queued frames."""
+_MIN_RECONNECT_INTERVAL_MS = 50
+_MAX_RECONNECT_INTERVAL_MS = 500
+_PROBE_INTERVAL = 0.1
+"""The seconds between two probes of the address of a disconnected process."""
+_PROBE_TIMEOUT = 2.0
+"""The seconds that one probe may take."""
+_MAX_PORT = 65535
+_SUBSCRIBE_MARKER = b"\1"
+"""The byte before the topic when an XPUB socket reports a new subscription."""
+_ZAP_ADDRESS = "inproc://zeromq.zap.01"
+_CONNECTION_REFUSED = {errno.ECONNREFUSED, getattr(errno, "WSAECONNREFUSED", errno.ECONNREFUSED)}
 
 
 @dataclass(frozen=True)
 class MonitorKeys:
-    """Keys for encrypted connections: the secret one of this process, the public ones of all."""
+    """Keys for encrypted connections: this process's secret key, and everyone's public key."""
 
     secret: bytes
     public: Sequence[bytes]
@@ -50,22 +59,33 @@ class FrameArrived:
 
 @dataclass(frozen=True)
 class ProcessDied:
-    """Event: nobody answers any more at the address of a process."""
+    """Event: the address of a process refuses connections, so the process is dead."""
 
     index: int
 
 
 @dataclass
 class _Link:
-    """Connection from another process to this one."""
+    """The connection on which this process receives from another one."""
 
     index: int
-    address: tuple[str, int]
-    frames: Any
-    events: Any
-    broken: bool = False
-    look_at: float = 0.0
+    host: str
+    port: int
+    subscriber: Any
+    """The SUB socket that receives the frames."""
+    event_socket: Any
+    """The socket on which ZeroMQ reports when the subscriber connects and disconnects."""
+    needs_probing: bool = False
+    """Whether the connection is broken, and it is not known yet if the process is dead."""
+    probe_deadline: float = 0.0
+    """When the running probe times out or, if there is none, when the next one is due."""
     probe: socket.socket | None = field(default=None, repr=False)
+
+    def close_probe(self) -> None:
+        """Close the socket of the running probe, if there is one."""
+        if self.probe is not None:
+            self.probe.close()
+            self.probe = None
 
 
 def import_zmq() -> Any:
@@ -81,9 +101,9 @@ def import_zmq() -> Any:
 
 
 def parse_address(address: str) -> tuple[str, int]:
-    """Split ``host:port`` or ``[IPv6]:port`` into host and port. Raises `MonitorError`."""
+    """Split ``host:port`` or ``[IPv6]:port`` into host and port, or raise `MonitorError`."""
     host, _, port = address.removeprefix("tcp://").rpartition(":")
-    if not host or not port.isdigit() or not 0 < int(port) < 65536:
+    if not host or not port.isdigit() or not 1 <= int(port) <= _MAX_PORT:
         raise MonitorError(
             f"{address!r} is not an address; write it as host:port, as in localhost:8001"
         )
@@ -91,218 +111,241 @@ def parse_address(address: str) -> tuple[str, int]:
 
 
 def resolve_host(host: str) -> str:
-    """Return the numeric address of a host. Raises `MonitorError`."""
+    """Return the numeric address of a host. Raise `MonitorError` if the host is unknown."""
     try:
-        return str(socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)[0][4][0])
+        candidates = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     except OSError as error:
         raise MonitorError(f"the host {host!r} is not known: {error}") from error
+    _, _, _, _, socket_address = candidates[0]
+    return str(socket_address[0])
 
 
 def is_loopback(host: str) -> bool:
-    """Return whether an address is reachable on this computer only."""
-    return ipaddress.ip_address(resolve_host(host).partition("%")[0]).is_loopback
+    """Return whether a host can be reached only from this computer."""
+    address, _, _ = resolve_host(host).partition("%")  # without the zone of an IPv6 address
+    return ipaddress.ip_address(address).is_loopback
 
 
-def _url(host: str, port: int) -> str:
-    return f"tcp://[{host}]:{port}" if ":" in host else f"tcp://{host}:{port}"
+def _is_ipv6(host: str) -> bool:
+    return ":" in host
+
+
+def _format_url(host: str, port: int) -> str:
+    return f"tcp://[{host}]:{port}" if _is_ipv6(host) else f"tcp://{host}:{port}"
 
 
 class MonitorSockets:
-    """The sockets of one process: they publish its frames and receive those of all others. `poll`
-    and `close` are for one thread, `publish` for any.
+    """The sockets of one process, which publish its frames and receive those of all the others.
 
-    Raises `MonitorError` where the own address cannot be used.
+    Only one thread may call `poll` and `close`, but any thread may call `publish`. The constructor
+    raises `MonitorError` if the address of this process cannot be used.
     """
 
     def __init__(
         self, index: int, addresses: Sequence[str], keys: MonitorKeys | None = None
     ) -> None:
-        self._zmq = zmq = import_zmq()
+        self._zmq = import_zmq()
         self._keys = keys
         self._index = index
-        self._processes = len(addresses)
-        self._context = zmq.Context()
-        self._poller = zmq.Poller()
-        self._bell, self._ear = socket.socketpair()
-        self._poller.register(self._ear, zmq.POLLIN)
-        self._links: dict[Any, _Link] = {}
-        self._watched: dict[Any, _Link] = {}
+        self._process_count = len(addresses)
+        self._context = self._zmq.Context()
+        self._poller = self._zmq.Poller()
+        self._wakeup_sender, self._wakeup_receiver = socket.socketpair()
+        self._poller.register(self._wakeup_receiver, self._zmq.POLLIN)
+        self._links: list[_Link] = []
         try:
-            self._gate = self._guarded() if keys else None
-            self._publisher = self._bound(*parse_address(addresses[index]))
+            self._zap_socket = self._open_zap_socket() if keys else None
+            self._publisher = self._open_publisher(*parse_address(addresses[index]))
             for other, address in enumerate(addresses):
                 if other != index:
-                    self._connect(other, *parse_address(address))
+                    self._subscribe_to(other, *parse_address(address))
         except BaseException:
             self.close()
             raise
 
     # -- opening
 
-    def _socket(self, kind: int, host: str) -> Any:
-        made = self._context.socket(kind)
-        made.setsockopt(self._zmq.LINGER, _LINGER)
-        if ":" in host:
-            made.setsockopt(self._zmq.IPV6, 1)
+    def _create_socket(self, socket_type: int, host: str) -> Any:
+        """Create a ZeroMQ socket for a host, with our keys, without binding or connecting it."""
+        new_socket = self._context.socket(socket_type)
+        new_socket.setsockopt(self._zmq.LINGER, _LINGER_MS)
+        if _is_ipv6(host):
+            new_socket.setsockopt(self._zmq.IPV6, 1)
         if self._keys:
-            made.setsockopt(self._zmq.CURVE_SECRETKEY, self._keys.secret)
-            made.setsockopt(self._zmq.CURVE_PUBLICKEY, self._keys.public[self._index])
-        return made
+            new_socket.setsockopt(self._zmq.CURVE_SECRETKEY, self._keys.secret)
+            new_socket.setsockopt(self._zmq.CURVE_PUBLICKEY, self._keys.public[self._index])
+        return new_socket
 
-    def _bound(self, host: str, port: int) -> Any:
+    def _open_publisher(self, host: str, port: int) -> Any:
+        """Create and bind the socket on which this process publishes its frames."""
         host = resolve_host(host)
-        publisher = self._socket(self._zmq.XPUB, host)
-        publisher.setsockopt(self._zmq.XPUB_VERBOSE, 1)
+        publisher = self._create_socket(self._zmq.XPUB, host)
+        publisher.setsockopt(self._zmq.XPUB_VERBOSE, 1)  # report repeated subscriptions too
         if self._keys:
             publisher.setsockopt(self._zmq.CURVE_SERVER, 1)
         try:
-            publisher.bind(_url(host, port))
+            publisher.bind(_format_url(host, port))
         except self._zmq.ZMQError as error:
             publisher.close()
-            text = f"the address {host}:{port} cannot be used: {error}"
-            raise MonitorError(text) from error
+            raise MonitorError(f"the address {host}:{port} cannot be used: {error}") from error
         return publisher
 
-    def _connect(self, other: int, host: str, port: int) -> None:
+    def _subscribe_to(self, other: int, host: str, port: int) -> None:
+        """Subscribe to the frames of process `other`, and start to watch that connection."""
         zmq = self._zmq
         host = resolve_host(host)
-        frames = self._socket(zmq.SUB, host)
-        frames.setsockopt(zmq.MAXMSGSIZE, MAX_FRAME_BYTES)
-        frames.setsockopt(zmq.RECONNECT_IVL, 50)
-        frames.setsockopt(zmq.RECONNECT_IVL_MAX, 500)
+        subscriber = self._create_socket(zmq.SUB, host)
+        subscriber.setsockopt(zmq.MAXMSGSIZE, MAX_FRAME_BYTES)
+        subscriber.setsockopt(zmq.RECONNECT_IVL, _MIN_RECONNECT_INTERVAL_MS)
+        subscriber.setsockopt(zmq.RECONNECT_IVL_MAX, _MAX_RECONNECT_INTERVAL_MS)
         if self._keys:
-            frames.setsockopt(zmq.CURVE_SERVERKEY, self._keys.public[other])
-        for topic in subscription_topics(self._index, self._processes):
-            frames.setsockopt(zmq.SUBSCRIBE, topic)
-        events = frames.get_monitor_socket(zmq.EVENT_DISCONNECTED | zmq.EVENT_HANDSHAKE_SUCCEEDED)
-        link = _Link(other, (host, port), frames, events)
-        self._links[frames] = self._watched[events] = link
-        self._poller.register(frames, zmq.POLLIN)
-        self._poller.register(events, zmq.POLLIN)
-        frames.connect(_url(host, port))
+            subscriber.setsockopt(zmq.CURVE_SERVERKEY, self._keys.public[other])
+        for topic in subscription_topics(self._index, self._process_count):
+            subscriber.setsockopt(zmq.SUBSCRIBE, topic)
+        event_socket = subscriber.get_monitor_socket(
+            zmq.EVENT_DISCONNECTED | zmq.EVENT_HANDSHAKE_SUCCEEDED
+        )
+        self._links.append(_Link(other, host, port, subscriber, event_socket))
+        self._poller.register(subscriber, zmq.POLLIN)
+        self._poller.register(event_socket, zmq.POLLIN)
+        subscriber.connect(_format_url(host, port))
 
-    # -- at work
+    # -- sending and receiving
 
     def publish(self, frame: bytes) -> None:
         """Send a frame to all processes."""
         self._publisher.send(frame)
 
     def new_subscribers(self) -> set[int]:
-        """Return which processes of another implementation have subscribed since the last call."""
-        return {
-            index
-            for parts in self._received(self._publisher)
-            for index in range(self._processes)
-            if parts[0][:1] == b"\1"
-            and is_token_subscription(parts[0][1:], index)
-            and index != self._index
-        }
+        """Return the third-party processes that have subscribed to tokens since the last call."""
+        subscribers = set()
+        for notification, *_ in self._drain(self._publisher):
+            if not notification.startswith(_SUBSCRIBE_MARKER):
+                continue
+            topic = notification.removeprefix(_SUBSCRIBE_MARKER)
+            for index in range(self._process_count):
+                if index != self._index and is_token_subscription(topic, index):
+                    subscribers.add(index)
+        return subscribers
 
     def wake(self) -> None:
-        """End a call of `poll` from another thread."""
-        self._bell.send(b"!")
+        """Make `poll` return. This is meant to be called from another thread."""
+        self._wakeup_sender.send(b"!")
 
     def poll(self, timeout: float) -> list[FrameArrived | ProcessDied]:
-        """Wait for at most `timeout` seconds; return the frames and events that have arrived."""
-        looking = any(link.broken for link in self._links.values())
-        timeout = min(timeout, _LOOK_AGAIN) if looking else timeout
-        ready = dict(self._poller.poll(max(0.0, timeout) * 1000))
-        if self._ear.fileno() in ready:
-            self._ear.recv(4096)
-        if self._gate in ready:
-            self._let_in(self._gate)
-        found: list[FrameArrived | ProcessDied] = []
-        for frames, link in self._links.items():
-            if frames in ready:
-                found += self._arrived(link)
-        for events, link in self._watched.items():
-            if events in ready:
-                self._happened(link)
-        for link in self._links.values():
-            if link.broken and self._refuses(link):
-                found += self._arrived(link)  # what it has sent before comes first
-                found.append(ProcessDied(link.index))
-        return found
+        """Wait at most `timeout` seconds, and return the frames and deaths since the last call."""
+        ready = self._wait_for_sockets(timeout)
+        if self._wakeup_receiver.fileno() in ready:
+            self._wakeup_receiver.recv(4096)
+        if self._zap_socket in ready:
+            self._authenticate_peers(self._zap_socket)
+        events: list[FrameArrived | ProcessDied] = []
+        for link in self._links:
+            if link.subscriber in ready:
+                events.extend(self._receive_frames(link))
+        for link in self._links:
+            if link.event_socket in ready:
+                self._handle_connection_events(link)
+        for link in self._links:
+            if link.needs_probing and self._probe_finds_dead(link):
+                events.extend(self._receive_frames(link))  # its last frames precede its death
+                events.append(ProcessDied(link.index))
+        return events
 
-    def _received(self, receiver: Any) -> Iterator[list[bytes]]:
+    def _wait_for_sockets(self, timeout: float) -> dict[Any, int]:
+        """Wait at most `timeout` seconds, less while probing, and return the readable sockets."""
+        if any(link.needs_probing for link in self._links):
+            timeout = min(timeout, _PROBE_INTERVAL)
+        timeout_ms = max(0.0, timeout) * 1000
+        return dict(self._poller.poll(timeout_ms))
+
+    def _drain(self, receiver: Any) -> Iterator[list[bytes]]:
+        """Yield the multipart messages that are waiting on a socket, without blocking."""
         while receiver.getsockopt(self._zmq.EVENTS) & self._zmq.POLLIN:
             yield receiver.recv_multipart(self._zmq.NOBLOCK)
 
-    def _arrived(self, link: _Link) -> list[FrameArrived | ProcessDied]:
-        return [FrameArrived(link.index, b"".join(parts)) for parts in self._received(link.frames)]
+    def _receive_frames(self, link: _Link) -> list[FrameArrived]:
+        """Return the frames that are waiting on a link."""
+        return [FrameArrived(link.index, b"".join(parts)) for parts in self._drain(link.subscriber)]
 
-    # -- who is there
+    # -- detecting dead processes
 
-    def _happened(self, link: _Link) -> None:
-        for parts in self._received(link.events):
-            event = int.from_bytes(parts[0][:2], "little")
-            link.broken = event == self._zmq.EVENT_DISCONNECTED
-            link.look_at = 0.0
-            if not link.broken:
-                self._forget_probe(link)
+    def _handle_connection_events(self, link: _Link) -> None:
+        """Start to probe a link that has disconnected, and stop when it has reconnected."""
+        for header, *_ in self._drain(link.event_socket):
+            event = int.from_bytes(header[:2], "little")  # the type of event, in 16 bits
+            link.needs_probing = event == self._zmq.EVENT_DISCONNECTED
+            link.probe_deadline = 0.0
+            if not link.needs_probing:
+                link.close_probe()
 
-    def _refuses(self, link: _Link) -> bool:
-        """Return whether the address of a disconnected process refuses connections."""
+    def _probe_finds_dead(self, link: _Link) -> bool:
+        """Take the next step in probing a broken link. Return whether its process is dead.
+
+        A probe is a plain TCP connection, which is opened without blocking and so may take several
+        calls. Only a refusal proves that the process is dead. After any other result, we try again.
+        """
         now = monotonic()
+        error_code = 0
         if link.probe is None:
-            if now < link.look_at:
+            if now < link.probe_deadline:  # the next probe is not due yet
                 return False
-            family = socket.AF_INET6 if ":" in link.address[0] else socket.AF_INET
+            family = socket.AF_INET6 if _is_ipv6(link.host) else socket.AF_INET
             link.probe = socket.socket(family, socket.SOCK_STREAM)
             link.probe.setblocking(False)
-            link.look_at = now + _LONGEST_LOOK
-            result = link.probe.connect_ex(link.address)
-        else:
-            result = 0
-        if result not in _REFUSED:
-            poller = self._zmq.Poller()
-            poller.register(link.probe, self._zmq.POLLOUT | self._zmq.POLLERR)
-            if not poller.poll(0) and now < link.look_at:
+            link.probe_deadline = now + _PROBE_TIMEOUT
+            error_code = link.probe.connect_ex((link.host, link.port))
+        if error_code not in _CONNECTION_REFUSED:
+            if self._is_still_connecting(link.probe) and now < link.probe_deadline:
                 return False
-            result = link.probe.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
-        self._forget_probe(link)
-        link.look_at = now + _LOOK_AGAIN
-        link.broken = result not in _REFUSED
-        return not link.broken
+            error_code = link.probe.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
+        link.close_probe()
+        link.probe_deadline = now + _PROBE_INTERVAL
+        is_dead = error_code in _CONNECTION_REFUSED
+        link.needs_probing = not is_dead
+        return is_dead
 
-    @staticmethod
-    def _forget_probe(link: _Link) -> None:
-        if link.probe is not None:
-            link.probe.close()
-            link.probe = None
+    def _is_still_connecting(self, probe: socket.socket) -> bool:
+        """Return whether a non-blocking connection attempt has neither succeeded nor failed yet."""
+        poller = self._zmq.Poller()
+        poller.register(probe, self._zmq.POLLOUT | self._zmq.POLLERR)
+        return not poller.poll(0)
 
-    # -- who may join
+    # -- authentication
 
-    def _guarded(self) -> Any:
+    def _open_zap_socket(self) -> Any:
         """Open the socket on which ZeroMQ asks whether to accept a key (ZAP)."""
-        gate = self._context.socket(self._zmq.REP)
-        gate.bind(_ZAP)
-        self._poller.register(gate, self._zmq.POLLIN)
-        return gate
+        zap_socket = self._context.socket(self._zmq.REP)
+        zap_socket.bind(_ZAP_ADDRESS)
+        self._poller.register(zap_socket, self._zmq.POLLIN)
+        return zap_socket
 
-    def _let_in(self, gate: Any) -> None:
+    def _authenticate_peers(self, zap_socket: Any) -> None:
+        """Answer the waiting ZAP requests: accept the keys of the group, and refuse all others."""
         from zmq.utils import z85
 
         assert self._keys is not None
-        known = {z85.decode(key) for key in self._keys.public}
-        for version, request, _, address, _, mechanism, *secrets in self._received(gate):
-            welcome = mechanism == b"CURVE" and secrets[0] in known
-            answer = [b"200", b"OK"] if welcome else [b"400", b"unknown key"]
-            if not welcome:
+        known_keys = {z85.decode(key) for key in self._keys.public}
+        for request in self._drain(zap_socket):
+            version, request_id, _, address, _, mechanism, *credentials = request
+            if mechanism == b"CURVE" and credentials[0] in known_keys:
+                status = [b"200", b"OK"]
+            else:
+                status = [b"400", b"unknown key"]
                 log.warning("refused a process at %s: its key is not known", address.decode())
-            gate.send_multipart([version, request, *answer, b"", b""])
+            zap_socket.send_multipart([version, request_id, *status, b"", b""])
 
-    # -- the end
+    # -- closing
 
     def close(self) -> None:
-        """Close all sockets, after half a second for frames that are still queued."""
-        for link in self._links.values():
-            self._forget_probe(link)
-            link.frames.disable_monitor()
-            link.frames.close(linger=0)
-        self._context.destroy(linger=_LINGER)
-        self._bell.close()
-        self._ear.close()
+        """Close all sockets. Frames that are still queued get half a second to be sent."""
+        for link in self._links:
+            link.close_probe()
+            link.subscriber.disable_monitor()
+            link.subscriber.close(linger=0)
+        self._context.destroy(linger=_LINGER_MS)
+        self._wakeup_sender.close()
+        self._wakeup_receiver.close()
 
 
 class MonitorError(RuntimeError):

@@ -1,7 +1,7 @@
-"""A child process that runs one device, and the messages that it exchanges with its supervisor.
+"""Starting child processes, and setting up their standard streams and signals.
 
-The supervisor writes orders to the standard input of the process, and reads reports from its
-standard output. A process whose input ends knows that its supervisor is gone, and ends, too.
+A parent talks to its child over the child's standard input and output. Only the parent reacts to
+Ctrl-C, so that it can stop its children in an orderly way.
 """
 
 from __future__ import annotations
@@ -21,44 +21,52 @@ from emulators.bootstrap.dependencies import child_main_code
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.stand_ins.loader import PROJECT_ROOT
 
-# -- for the supervisor
+_MAX_OPEN_FILES = 10_240
+"""The number of open files that macOS lets a process ask for."""
+_CREATION_FLAGS = getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0)
+"""On Windows, a separate process group keeps Ctrl-C away from a child."""
+_STDIN, _STDOUT, _STDERR = range(3)
+_PR_SET_PDEATHSIG = 1
+"""The option of Linux's prctl that sets the signal a process gets when its parent dies."""
 
-_MOST_FILES = 10_240
-"""Open files that macOS lets a process ask for."""
-_FLAGS = getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0)
-"""On Windows a process group of its own keeps Ctrl-C away from a process."""
+
+# -- for the parent
 
 
 def describe_exit_status(status: int) -> str:
-    """Return in words what the exit status of a process means."""
+    """Describe the exit status of a process. A negative status is the signal that killed it."""
     if status < 0:
-        with contextlib.suppress(ValueError):
+        with contextlib.suppress(ValueError):  # a signal without a name
             return f"its process was killed by the signal {signal.Signals(-status).name}"
     return f"its process exited with status {status}"
 
 
 def available_cores() -> int:
     """Return the number of processor cores that this process may use."""
-    if IN_BROWSER:  # it starts no processes
+    if IN_BROWSER:  # a browser cannot start processes
         return 1
-    affinity = getattr(os, "sched_getaffinity", None)
-    return len(affinity(0)) if affinity else os.cpu_count() or 1
+    get_affinity = getattr(os, "sched_getaffinity", None)
+    if get_affinity is not None:
+        return len(get_affinity(0))
+    return os.cpu_count() or 1
 
 
 def raise_open_file_limit() -> None:
-    """Raise the limit on open files for this process and its children: macOS begins with 256."""
+    """Raise the limit on open files for this process and its children. On macOS it is only 256."""
     if sys.platform != "win32":
         import resource
 
-        soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-        wanted = _MOST_FILES if hard == resource.RLIM_INFINITY else min(hard, _MOST_FILES)
-        if 0 <= soft < wanted:
+        soft_limit, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+        new_limit = _MAX_OPEN_FILES
+        if hard_limit != resource.RLIM_INFINITY:
+            new_limit = min(hard_limit, new_limit)
+        if 0 <= soft_limit < new_limit:  # a negative limit means unlimited
             with contextlib.suppress(ValueError, OSError):
-                resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
+                resource.setrlimit(resource.RLIMIT_NOFILE, (new_limit, hard_limit))
 
 
 def start_process(module: str) -> subprocess.Popen[bytes]:
-    """Start a process that calls `main` of a module, with pipes to and from it."""
+    """Start a process that calls the function `main` of a module, with pipes to and from it."""
     raise_open_file_limit()
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8"}
     with blocking_ctrl_c():
@@ -67,61 +75,67 @@ def start_process(module: str) -> subprocess.Popen[bytes]:
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             env=environment,
-            creationflags=_FLAGS,
+            creationflags=_CREATION_FLAGS,
         )
 
 
 @contextlib.contextmanager
 def blocking_ctrl_c() -> Iterator[None]:
-    """Context manager: processes that are started in it ignore Ctrl-C at first.
+    """Block Ctrl-C for the duration of a `with` statement that starts child processes.
 
-    Ctrl-C is for the supervisor, which stops the devices in good order.
+    The children inherit the signal mask, which protects them until they call `ignore_interrupts`.
     """
     if sys.platform == "win32":
         yield
         return
-    before = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
+    previous_mask = signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})
     try:
         yield
     finally:
-        signal.pthread_sigmask(signal.SIG_SETMASK, before)
+        signal.pthread_sigmask(signal.SIG_SETMASK, previous_mask)
 
 
 def make_socket_folder(platform: str = sys.platform) -> Path | None:
-    """Create a folder for Unix sockets; return None on systems whose sockets need no files."""
+    """Create a folder for Unix sockets. Return None on systems whose sockets need no files."""
     if platform in ("linux", "win32"):
         return None
-    return Path(tempfile.mkdtemp(prefix="devices-", dir="/tmp"))  # a longer name may not fit
+    # The path of a socket has a length limit, which the usual temporary folder may exceed.
+    return Path(tempfile.mkdtemp(prefix="devices-", dir="/tmp"))
 
 
-# -- for the process itself
+# -- for the child
 
 
 def take_standard_input() -> BinaryIO:
-    """Return standard input for orders only, and let the exercise read from an empty file."""
-    own = os.dup(0)
-    nothing = os.open(os.devnull, os.O_RDONLY)
-    os.dup2(nothing, 0)
-    os.close(nothing)
-    return os.fdopen(own, "rb")
+    """Reserve standard input for the parent's orders, and return it.
+
+    Any other code that reads standard input from now on sees an empty file.
+    """
+    pipe_from_parent = os.dup(_STDIN)
+    null_device = os.open(os.devnull, os.O_RDONLY)
+    os.dup2(null_device, _STDIN)
+    os.close(null_device)
+    return os.fdopen(pipe_from_parent, "rb")
 
 
 def take_standard_output() -> BinaryIO:
-    """Return standard output for reports only, and send other output to standard error."""
-    own = os.dup(1)
-    os.dup2(2, 1)
-    return os.fdopen(own, "wb")
+    """Reserve standard output for reports to the parent, and return it.
+
+    Whatever other code writes to standard output from now on goes to standard error.
+    """
+    pipe_to_parent = os.dup(_STDOUT)
+    os.dup2(_STDERR, _STDOUT)
+    return os.fdopen(pipe_to_parent, "wb")
 
 
 def die_with_parent() -> None:
-    """Let Linux kill this process when its supervisor ends, even if it is stopped by SIGSTOP."""
+    """Have Linux kill this process when its parent ends, even if SIGSTOP has suspended it."""
     if sys.platform == "linux":
-        parent_death_signal = 1
-        ctypes.CDLL(None).prctl(parent_death_signal, int(signal.SIGKILL))
+        ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, int(signal.SIGKILL))
 
 
 def ignore_interrupts() -> None:
-    """Ignore Ctrl-C and a closed terminal in this process: the supervisor handles them."""
+    """Ignore Ctrl-C and the closing of the terminal in this process. The parent handles both."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     if sys.platform != "win32":
         signal.signal(signal.SIGHUP, signal.SIG_IGN)

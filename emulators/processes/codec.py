@@ -1,9 +1,9 @@
 """Converts messages to bytes and back, without a schema and without pickle.
 
-A message is the name of its class and its fields, in MessagePack; what that does not know (tuples,
-sets, enums, objects of the exercise's classes) is an extension. Bytes can only become objects of
-classes that the exercise files or their lecture define: nothing is imported, no constructor or hook
-is called.
+A message is encoded in MessagePack as the name of its class and its fields. Types that MessagePack
+lacks (tuples, sets, enums, objects of the exercise's classes) are extension types. Decoding creates
+objects only of classes that the exercise files or their lecture define. It imports nothing, and
+calls none of their constructors or hooks.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from collections import Counter, OrderedDict, defaultdict, deque
 from collections.abc import Callable, Iterable
 from enum import Enum, Flag
 from types import FunctionType, ModuleType
-from typing import Any, NoReturn
+from typing import Any
 
 import msgspec
 from msgspec.msgpack import Ext
@@ -25,34 +25,49 @@ from emulators.inspection.attributes import IMMUTABLE_TYPES, attributes_of, set_
 from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.MessageStub import MessageStub
 
-_TUPLE, _SET, _FROZENSET, _BIG, _TEXT, _COMPLEX, _BYTES, _ENUM, _RECORD, _OBJECT, _DICT = range(
-    1, 12
-)
+# The codes of our MessagePack extension types.
+_TUPLE = 1
+_SET = 2
+_FROZENSET = 3
+_BIG_INT = 4
+_SURROGATE_TEXT = 5  # a string that is not valid UTF-8
+_COMPLEX = 6
+_BYTEARRAY = 7
+_ENUM = 8
+_TUPLE_SUBCLASS = 9
+_OBJECT = 10
+_DICT = 11  # a dictionary with keys that MessagePack cannot represent
 _COLLECTION = 12
-_COLLECTIONS: dict[str, type] = {
-    kind.__name__: kind for kind in (Counter, OrderedDict, defaultdict, deque)
+
+_CONTAINER_CODES: dict[type, int] = {tuple: _TUPLE, set: _SET, frozenset: _FROZENSET}
+_COLLECTION_CLASSES: dict[str, type] = {
+    cls.__name__: cls for cls in (Counter, OrderedDict, defaultdict, deque)
 }
-_DEFAULTS: dict[str, type] = {
-    kind.__name__: kind for kind in (int, float, str, bool, bytes, list, tuple, set, dict)
+_DEFAULT_FACTORIES: dict[str, type] = {
+    cls.__name__: cls for cls in (int, float, str, bool, bytes, list, tuple, set, dict)
 }
-"""What a defaultdict may make where nothing is: never anything else, because that would be code."""
-_GROUPS: dict[type, int] = {tuple: _TUPLE, set: _SET, frozenset: _FROZENSET}
-_MOST_DEPTH = 100
-_new: Callable[[type], Any] = object.__new__
+"""The default factories that a defaultdict may have. To allow any other would be to send code."""
+
+_MIN_MSGPACK_INT = -(1 << 63)
+_MAX_MSGPACK_INT = (1 << 64) - 1
+_MAX_DEPTH = 100
+_DECODING_ERRORS = (ValueError, TypeError, AttributeError, RecursionError, msgspec.MsgspecError)
+
+_new_object: Callable[[type], Any] = object.__new__
 
 
 class NotSerializable(Exception):
-    """Raised for a value that cannot be converted to bytes; the text says what it is."""
+    """Raised for a value that cannot be converted to bytes. The text describes the value."""
 
 
 class MalformedMessage(Exception):
-    """Raised for received bytes that are no message of this exercise; the text says why."""
+    """Raised for received bytes that are not a message of this exercise. The text says why."""
 
 
 class ClassRegistry:
-    """Table of the classes of an exercise, by the names that messages use for them.
+    """The classes of an exercise, by the names that messages use for them.
 
-    `modules` returns the exercise's modules; it is asked again when a class is not known yet,
+    `modules` returns the modules of the exercise. It is called again whenever a class is unknown,
     because a file may import another one while it runs.
     """
 
@@ -62,10 +77,10 @@ class ClassRegistry:
         self._classes: dict[str, type] = {"MessageStub": MessageStub}
 
     def name_of(self, cls: type) -> str:
-        """Return the name of a class in messages; raises `NotSerializable` if it has none."""
+        """Return the name that messages use for a class. Raise `NotSerializable` if it has none."""
         name = self._names.get(cls)
         if name is None:
-            self._look()
+            self._scan_modules()
             name = self._names.get(cls)
         if name is None:
             raise NotSerializable(
@@ -74,184 +89,219 @@ class ClassRegistry:
         return name
 
     def class_named(self, name: str) -> type:
-        """Return the class with a name from a message; raises `MalformedMessage` for an unknown name."""
+        """Return the class that a message names. Raise `MalformedMessage` if there is none."""
         cls = self._classes.get(name)
         if cls is None:
-            self._look()
+            self._scan_modules()
             cls = self._classes.get(name)
         if cls is None:
             raise MalformedMessage(f"no class {name[:80]!r} in the exercise file")
         return cls
 
-    def _look(self) -> None:
-        own = [*self._modules()]
-        for module in (*own, *_given_modules(own)):
-            self._add(vars(module).values(), module.__name__)
+    def _scan_modules(self) -> None:
+        """Register the classes of the exercise, and of the lecture modules that it imports."""
+        exercise_modules = list(self._modules())
+        for module in exercise_modules + _find_lecture_modules(exercise_modules):
+            self._register_classes(vars(module).values(), module.__name__)
 
-    def _add(self, values: Iterable[Any], module: str) -> None:
+    def _register_classes(self, values: Iterable[Any], module_name: str) -> None:
+        """Register the sendable classes among `values`, and the classes nested in them."""
         for cls in list(values):
-            if isinstance(cls, type) and cls not in self._names and _belongs(cls, module):
-                short = cls.__qualname__
-                name = f"{module}.{short}" if short in self._classes else short
-                self._names[cls], self._classes[name] = name, cls
-                self._add(vars(cls).values(), module)
+            if not isinstance(cls, type) or cls in self._names:
+                continue
+            if not _is_sendable(cls, module_name):
+                continue
+            name = cls.__qualname__
+            if name in self._classes:  # another module has a class of the same name
+                name = f"{module_name}.{name}"
+            self._names[cls] = name
+            self._classes[name] = cls
+            self._register_classes(vars(cls).values(), module_name)
 
 
-def _given_modules(own: list[ModuleType]) -> list[ModuleType]:
-    """Return the modules of lectures from which some modules have imported, directly or not."""
-    found = [*own]
-    for module in found:  # the list grows meanwhile
-        for value in [*vars(module).values()]:
+def _find_lecture_modules(exercise_modules: list[ModuleType]) -> list[ModuleType]:
+    """Return the lecture modules that the exercise imports from, directly or indirectly."""
+    reached = list(exercise_modules)
+    for module in reached:  # a breadth-first search: the list grows during the loop
+        for value in list(vars(module).values()):
+            source = value
             if isinstance(value, (type, FunctionType)):
-                value = sys.modules.get(value.__module__)  # noqa: PLW2901
-            is_given = isinstance(value, ModuleType) and value.__name__.startswith("lectures.")
-            if is_given and value not in found:
-                found.append(value)
-    return found[len(own) :]
+                source = sys.modules.get(value.__module__)
+            is_lecture = isinstance(source, ModuleType) and source.__name__.startswith("lectures.")
+            if is_lecture and source not in reached:
+                reached.append(source)
+    return reached[len(exercise_modules) :]
 
 
-def _belongs(cls: type, module: str) -> bool:
-    """Return whether messages may contain objects of a class: one of the exercise, no device."""
-    given = cls.__module__.startswith(("emulators.", "lectures.")) and issubclass(cls, MessageStub)
-    return (cls.__module__ == module or given) and not issubclass(cls, Device)
+def _is_sendable(cls: type, module_name: str) -> bool:
+    """Return whether messages may contain objects of a class that was found in a module.
+
+    The module must define the class itself, unless it is a message class that the framework or a
+    lecture provides. Devices are never sent.
+    """
+    is_provided = cls.__module__.startswith(("emulators.", "lectures."))
+    if cls.__module__ == module_name or (is_provided and issubclass(cls, MessageStub)):
+        return not issubclass(cls, Device)
+    return False
 
 
 class Codec:
-    """Converts the messages of one exercise to bytes and back."""
+    """Converts the messages of one exercise to bytes and back.
+
+    The `_pack` methods convert a value to types that MessagePack can write. Their `depth` is how
+    deeply the value is nested. The `_read` methods decode the payload of an extension type.
+    """
 
     def __init__(self, classes: ClassRegistry) -> None:
         self._classes = classes
         self._encode = msgspec.msgpack.Encoder().encode
-        decode = msgspec.msgpack.Decoder
-        self._decode: Callable[[Any], Any] = decode(ext_hook=self._extended).decode
-        message = decode(tuple[str, dict[str, Any]], ext_hook=self._extended)
-        self._decode_message = message.decode
+        value_decoder = msgspec.msgpack.Decoder(ext_hook=self._read_extension)
+        self._decode: Callable[[Any], Any] = value_decoder.decode
+        message_decoder = msgspec.msgpack.Decoder(
+            tuple[str, dict[str, Any]], ext_hook=self._read_extension
+        )
+        self._decode_message = message_decoder.decode
 
-    # -- to bytes
+    # -- encoding
 
     def encode(self, cls: type, fields: dict[str, Any]) -> bytes:
-        """Convert a message, its class and its fields, to bytes.
+        """Convert the class and the fields of a message to bytes.
 
-        Raises `StudentError` naming the field that cannot travel.
+        Raises a `StudentError` that names the class or the field that cannot be sent.
         """
         try:
-            name = self._classes.name_of(cls)
-        except NotSerializable as unfit:
+            class_name = self._classes.name_of(cls)
+        except NotSerializable as error:
             raise StudentError(
-                f"the message cannot be sent to another process: it is {unfit}",
+                f"the message cannot be sent to another process: it is {error}",
                 "define message classes at the top level of the exercise file",
             ) from None
-        if all_immutable(map(type, fields.values())):
+        if all_immutable(map(type, fields.values())):  # hot path: usually nothing needs packing
             try:
-                return self._encode((name, fields))
+                return self._encode((class_name, fields))
             except (OverflowError, UnicodeEncodeError):
-                pass  # a number or text that MessagePack does not know
-        return self._encode((name, {key: self._field(key, item) for key, item in fields.items()}))
+                pass  # a huge integer or an invalid string, which needs an extension type
+        packed_fields = {name: self._pack_field(name, value) for name, value in fields.items()}
+        return self._encode((class_name, packed_fields))
 
     def encode_value(self, value: Any) -> bytes:
-        """Convert any value to bytes; raises `NotSerializable` where that is impossible."""
-        return self._encode(self._packed(value, 0))
+        """Convert any value to bytes. Raise `NotSerializable` if that is impossible."""
+        return self._encode(self._pack(value, 0))
 
-    def _field(self, name: str, value: Any) -> Any:
+    def _pack_field(self, name: str, value: Any) -> Any:
+        """Prepare a field of a message for MessagePack, or tell the student why it is unfit."""
         try:
-            return self._packed(value, 0)
-        except NotSerializable as unfit:
+            return self._pack(value, 0)
+        except NotSerializable as error:
             raise StudentError(
-                f"the message cannot be sent to another process: its field {name!r} holds {unfit}",
+                f"the message cannot be sent to another process: its field {name!r} holds {error}",
                 "send only data: numbers, strings, bytes, lists, tuples, sets, dictionaries, "
                 "enums, objects of plain classes of the exercise file",
             ) from None
 
-    def _packed(self, value: Any, depth: int) -> Any:
-        """Convert a value to types that MessagePack can write."""
-        kind = type(value)
-        if kind in IMMUTABLE_TYPES:
-            return self._plain(value)
-        if depth > _MOST_DEPTH:
-            raise NotSerializable(f"a {kind.__name__} that contains itself or is nested too deeply")
+    def _pack(self, value: Any, depth: int) -> Any:
+        """Convert a value, nested `depth` levels deep, to types that MessagePack can write."""
+        cls = type(value)
+        if cls in IMMUTABLE_TYPES:
+            return self._pack_scalar(value)
+        if depth > _MAX_DEPTH:
+            raise NotSerializable(f"a {cls.__name__} that contains itself or is nested too deeply")
         depth += 1
-        if kind in BUILTIN_BY_LEGACY_TYPE:
-            return self._packed(BUILTIN_BY_LEGACY_TYPE[kind](value), depth)
-        if kind is list:
-            return [self._packed(item, depth) for item in value]
-        if kind is dict:
-            return self._dict(value, depth)
-        if kind in _GROUPS:
-            return self._ext(_GROUPS[kind], [self._packed(item, depth) for item in value])
-        return self._of_class(value, kind, depth)
+        if cls in BUILTIN_BY_LEGACY_TYPE:
+            builtin_type = BUILTIN_BY_LEGACY_TYPE[cls]
+            return self._pack(builtin_type(value), depth)
+        if cls is list:
+            return [self._pack(item, depth) for item in value]
+        if cls is dict:
+            return self._pack_dict(value, depth)
+        if cls in _CONTAINER_CODES:
+            items = [self._pack(item, depth) for item in value]
+            return self._make_extension(_CONTAINER_CODES[cls], items)
+        return self._pack_instance(value, cls, depth)
 
-    def _dict(self, value: dict[Any, Any], depth: int) -> Any:
-        pairs = [(self._packed(k, depth), self._packed(v, depth)) for k, v in value.items()]
-        plain = all_immutable(type(key) for key, _ in pairs)
-        return dict(pairs) if plain else self._ext(_DICT, pairs)
+    def _pack_dict(self, dictionary: dict[Any, Any], depth: int) -> Any:
+        """Pack a dictionary as a MessagePack map if its keys are scalars, and else as pairs."""
+        pairs = [
+            (self._pack(key, depth), self._pack(value, depth)) for key, value in dictionary.items()
+        ]
+        if all_immutable(type(key) for key, _ in pairs):
+            return dict(pairs)
+        return self._make_extension(_DICT, pairs)
 
-    def _plain(self, value: Any) -> Any:
-        if type(value) is int and not -(1 << 63) <= value < 1 << 64:
-            return Ext(_BIG, value.to_bytes(value.bit_length() // 8 + 1, "big", signed=True))
+    def _pack_scalar(self, value: Any) -> Any:
+        """Return a scalar unchanged, unless it is too large an integer or not valid UTF-8."""
+        if type(value) is int and not _MIN_MSGPACK_INT <= value <= _MAX_MSGPACK_INT:
+            byte_count = value.bit_length() // 8 + 1
+            return Ext(_BIG_INT, value.to_bytes(byte_count, "big", signed=True))
         if type(value) is str:
             try:
                 value.encode()
             except UnicodeEncodeError:
-                return Ext(_TEXT, value.encode("utf-8", "surrogatepass"))
+                return Ext(_SURROGATE_TEXT, value.encode("utf-8", "surrogatepass"))
         return value
 
-    def _of_class(self, value: Any, kind: type, depth: int) -> Ext:
-        if kind is complex:
-            return self._ext(_COMPLEX, [value.real, value.imag])
-        if kind is bytearray:
-            return Ext(_BYTES, bytes(value))
-        if kind in _COLLECTIONS.values():
-            return self._collection(value, kind, depth)
-        name = self._classes.name_of(kind)
-        if isinstance(value, Enum):
-            is_member = value.name in type(value).__members__
-            return self._ext(_ENUM, [name, value.name if is_member else value.value])
-        if not isinstance(value, tuple) and not _is_plain(kind):
-            raise NotSerializable(f"a {kind.__name__}, which is more than a plain object")
-        fields = {key: self._packed(item, depth) for key, item in attributes_of(value).items()}
-        if isinstance(value, tuple):
-            items = [self._packed(item, depth) for item in tuple.__iter__(value)]
-            return self._ext(_RECORD, [name, items, fields] if fields else [name, items])
-        return self._ext(_OBJECT, [name, fields])
+    def _pack_instance(self, value: Any, cls: type, depth: int) -> Ext:
+        """Pack a value that is neither a scalar nor a built-in container."""
+        if cls is complex:
+            return self._make_extension(_COMPLEX, [value.real, value.imag])
+        if cls is bytearray:
+            return Ext(_BYTEARRAY, bytes(value))
+        if cls in _COLLECTION_CLASSES.values():
+            return self._pack_collection(value, cls, depth)
+        return self._pack_exercise_object(value, cls, depth)
 
-    def _collection(self, value: Any, kind: type, depth: int) -> Ext:
-        """Convert a collection, such as a deque, to its class name, its options and its items."""
-        more: Any = getattr(value, "maxlen", None)
+    def _pack_exercise_object(self, value: Any, cls: type, depth: int) -> Ext:
+        """Pack an enum member, a named tuple or a plain object whose class the exercise defines."""
+        class_name = self._classes.name_of(cls)
+        if isinstance(value, Enum):
+            if value.name in type(value).__members__:
+                return self._make_extension(_ENUM, [class_name, value.name])
+            return self._make_extension(_ENUM, [class_name, value.value])  # combined flags
+        if not isinstance(value, tuple) and not _is_plain_class(cls):
+            raise NotSerializable(f"a {cls.__name__}, which is more than a plain object")
+        attributes = {name: self._pack(item, depth) for name, item in attributes_of(value).items()}
+        if not isinstance(value, tuple):
+            return self._make_extension(_OBJECT, [class_name, attributes])
+        # The subclass may have overridden __iter__.
+        items = [self._pack(item, depth) for item in tuple.__iter__(value)]
+        if attributes:
+            return self._make_extension(_TUPLE_SUBCLASS, [class_name, items, attributes])
+        return self._make_extension(_TUPLE_SUBCLASS, [class_name, items])
+
+    def _pack_collection(self, value: Any, cls: type, depth: int) -> Ext:
+        """Pack a container from `collections` as its class name, one option and its items.
+
+        The option is the `maxlen` of a deque, or the name of the default factory of a defaultdict.
+        """
+        option: Any = getattr(value, "maxlen", None)
         factory = getattr(value, "default_factory", None)
         if factory is not None:
-            more = str(getattr(factory, "__name__", ""))
-            if _DEFAULTS.get(more) is not factory:
+            option = str(getattr(factory, "__name__", ""))
+            if _DEFAULT_FACTORIES.get(option) is not factory:
                 raise NotSerializable(
                     "a defaultdict whose default is not a type such as int or list"
                 )
-        parts = value.items() if isinstance(value, dict) else value
-        items = [self._packed(part, depth) for part in parts]
-        return self._ext(_COLLECTION, [kind.__name__, more, items])
+        items = value.items() if isinstance(value, dict) else value
+        packed_items = [self._pack(item, depth) for item in items]
+        return self._make_extension(_COLLECTION, [cls.__name__, option, packed_items])
 
-    def _ext(self, code: int, value: Any) -> Ext:
-        return Ext(code, self._encode(value))
+    def _make_extension(self, code: int, payload: Any) -> Ext:
+        """Wrap an already packed value in the MessagePack extension type with this code."""
+        return Ext(code, self._encode(payload))
 
-    # -- and back
+    # -- decoding
 
     def decode(self, data: bytes | memoryview) -> tuple[type[MessageStub], dict[str, Any]]:
-        """Convert bytes to the class and the fields of a message; raises `MalformedMessage`."""
+        """Convert bytes to the class and the fields of a message, or raise `MalformedMessage`."""
         try:
-            name, fields = self._decode_message(data)
-            cls = self._classes.class_named(name)
+            class_name, fields = self._decode_message(data)
+            cls = self._classes.class_named(class_name)
             if not issubclass(cls, MessageStub):
-                _refuse(f"{name[:80]!r} is not a message")
-            for field in fields:
-                if field[:2] == "__":
-                    _check_name(field)
-        except MalformedMessage:
-            raise
-        except (
-            ValueError,
-            TypeError,
-            AttributeError,
-            RecursionError,
-            msgspec.MsgspecError,
-        ) as error:
+                raise MalformedMessage(f"{class_name[:80]!r} is not a message")
+            for name in fields:
+                if name[:2] == "__":  # hot path: this spares ordinary names a call
+                    _check_attribute_name(name)
+        except _DECODING_ERRORS as error:
             raise MalformedMessage(f"not a message: {error}") from None
         return cls, fields
 
@@ -259,94 +309,109 @@ class Codec:
         """Convert the bytes from `encode_value` back to a value."""
         return self._decode(data)
 
-    def _extended(self, code: int, data: memoryview) -> Any:
-        read = _READERS.get(code)
+    def _read_extension(self, code: int, data: memoryview) -> Any:
+        """Decode a value of one of our extension types. msgspec calls this for each of them."""
+        read = _EXTENSION_READERS.get(code)
         if read is None:
-            _refuse(f"an extension {code}")
+            raise MalformedMessage(f"an extension {code}")
         return read(self, data)
 
-    def _list(self, data: memoryview) -> list[Any]:
-        value = self._decode(data)
-        return value if type(value) is list else _refuse("a list is missing")
+    def _read_list(self, data: memoryview) -> list[Any]:
+        """Decode the payload of an extension type, which must be a list."""
+        payload = self._decode(data)
+        if type(payload) is not list:
+            raise MalformedMessage("a list is missing")
+        return payload
 
-    def _enum(self, data: memoryview) -> Any:
-        name, member = self._list(data)
-        cls = self._classes.class_named(name)
+    def _read_enum(self, data: memoryview) -> Any:
+        """Decode an enum member from its name, or a combination of flags from its value."""
+        class_name, member = self._read_list(data)
+        cls = self._classes.class_named(class_name)
         if issubclass(cls, Flag) and type(member) is int:
-            return cls(member)  # several flags together
+            return cls(member)
         if not issubclass(cls, Enum) or member not in cls.__members__:
-            _refuse(f"no {name}.{member}")
+            raise MalformedMessage(f"no {class_name}.{member}")
         return cls.__members__[member]
 
-    def _record(self, data: memoryview) -> Any:
-        name, items, *fields = self._list(data)
-        cls = self._classes.class_named(name)
+    def _read_tuple_subclass(self, data: memoryview) -> Any:
+        """Decode an instance of a subclass of tuple, such as a named tuple."""
+        class_name, items, *optional = self._read_list(data)
+        cls = self._classes.class_named(class_name)
+        # Only a named tuple has `_fields`. Any other subclass can have any length.
         if not issubclass(cls, tuple) or len(items) != len(getattr(cls, "_fields", items)):
-            _refuse(f"{name} is a different tuple")
-        return _with_attributes(tuple.__new__(cls, items), fields[0] if fields else {})
+            raise MalformedMessage(f"{class_name} is a different tuple")
+        instance = tuple.__new__(cls, items)
+        attributes = optional[0] if optional else {}
+        _restore_attributes(instance, attributes)
+        return instance
 
-    def _collected(self, data: memoryview) -> Any:
-        name, more, items = self._list(data)
-        kind = _COLLECTIONS.get(name)
-        if kind is deque:
-            return deque(items, more)
-        if kind is defaultdict:
-            if more not in (None, *_DEFAULTS):
-                _refuse("no such default")
-            return defaultdict(_DEFAULTS.get(more), items)
-        if kind is None:
-            _refuse("no such collection")
-        return kind(dict(items))
+    def _read_collection(self, data: memoryview) -> Any:
+        """Decode a deque, defaultdict, Counter or OrderedDict that `_pack_collection` wrote."""
+        class_name, option, items = self._read_list(data)
+        cls = _COLLECTION_CLASSES.get(class_name)
+        if cls is None:
+            raise MalformedMessage("no such collection")
+        if cls is deque:
+            return deque(items, maxlen=option)
+        if cls is defaultdict:
+            if option not in (None, *_DEFAULT_FACTORIES):
+                raise MalformedMessage("no such default")
+            return defaultdict(_DEFAULT_FACTORIES.get(option), items)
+        return cls(dict(items))
 
-    def _object(self, data: memoryview) -> Any:
-        name, fields = self._list(data)
-        cls = self._classes.class_named(name)
-        if not _is_plain(cls):
-            _refuse(f"{name} is not a plain class")
-        return _with_attributes(_new(cls), fields)
+    def _read_object(self, data: memoryview) -> Any:
+        """Decode an object of a plain class of the exercise, without calling its constructor."""
+        class_name, attributes = self._read_list(data)
+        cls = self._classes.class_named(class_name)
+        if not _is_plain_class(cls):
+            raise MalformedMessage(f"{class_name} is not a plain class")
+        instance = _new_object(cls)
+        _restore_attributes(instance, attributes)
+        return instance
 
 
-_READERS: dict[int, Callable[[Codec, memoryview], Any]] = {
-    _TUPLE: lambda codec, data: tuple(codec._list(data)),
-    _SET: lambda codec, data: set(codec._list(data)),
-    _FROZENSET: lambda codec, data: frozenset(codec._list(data)),
-    _BIG: lambda codec, data: int.from_bytes(data, "big", signed=True),
-    _TEXT: lambda codec, data: bytes(data).decode("utf-8", "surrogatepass"),
-    _COMPLEX: lambda codec, data: complex(*codec._list(data)),
-    _BYTES: lambda codec, data: bytearray(data),
-    _DICT: lambda codec, data: dict(codec._list(data)),
-    _COLLECTION: Codec._collected,
-    _ENUM: Codec._enum,
-    _RECORD: Codec._record,
-    _OBJECT: Codec._object,
+_EXTENSION_READERS: dict[int, Callable[[Codec, memoryview], Any]] = {
+    _TUPLE: lambda codec, data: tuple(codec._read_list(data)),
+    _SET: lambda codec, data: set(codec._read_list(data)),
+    _FROZENSET: lambda codec, data: frozenset(codec._read_list(data)),
+    _BIG_INT: lambda codec, data: int.from_bytes(data, "big", signed=True),
+    _SURROGATE_TEXT: lambda codec, data: bytes(data).decode("utf-8", "surrogatepass"),
+    _COMPLEX: lambda codec, data: complex(*codec._read_list(data)),
+    _BYTEARRAY: lambda codec, data: bytearray(data),
+    _DICT: lambda codec, data: dict(codec._read_list(data)),
+    _COLLECTION: Codec._read_collection,
+    _ENUM: Codec._read_enum,
+    _TUPLE_SUBCLASS: Codec._read_tuple_subclass,
+    _OBJECT: Codec._read_object,
 }
 
 
-def _refuse(text: str) -> NoReturn:
-    raise MalformedMessage(text)
+def _check_attribute_name(name: Any) -> None:
+    """Raise `MalformedMessage` for a received name that is special, such as `__class__`."""
+    if type(name) is not str or (name.startswith("__") and name.endswith("__")):
+        raise MalformedMessage("a field name is invalid")
 
 
-def _check_name(field: Any) -> None:
-    if type(field) is not str or (field.startswith("__") and field.endswith("__")):
-        _refuse("a field name is invalid")
-
-
-def _is_plain(cls: type) -> bool:
-    """Return whether objects of a class have no state except their attributes."""
-    try:
-        return not issubclass(cls, Enum) and _new(cls) is not None
-    except TypeError:  # its objects are built in C, as those of list or Exception
+def _is_plain_class(cls: type) -> bool:
+    """Return whether the objects of a class have no state except their attributes."""
+    if issubclass(cls, Enum):
         return False
+    try:
+        _new_object(cls)
+    except TypeError:  # its objects are built in C, like those of list or Exception
+        return False
+    return True
 
 
-def _with_attributes(value: Any, fields: Any) -> Any:
-    """Return a new object with its attributes; raises `MalformedMessage` for those it cannot have."""
-    if type(fields) is not dict:
-        _refuse("the fields are missing")
-    kind: Any = type(value)
-    for name in fields.keys() - slots_of(kind).keys():  # pydantic's have special names
-        _check_name(name)
-        if not kind.__dictoffset__:
-            _refuse(f"a {kind.__name__} has no {name!r:.80}")
-    set_attributes(value, fields)
-    return value
+def _restore_attributes(instance: Any, attributes: Any) -> None:
+    """Set the received attributes of a new object. Raise `MalformedMessage` for invalid ones."""
+    if type(attributes) is not dict:
+        raise MalformedMessage("the fields are missing")
+    cls: Any = type(instance)
+    has_instance_dict = cls.__dictoffset__ != 0
+    # Slots are not checked, because those of pydantic have special names.
+    for name in attributes.keys() - slots_of(cls).keys():
+        _check_attribute_name(name)
+        if not has_instance_dict:
+            raise MalformedMessage(f"a {cls.__name__} has no {name!r:.80}")
+    set_attributes(instance, attributes)

@@ -1,7 +1,8 @@
-"""History of a device in a real process: its decisions and events; and all histories merged.
+"""The history of each device in a real run, and the merging of all histories into a recording.
 
-Records are small tuples that begin with their kind; they are handed on in pieces while the device
-runs, so that of a process that is killed everything is known that another one could have seen.
+A history lists the decisions and events of a device as small tuples, called records, that begin
+with their `RecordKind`. A device publishes its records in pieces while it runs. So even if its
+process is killed, everything is known that another device could have seen.
 """
 
 from __future__ import annotations
@@ -24,28 +25,33 @@ from emulators.processes.real_time_scheduler import NEVER
 
 
 class RecordKind(IntEnum):
-    """Kinds of records in a history, each with the values that follow it."""
+    """The kinds of records in a history. The comments list the values that follow the kind."""
 
     DECIDED = 0  # time, value
-    UNDECIDED = 1  # time, number: a wait whose end is not known yet
-    FILLED = 2  # number, value: how long that wait lasted
-    FLIGHT = 3  # time, number of the message: how long it is on its way, the receiver knows
-    EVENT = 4  # time, line of the recording, sender and number of its message or None, vector clock
-    ARRIVAL = 5  # sender, number, time
-    BEGAN = 6  # time, stable storage: the device was built, or built again with it, and begins
-    DRAWN = 7  # time, value: a decision with more bits than a number of MessagePack has
+    UNDECIDED = 1  # time, number: a wait whose length is not known yet
+    FILLED = 2  # number, value: the length of that wait
+    FLIGHT = 3  # time, message number: a latency, which only the receiver's history reveals
+    EVENT = 4  # time, line of the recording, message ID or None, vector clock
+    ARRIVAL = 5  # sender, message number, time
+    BEGAN = 6  # time, stable storage: the device has been constructed, and begins to run
+    DRAWN = 7  # time, value as bytes: a decision that is too large for a MessagePack integer
 
 
-_MOST_BITS = 63
+MessageId = tuple[int, int]
+"""The sender of a message, and the number that the sender gave it."""
+
+_MAX_INT_BITS = 63
+_UNCOUNTED_KINDS = ("todo", "lose", "duplicate")
+"""The kinds of events that a replay does not count as entries in the history of a device."""
+_SENDING_KINDS = ("send", "undeliverable", "duplicate")
+"""The kinds of events in which a message first appears."""
 _encode = msgspec.msgpack.Encoder().encode
 
 
 class DeviceHistory(Observer):
-    """Keeps what one device lives through. `publish` takes it in pieces, as bytes. Its messages
-    are numbered from `first` on.
+    """Records the decisions and events of one device, and passes them to `publish` as bytes.
 
-    The vector clock counts this device's events as events/causality.py does; `clock` is that of its
-    last event.
+    `first` is the number from which the device counts its messages.
     """
 
     def __init__(
@@ -56,15 +62,16 @@ class DeviceHistory(Observer):
         first: int = 0,
     ) -> None:
         self.clock = [0] * number_of_devices
-        self._first = first
+        """The vector clock of the last event. It counts events as events/causality.py does."""
+        self._first_number = first
         self._index = index
         self._publish = publish
         self._records: list[tuple[Any, ...]] = []
-        self._number = 0
-        self._clocks: dict[tuple[int, int], list[int]] = {}
+        self._open_decision_count = 0
+        self._sender_clocks: dict[MessageId, list[int]] = {}  # of messages not yet received
 
     def publish(self) -> None:
-        """Pass on the records since the last call, as bytes."""
+        """Publish the records that have been added since the last call."""
         if self._records:
             self._publish(_encode(self._records))
             self._records.clear()
@@ -72,59 +79,58 @@ class DeviceHistory(Observer):
     # -- decisions
 
     def log_start(self, time: int, kept: bytes = b"") -> None:
-        """Record that the device begins, with the stable storage of its life before."""
+        """Record that the device begins. `kept` is its stable storage from before a crash."""
         self._records.append((RecordKind.BEGAN, time, kept))
 
     def log_decision(self, time: int, value: Decision) -> None:
         """Record a decision, such as a random number."""
-        if isinstance(value, int) and value.bit_length() > _MOST_BITS:
-            self._records.append(
-                (RecordKind.DRAWN, time, value.to_bytes(value.bit_length() // 8 + 1, "big"))
-            )
+        if isinstance(value, int) and value.bit_length() > _MAX_INT_BITS:
+            byte_count = value.bit_length() // 8 + 1
+            self._records.append((RecordKind.DRAWN, time, value.to_bytes(byte_count, "big")))
         else:
             self._records.append((RecordKind.DECIDED, time, value))
 
     def log_open_decision(self, time: int) -> int:
-        """Record a decision whose value is known only later, such as a wait; return its number."""
-        self._number += 1
-        self._records.append((RecordKind.UNDECIDED, time, self._number))
-        return self._number
+        """Record a decision whose value is known only later, such as the length of a wait.
+
+        Return the number to pass to `log_duration` along with the value.
+        """
+        self._open_decision_count += 1
+        self._records.append((RecordKind.UNDECIDED, time, self._open_decision_count))
+        return self._open_decision_count
 
     def log_duration(self, number: int, value: int) -> None:
-        """Record the value of an open decision."""
+        """Record the value of the open decision with this number."""
         self._records.append((RecordKind.FILLED, number, value))
 
     def log_flight(self, time: int, number: int) -> None:
-        """Record that message `number` was sent; its receiver records when it arrives."""
+        """Record that message `number` was sent. Its receiver records when it arrives."""
         self._records.append((RecordKind.FLIGHT, time, number))
 
     def log_arrival(self, sender: int, number: int, time: int, clock: list[int] | None) -> None:
-        """Record the time at which a message arrived at this device."""
+        """Record when a message arrived at this device. `clock` is the sender's vector clock."""
         self._records.append((RecordKind.ARRIVAL, sender, number, time))
         if clock is not None:
-            self._clocks[sender, number] = clock
+            self._sender_clocks[sender, number] = clock
 
     # -- events
 
     def on_event(self, event: RawEvent) -> None:
         """Record an event in the format of a recording, with its vector clock."""
         kind, time, device, subject = event
-        message = None
+        message_id = None
         if kind in MESSAGE_KINDS:
-            message = (subject[2], subject[1] + (0 if kind == "receive" else self._first))
-        if kind == "receive" and message in self._clocks:
-            self.clock = list(map(max, self.clock, self._clocks.pop(message)))
+            _, number, sender, _, _, _, _, _ = subject  # hot path: an envelope as a plain tuple
+            if kind != "receive":  # the number of a received message includes its sender's offset
+                number += self._first_number
+            message_id = (sender, number)
+        if kind == "receive" and message_id in self._sender_clocks:
+            sender_clock = self._sender_clocks.pop(message_id)
+            self.clock = list(map(max, self.clock, sender_clock))
         if device is not None and kind in CLOCKED_KINDS:
             self.clock[self._index] += 1
         line = encode_lines([event_to_line(event)])
-        self._records.append((RecordKind.EVENT, time, line, message, tuple(self.clock)))
-
-
-_OTHERS = ("todo", "lose", "duplicate")
-"""Events that are not counted as those of a device."""
-_SENDING = ("send", "undeliverable", "duplicate")
-MessageId = tuple[int, int]
-"""Its sender, and its number there."""
+        self._records.append((RecordKind.EVENT, time, line, message_id, tuple(self.clock)))
 
 
 @dataclass(slots=True)
@@ -135,45 +141,56 @@ class HistoryEntry:
     device: int
     incarnation: int
     position: float
+    """The index in the history, which breaks ties in time. A restart lies between two."""
     decision: Decision | None = None
     line: RecordingLine | None = None
+    """The event as a line of a recording, or None for a decision."""
     message_id: MessageId | None = None
+    """The message of an event, or the message whose latency this decision is."""
     clock: Sequence[int] = ()
+
+    @property
+    def event_kind(self) -> str | None:
+        """The kind of the event, such as "send", or None for a decision."""
+        return None if self.line is None else self.line.e
 
 
 @dataclass
 class Incarnation:
-    """One life of a device, from its start to its crash or end, with all its events.
-
-    `constructor_entry_count` is how many items its constructor had; `kept` is the stable storage it began with.
-    `arrivals` are when messages came to it, or were to come.
-    """
+    """The history of a device from one start or restart until it crashes or ends."""
 
     device: int
     number: int
+    """How often the device had been restarted."""
     entries: list[HistoryEntry] = field(default_factory=list)
     start_time: int = 0
     constructor_entry_count: int = 0
+    """How many of the entries come from the constructor of the device."""
     kill_time: int | None = None
     stable_storage: bytes = b""
+    """The stable storage with which the device began."""
     arrivals: dict[MessageId, int] = field(default_factory=dict)
+    """When each message arrived at the device, or was due to arrive."""
 
     def as_list(self) -> list[Any]:
-        """Return this life as plain values for the recording, such as its times."""
-        others = [item for item in self.entries if item.line is not None and item.line.e in _OTHERS]
-        own = len(self.entries) - len(others)
+        """Return what a replay needs to know about this incarnation, for the recording's header."""
+        counted = [entry for entry in self.entries if entry.event_kind not in _UNCOUNTED_KINDS]
         return [
             self.device,
             self.number,
             self.start_time,
             self.kill_time,
-            own,
+            len(counted),
             self.stable_storage.hex(),
         ]
 
 
 class GlobalHistory:
-    """The histories of all devices of a real run, merged into one order."""
+    """The histories of all devices of a real run, merged into one order.
+
+    `histories` maps (device, incarnation) to the pieces that it published. `kills` lists the
+    crashes as (device, incarnation, time).
+    """
 
     def __init__(
         self,
@@ -181,203 +198,223 @@ class GlobalHistory:
         number_of_devices: int,
         kills: Iterable[tuple[int, int, int]],
     ) -> None:
-        self._many = number_of_devices
-        lives = [
-            _life(device, number, pieces) for (device, number), pieces in sorted(histories.items())
+        self._number_of_devices = number_of_devices
+        incarnations = [
+            _read_incarnation(device, number, pieces)
+            for (device, number), pieces in sorted(histories.items())
         ]
         for device, number, time in kills:
-            for life in lives:
-                if (life.device, life.number) == (device, number):
-                    life.kill_time = self._after(life, time)
-        self.incarnations = sorted(lives, key=attrgetter("number", "start_time", "device"))
-        self._settle_flights()
-        self.entries = self._in_order()
-        self.end_time = max((item.time for item in self.entries), default=0) + number_of_devices
+            for incarnation in incarnations:
+                if incarnation.device == device and incarnation.number == number:
+                    incarnation.kill_time = self._choose_kill_time(incarnation, time)
+        self.incarnations = sorted(incarnations, key=attrgetter("number", "start_time", "device"))
+        self._fill_in_latencies()
+        self.entries = self._merge_entries()
+        last_time = max((entry.time for entry in self.entries), default=0)
+        self.end_time = last_time + number_of_devices
 
-    def _after(self, life: Incarnation, time: int) -> int:
-        """Return a time for the crash of a device, later than all its events."""
-        last = max((item.time for item in life.entries), default=0)
-        time = max(time, last + 1)
-        return time + (life.device - time) % self._many
+    def _choose_kill_time(self, incarnation: Incarnation, observed_time: int) -> int:
+        """Return a time for a crash that is later than all the entries of the incarnation."""
+        last_time = max((entry.time for entry in incarnation.entries), default=0)
+        time = max(observed_time, last_time + 1)
+        # Round up to a tick of this device: its ticks equal its index modulo the number of devices.
+        return time + (incarnation.device - time) % self._number_of_devices
 
-    def _settle_flights(self) -> None:
-        """Compute the latency of each message from its arrival; without one it is lost.
+    def _fill_in_latencies(self) -> None:
+        """Compute the latency of each message from the arrival that its receiver has recorded.
 
-        What was still to come to a device when it crashed is lost with its process.
+        A message without an arrival never arrives. Nor does one that was due after its receiver
+        crashed, because it was lost with the process.
         """
-        arrivals = {
-            message: time
-            for life in self.incarnations
-            for message, time in life.arrivals.items()
-            if life.kill_time is None or time < life.kill_time
-        }
-        for life in self.incarnations:
-            for item in life.entries:
-                if item.message_id is not None and item.line is None:
-                    arrived = arrivals.get(item.message_id)
-                    item.decision = NEVER if arrived is None else arrived - item.time
+        arrival_times: dict[MessageId, int] = {}
+        for receiver in self.incarnations:
+            arrival_times.update(_arrivals_before_crash(receiver))
+        for sender in self.incarnations:
+            for entry in sender.entries:
+                if entry.line is None and entry.message_id is not None:  # a latency decision
+                    arrival_time = arrival_times.get(entry.message_id)
+                    entry.decision = NEVER if arrival_time is None else arrival_time - entry.time
 
     # -- the order
 
-    def _in_order(self) -> list[HistoryEntry]:
-        items = [item for life in self.incarnations for item in life.entries]
-        items += self._crashes_and_restarts()
-        items.sort(key=attrgetter("time", "device", "incarnation", "position"))
-        return list(_once(self._until_all_ended(items)))
+    def _merge_entries(self) -> list[HistoryEntry]:
+        """Return the entries of all devices, with their crashes and restarts, ordered by time."""
+        entries = [entry for incarnation in self.incarnations for entry in incarnation.entries]
+        entries.extend(self._make_crash_and_restart_entries())
+        entries.sort(key=attrgetter("time", "device", "incarnation", "position"))
+        entries = self._truncate_after_last_device(entries)
+        return list(_without_repeated_todos(entries))
 
-    def _crashes_and_restarts(self) -> Iterator[HistoryEntry]:
-        for life in self.incarnations:
-            if life.kill_time is not None:
-                place: float = len(life.entries)
-                line = RecordingLine("crash", life.kill_time, life.device)
-                yield HistoryEntry(life.kill_time, life.device, life.number, place, line=line)
-            if life.number:
-                place = life.constructor_entry_count - 0.5  # after what its constructor did
-                line = RecordingLine("restart", life.start_time, life.device)
-                yield HistoryEntry(life.start_time, life.device, life.number, place, line=line)
+    def _make_crash_and_restart_entries(self) -> Iterator[HistoryEntry]:
+        """Yield the events that the devices could not record themselves."""
+        for incarnation in self.incarnations:
+            device = incarnation.device
+            if incarnation.kill_time is not None:
+                time = incarnation.kill_time
+                position: float = len(incarnation.entries)
+                line = RecordingLine("crash", time, device)
+                yield HistoryEntry(time, device, incarnation.number, position, line=line)
+            if incarnation.number != 0:
+                time = incarnation.start_time
+                # Between the last entry of the constructor and the first one of `run`.
+                position = incarnation.constructor_entry_count - 0.5
+                line = RecordingLine("restart", time, device)
+                yield HistoryEntry(time, device, incarnation.number, position, line=line)
 
-    def _until_all_ended(self, items: list[HistoryEntry]) -> list[HistoryEntry]:
-        """Return the history up to the end of the last device, without later events of threads."""
-        going = {life.device for life in self.incarnations}
-        for number, item in enumerate(items):
-            kind = item.line.e if item.line is not None else ""
-            if kind in ("end", "crash"):
-                going.discard(item.device)
-            elif kind == "restart":
-                going.add(item.device)
-            if not going and not any(_is(one, "restart") for one in items[number:]):
-                return items[: number + 1]
-        return items
+    def _truncate_after_last_device(self, entries: list[HistoryEntry]) -> list[HistoryEntry]:
+        """Drop the entries that leftover threads added after the last device had ended."""
+        running = {incarnation.device for incarnation in self.incarnations}
+        for position, entry in enumerate(entries):
+            if entry.event_kind in ("end", "crash"):
+                running.discard(entry.device)
+            elif entry.event_kind == "restart":
+                running.add(entry.device)
+            if running:
+                continue
+            restart_follows = any(later.event_kind == "restart" for later in entries[position:])
+            if not restart_follows:
+                return entries[: position + 1]
+        return entries
 
     # -- the lines of a recording
 
     def recording_lines(self, ended: str) -> Iterator[RecordingLine]:
-        """Return the lines of the recording after its header."""
-        numbers: dict[MessageId, int] = {}
+        """Yield the lines of the recording after its header. `ended` says why the run ended.
+
+        Each line carries the decisions that were made since the previous one (`c`). Messages are
+        renumbered in the order in which they were sent (`m`), as the simulator numbers them.
+        """
+        serials: dict[MessageId, int] = {}
         decisions: list[Decision] = []
-        written = 0
-        for item in self.entries:
-            if item.line is None:
-                assert item.decision is not None
-                decisions.append(item.decision)
+        line_count = 0
+        for entry in self.entries:
+            line = entry.line
+            if line is None:
+                assert entry.decision is not None
+                decisions.append(entry.decision)
                 continue
-            line = item.line
-            if line.e in _SENDING and item.message_id is not None:
-                numbers[item.message_id] = len(numbers) + 1
-            if item.message_id is not None:
-                line.m = numbers[item.message_id]
+            if entry.message_id is not None:
+                if entry.event_kind in _SENDING_KINDS:
+                    serials[entry.message_id] = len(serials) + 1
+                line.m = serials[entry.message_id]
             line.c = decisions or None
             decisions = []
-            written += 1
+            line_count += 1
             yield line
-        yield RecordingLine("finish", self.end_time, s=[ended, written], c=decisions or None)
+        yield RecordingLine("finish", self.end_time, s=[ended, line_count], c=decisions or None)
 
     def find_inconsistency(self) -> str:
-        """Return in words where the order contradicts the vector clocks, or an empty text.
+        """Describe the first event whose position contradicts its vector clock, or return "".
 
-        A cut of the run before any event must be consistent: of each device, what the event knows
-        of has come before it (Mattern 1989).
+        The cut before any event must be consistent: all the events that its clock counts must come
+        before it (Mattern 1989).
         """
-        if any(life.number for life in self.incarnations):
-            return ""  # who begins anew counts anew
-        seen = [0] * self._many
-        for number, item in enumerate(self.entries, start=1):
-            if item.line is None or item.line.e not in CLOCKED_KINDS or not item.clock:
+        if any(incarnation.number != 0 for incarnation in self.incarnations):
+            return ""  # a restart resets the vector clock of a device
+        event_counts = [0] * self._number_of_devices
+        for number, entry in enumerate(self.entries, start=1):
+            if entry.event_kind not in CLOCKED_KINDS or not entry.clock:
                 continue
-            seen[item.device] += 1
-            known = enumerate(item.clock)
-            ahead = [device for device, steps in known if steps > seen[device]]
-            if ahead or item.clock[item.device] != seen[item.device]:
+            event_counts[entry.device] += 1
+            ahead = [
+                device for device, count in enumerate(entry.clock) if count > event_counts[device]
+            ]
+            if ahead or entry.clock[entry.device] != event_counts[entry.device]:
                 return (
-                    f"event {number} of device {item.device} knows what device {ahead} does later"
+                    f"event {number} of device {entry.device} knows what device {ahead} does later"
                 )
         return ""
 
     def truncate_at_missing_send(self) -> str:
         """Cut the history off at the first message whose send event is missing.
 
-        A process that is killed cannot tell its last events. Return in words where it is, or an
-        empty text.
+        That can happen because a process that is killed cannot report its last events. Return a
+        description of the cut, or "" if nothing is missing.
         """
         sent: set[MessageId] = set()
-        for number, item in enumerate(self.entries):
-            if item.line is None or item.message_id is None:
+        for position, entry in enumerate(self.entries):
+            if entry.line is None or entry.message_id is None:
                 continue
-            if item.line.e in _SENDING:
-                sent.add(item.message_id)
-            elif item.message_id not in sent:
-                del self.entries[number:]
-                when = f"{seconds(item.time):.2f} s"
-                return f"{when}: what device {item.message_id[0]} did last is lost with its process"
+            if entry.event_kind in _SENDING_KINDS:
+                sent.add(entry.message_id)
+            elif entry.message_id not in sent:
+                del self.entries[position:]
+                sender, _ = entry.message_id
+                when = f"{seconds(entry.time):.2f} s"
+                return f"{when}: what device {sender} did last is lost with its process"
         return ""
 
 
-def _is(item: HistoryEntry, kind: str) -> bool:
-    return item.line is not None and item.line.e == kind
+def _arrivals_before_crash(receiver: Incarnation) -> dict[MessageId, int]:
+    """Return the arrival times of the messages that reached a device while it was alive."""
+    if receiver.kill_time is None:
+        return receiver.arrivals
+    return {
+        message_id: time
+        for message_id, time in receiver.arrivals.items()
+        if time < receiver.kill_time
+    }
 
 
-def _once(items: Iterable[HistoryEntry]) -> Iterator[HistoryEntry]:
-    """Remove repeated reports that the same part of the exercise is not implemented."""
-    said: set[str] = set()
-    for item in items:
-        if item.line is not None and item.line.e == "todo":
-            text = item.line.s[0]
-            if text in said:
+def _without_repeated_todos(entries: Iterable[HistoryEntry]) -> Iterator[HistoryEntry]:
+    """Yield the entries, but only the first report of each unimplemented part of the exercise."""
+    reported: set[str] = set()
+    for entry in entries:
+        if entry.line is not None and entry.event_kind == "todo":
+            text = entry.line.s[0]  # the subject of a "todo" event begins with its text
+            if text in reported:
                 continue
-            said.add(text)
-        yield item
+            reported.add(text)
+        yield entry
 
 
-def _life(device: int, number: int, pieces: list[bytes]) -> Incarnation:
-    """Return one life of a device, from start to crash or end, read from its history."""
-    life = Incarnation(device, number)
+def _read_incarnation(device: int, number: int, pieces: list[bytes]) -> Incarnation:
+    """Rebuild one incarnation of a device from the pieces of history that it published."""
+    incarnation = Incarnation(device, number)
     open_decisions: dict[int, HistoryEntry] = {}
     for piece in pieces:
-        for kind, *rest in msgspec.msgpack.decode(piece):
+        for kind, *values in msgspec.msgpack.decode(piece):
             if kind == RecordKind.BEGAN:
-                life.start_time, life.stable_storage = rest
-                life.constructor_entry_count = len(life.entries)
+                incarnation.start_time, incarnation.stable_storage = values
+                incarnation.constructor_entry_count = len(incarnation.entries)
             elif kind == RecordKind.FILLED:
-                open_decisions[rest[0]].decision = rest[1]
+                decision_number, duration, *_ = values
+                open_decisions[decision_number].decision = duration
             elif kind == RecordKind.ARRIVAL:
-                life.arrivals[rest[0], rest[1]] = rest[2]
+                sender, message_number, time, *_ = values
+                incarnation.arrivals[sender, message_number] = time
             else:
-                item = HistoryEntry(rest[0], device, number, len(life.entries))
-                life.entries.append(item)
-                _READERS[kind](item, rest[1:], open_decisions)
-    return life
+                time, *details = values
+                entry = HistoryEntry(time, device, number, position=len(incarnation.entries))
+                incarnation.entries.append(entry)
+                _fill_entry(entry, kind, details, open_decisions)
+    return incarnation
 
 
-def _decided(item: HistoryEntry, rest: list[Any], open_decisions: dict[int, HistoryEntry]) -> None:
-    item.decision = rest[0]
-
-
-def _drawn(item: HistoryEntry, rest: list[Any], open_decisions: dict[int, HistoryEntry]) -> None:
-    item.decision = int.from_bytes(rest[0], "big")
-
-
-def _undecided(
-    item: HistoryEntry, rest: list[Any], open_decisions: dict[int, HistoryEntry]
+def _fill_entry(
+    entry: HistoryEntry, kind: int, details: list[Any], open_decisions: dict[int, HistoryEntry]
 ) -> None:
-    item.decision = NEVER
-    open_decisions[rest[0]] = item
+    """Complete a new entry from `details`, the values that follow the time in its record.
 
-
-def _flight(item: HistoryEntry, rest: list[Any], open_decisions: dict[int, HistoryEntry]) -> None:
-    item.message_id = (item.device, rest[0])
-
-
-def _event(item: HistoryEntry, rest: list[Any], open_decisions: dict[int, HistoryEntry]) -> None:
-    line, message, clock = rest
-    item.clock = array("I", clock)  # of many devices, lists would fill the memory
-    item.line = msgspec.json.decode(line, type=RecordingLine)
-    item.message_id = None if message is None else (message[0], message[1])
-
-
-_READERS = {
-    RecordKind.DECIDED: _decided,
-    RecordKind.DRAWN: _drawn,
-    RecordKind.UNDECIDED: _undecided,
-    RecordKind.FLIGHT: _flight,
-    RecordKind.EVENT: _event,
-}
+    A wait whose length is still unknown is also added to `open_decisions`.
+    """
+    if kind == RecordKind.EVENT:
+        line, message_id, clock = details
+        entry.clock = array("I", clock)  # with many devices, lists would fill the memory
+        entry.line = msgspec.json.decode(line, type=RecordingLine)
+        if message_id is not None:
+            sender, message_number, *_ = message_id
+            entry.message_id = (sender, message_number)
+        return
+    value = details[0]
+    if kind == RecordKind.DECIDED:
+        entry.decision = value
+    elif kind == RecordKind.DRAWN:
+        entry.decision = int.from_bytes(value, "big")
+    elif kind == RecordKind.UNDECIDED:
+        entry.decision = NEVER  # unless a later record gives the length of the wait
+        open_decisions[value] = entry
+    elif kind == RecordKind.FLIGHT:
+        entry.message_id = (entry.device, value)
+    else:
+        raise ValueError(f"unknown kind of record: {kind!r}")

@@ -1,4 +1,8 @@
-"""Files that hold histories: the journal of a run, and the part of one machine."""
+"""The files that hold histories before they are merged into a recording.
+
+A journal is written while a run goes on, so that a recording can be recovered if the recording
+process is killed. A part holds the history of one machine in a run on several machines.
+"""
 
 from __future__ import annotations
 
@@ -18,64 +22,6 @@ from emulators.events.recording import RecordingHeader
 from emulators.events.recording_reader import read_header_line
 from emulators.processes.history import GlobalHistory
 
-_encode = msgspec.msgpack.Encoder().encode
-
-
-_PIECES = "pieces"
-"""In the header of a file that has pieces of histories in the place of events."""
-
-
-class HistoryJournal:
-    """File with the histories of all devices while a run goes on, in case the run is killed.
-
-    They stay there only if the process that records is killed; `recover_journal` makes a recording of them.
-    """
-
-    def __init__(self, file: BinaryIO, header: RecordingHeader) -> None:
-        self._file: Any = getattr(file, "raw", file)  # a buffer keeps what finds no room
-        self._is_full = False
-        header.options[_PIECES] = True
-        with contextlib.suppress(OSError):  # a full disk is told when the recording is written
-            write_recording(self._file, header, [])
-
-    def add(self, device: int, life: int, piece: bytes | int) -> None:
-        """Write a piece of the history of a device, or the time at which it was killed."""
-        data = _encode((device, life, piece))
-        data = len(data).to_bytes(4, "big") + data
-        try:
-            self._is_full = self._is_full or self._file.write(data) < len(data)
-        except OSError:
-            self._is_full = True
-
-
-def recover_journal(path: Path) -> None:
-    """Convert the journal of a run that was killed to a recording, if the file contains one."""
-    try:
-        with path.open("rb") as file:
-            first = read_header_line(file)
-            if f'"{_PIECES}":true'.encode() not in first:
-                return
-            header = msgspec.json.decode(first, type=RecordingHeader)
-            if header.options.get(_PIECES) is not True:  # the words stand in a setting
-                return
-            merged = _from_journal(header, list(_pieces(file)))
-    except OSError as error:
-        raise UsageError(f"cannot read the recording {path}: {error.strerror}") from None
-    except CORRUPTION_ERRORS:
-        raise UsageError(f"{path} is damaged: record the run again") from None
-    try:
-        if not os.access(path.parent, os.W_OK):  # the journal is all there is
-            raise PermissionError(0, "its folder cannot be written")
-        with AtomicWriter(path) as whole:
-            write_recording(whole.file, header, merged.recording_lines("interrupted"))
-            whole.commit()
-    except OSError as error:
-        raise UsageError(
-            f"{path} is from a run that was killed, and cannot be repaired in place: "
-            f"{error.strerror}; try: copy it to another folder"
-        ) from None
-
-
 CORRUPTION_ERRORS = (
     msgspec.MsgspecError,
     ArithmeticError,
@@ -84,49 +30,138 @@ CORRUPTION_ERRORS = (
     TypeError,
     ValueError,
 )
-"""What putting histories together raises if their bytes were changed."""
+"""The exceptions that merging histories can raise if their bytes are damaged."""
+
+_JOURNAL_OPTION = "pieces"
+"""The option in a recording's header that marks the file as a journal."""
+_LENGTH_BYTES = 4
+"""The size of the length prefix before each entry of a journal."""
+_PART_FORMAT = "distributed-run-part"
+_PART_VERSION = 1
+_encode = msgspec.msgpack.Encoder().encode
 
 
-def _from_journal(header: RecordingHeader, pieces: list[Any]) -> GlobalHistory:
-    """Return the history in the pieces of a journal, and make its header that of a recording."""
-    _check_devices(header)
+# -- journals
+
+
+class HistoryJournal:
+    """A file that collects the histories of all devices while a run goes on.
+
+    Normally the finished recording replaces the journal. If the recording process is killed first,
+    the journal stays, and `recover_journal` converts it.
+    """
+
+    def __init__(self, file: BinaryIO, header: RecordingHeader) -> None:
+        # Bypass the buffer, which would hold on to bytes that do not fit on the disk.
+        self._file: Any = getattr(file, "raw", file)
+        self._is_disk_full = False
+        header.options[_JOURNAL_OPTION] = True
+        with contextlib.suppress(OSError):  # a full disk is reported when the recording is written
+            write_recording(self._file, header, [])
+
+    def add(self, device: int, life: int, piece: bytes | int) -> None:
+        """Append an entry for incarnation `life` of a device, unless the disk is full.
+
+        `piece` is either the next piece of its history, or the time at which it was killed.
+        """
+        if self._is_disk_full:
+            return
+        entry = _encode((device, life, piece))
+        data = len(entry).to_bytes(_LENGTH_BYTES, "big") + entry
+        try:
+            bytes_written = self._file.write(data)
+        except OSError:
+            bytes_written = 0
+        self._is_disk_full = bytes_written < len(data)
+
+
+def recover_journal(path: Path) -> None:
+    """If a file is the journal of a run that was killed, convert it to a recording in place."""
+    try:
+        with path.open("rb") as file:
+            header = _read_journal_header(file)
+            if header is None:
+                return
+            history = _merge_journal(header, list(_read_journal_entries(file)))
+    except OSError as error:
+        raise UsageError(f"cannot read the recording {path}: {error.strerror}") from None
+    except CORRUPTION_ERRORS:
+        raise UsageError(f"{path} is damaged: record the run again") from None
+    _replace_journal(path, header, history)
+
+
+def _read_journal_header(file: BinaryIO) -> RecordingHeader | None:
+    """Read the header of a journal. Return None if the file is not a journal."""
+    line = read_header_line(file)
+    if f'"{_JOURNAL_OPTION}":true'.encode() not in line:
+        return None
+    header = msgspec.json.decode(line, type=RecordingHeader)
+    if header.options.get(_JOURNAL_OPTION) is not True:  # the text was part of a setting
+        return None
+    return header
+
+
+def _read_journal_entries(file: BinaryIO) -> Iterator[Any]:
+    """Yield the entries that follow the header of a journal, as [device, incarnation, piece]."""
+    while True:
+        prefix = file.read(_LENGTH_BYTES)
+        if len(prefix) < _LENGTH_BYTES:
+            return
+        length = int.from_bytes(prefix, "big")
+        data = file.read(min(length, input_limits.MAX_LINE_BYTES))
+        if len(data) == length:  # the last entry may have been cut off
+            yield msgspec.msgpack.decode(data)
+
+
+def _merge_journal(header: RecordingHeader, entries: list[Any]) -> GlobalHistory:
+    """Merge the entries of a journal, and turn its `header` into the header of a recording."""
+    _check_device_count(header)
     histories: dict[tuple[int, int], list[bytes]] = {}
-    for device, life, piece in pieces:
+    kills = []
+    for device, incarnation, piece in entries:
         if isinstance(piece, bytes):
-            histories.setdefault((device, life), []).append(piece)
-    kills = [piece for piece in pieces if isinstance(piece[2], int)]
-    merged = GlobalHistory(histories, header.devices, kills)
-    merged.truncate_at_missing_send()
-    del header.options[_PIECES]
-    header.options |= {
-        "lives": [life.as_list() for life in merged.incarnations],
-        "end": merged.end_time,
-    }
-    return merged
+            histories.setdefault((device, incarnation), []).append(piece)
+        elif isinstance(piece, int):  # the time of a crash
+            kills.append((device, incarnation, piece))
+    history = GlobalHistory(histories, header.devices, kills)
+    history.truncate_at_missing_send()
+    del header.options[_JOURNAL_OPTION]
+    header.options["lives"] = [incarnation.as_list() for incarnation in history.incarnations]
+    header.options["end"] = history.end_time
+    return history
 
 
-def _check_devices(header: RecordingHeader) -> None:
+def _replace_journal(path: Path, header: RecordingHeader, history: GlobalHistory) -> None:
+    """Replace the journal at `path` with a recording, or raise `UsageError`."""
+    try:
+        # The journal is the only copy of the run, so it must be replaced atomically or not at all.
+        if not os.access(path.parent, os.W_OK):
+            raise PermissionError(0, "its folder cannot be written")
+        with AtomicWriter(path) as writer:
+            write_recording(writer.file, header, history.recording_lines("interrupted"))
+            writer.commit()
+    except OSError as error:
+        raise UsageError(
+            f"{path} is from a run that was killed, and cannot be repaired in place: "
+            f"{error.strerror}; try: copy it to another folder"
+        ) from None
+
+
+def _check_device_count(header: RecordingHeader) -> None:
     """Raise `UsageError` if a header names more devices than a run can have."""
     input_limits.check_limit(header.devices, input_limits.MAX_DEVICES, "devices")
 
 
-def _pieces(file: BinaryIO) -> Iterator[Any]:
-    while len(head := file.read(4)) == 4:
-        data = file.read(min(int.from_bytes(head, "big"), input_limits.MAX_LINE_BYTES))
-        if len(data) == int.from_bytes(head, "big"):  # else the last one, cut off
-            yield msgspec.msgpack.decode(data)
-
-
-_FORMAT = "distributed-run-part"
-_VERSION = 1
+# -- parts of a run on several machines
 
 
 class HistoryPart(msgspec.Struct):
-    """File with the history of one device on one machine, and the options of its run."""
+    """The history of the device on one machine, and the options of its run."""
 
     index: int
     header: RecordingHeader
     ended: str
+    """Why the run ended on this machine."""
     pieces: list[bytes]
     format: str = ""
     version: int = 0
@@ -134,51 +169,60 @@ class HistoryPart(msgspec.Struct):
 
 def write_history_part(file: BinaryIO, part: HistoryPart) -> None:
     """Write the history of the device on this machine to a file."""
-    part.format, part.version = _FORMAT, _VERSION
+    part.format = _PART_FORMAT
+    part.version = _PART_VERSION
     file.write(msgspec.msgpack.encode(part))
     file.flush()
 
 
 def read_history_part(path: Path) -> HistoryPart:
-    """Read a file written by `write_history_part`; raises `UsageError` for any other."""
+    """Read a file that `write_history_part` has written. Raise `UsageError` for any other file."""
     content = input_limits.read_bytes(path, "part", input_limits.MAX_LINE_BYTES)
     try:
         part = msgspec.msgpack.decode(content, type=HistoryPart)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
         part = None
-    if part is None or part.format != _FORMAT:
+    if part is None or part.format != _PART_FORMAT:
         raise UsageError(f"{path} is not a partial recording; --hosts with --record FILE makes one")
-    if part.version != _VERSION:
+    if part.version != _PART_VERSION:
         raise UsageError(f"{path} was recorded by a different version of the framework")
-    _check_devices(part.header)
+    _check_device_count(part.header)
     return part
 
 
 def join_history_parts(
     paths: list[Path],
 ) -> tuple[RecordingHeader, str, dict[tuple[int, int], list[bytes]]]:
-    """Return options, end and histories of a run, read from the files of all machines.
+    """Read the parts of all machines of a run.
 
-    Raises `UsageError` where parts are missing, double, or of different runs.
+    Return the header of the run, why it ended, and the histories by (device, incarnation). Raise
+    `UsageError` if a part is missing, appears twice, or is from a different run.
     """
     parts = [read_history_part(path) for path in paths]
-    first = parts[0]
-    found: dict[int, Path] = {}
+    header = parts[0].header
+    path_by_device: dict[int, Path] = {}
     for path, part in zip(paths, parts, strict=True):
-        if part.index in found:
-            raise UsageError(f"{path} and {found[part.index]} are both from device {part.index}")
-        if _what(part.header) != _what(first.header):
+        if part.index in path_by_device:
+            other_path = path_by_device[part.index]
+            raise UsageError(f"{path} and {other_path} are both from device {part.index}")
+        if _run_identity(part.header) != _run_identity(header):
             raise UsageError(f"{path} and {paths[0]} are not from the same run")
-        found[part.index] = path
-    missing = sorted(set(range(first.header.devices)) - set(found))
-    if missing:
-        raise UsageError(f"the part of device {missing[0]} is missing")
+        path_by_device[part.index] = path
+    for device in range(header.devices):
+        if device not in path_by_device:
+            raise UsageError(f"the part of device {device} is missing")
     ended = next((part.ended for part in parts if part.ended != "done"), "done")
-    return first.header, ended, {(part.index, 0): part.pieces for part in parts}
+    histories = {(part.index, 0): part.pieces for part in parts}
+    return header, ended, histories
 
 
-def _what(header: RecordingHeader) -> tuple[Any, ...]:
+def _run_identity(header: RecordingHeader) -> tuple[Any, ...]:
+    """Return the fields of a header that must be equal in all parts of a run."""
     return (
-        *(header.lecture, header.algorithm, header.devices, header.seed, header.program),
+        header.lecture,
+        header.algorithm,
+        header.devices,
+        header.seed,
+        header.program,
         header.settings,
     )

@@ -1,4 +1,4 @@
-"""The hosts file of a run on several machines, and the keys of its devices."""
+"""The hosts file of a run on several machines, and the files with the CURVE keys of its devices."""
 
 from __future__ import annotations
 
@@ -12,8 +12,12 @@ from emulators.base.usage_error import UsageError, closest_match
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.virtualenv import format_pip_command
 
-_KEYS = ("devices", "keys")
 HOSTS_EXAMPLE = 'devices = ["192.168.0.10:5550", "192.168.0.11:5550"]'
+_SETTINGS = ("devices", "keys")
+"""The keys that a hosts file may contain."""
+_MAX_PORT = 65535
+_KEY_LENGTH = 40
+"""The number of characters of a CURVE key in the Z85 encoding."""
 
 
 @dataclass(frozen=True)
@@ -25,53 +29,67 @@ class Hosts:
 
     @classmethod
     def load(cls, path: Path) -> Hosts:
-        """Read the file with the addresses of all devices; raises `UsageError` for a mistake."""
-        given = input_limits.read_toml(path, "hosts")
-        for key in given:
-            if key not in _KEYS:
-                hint = closest_match(key, _KEYS)
-                raise UsageError(
-                    f"{path}: unknown key {key}"
-                    + (f" (did you mean {hint}?)" if hint else f"; choose from {', '.join(_KEYS)}")
-                )
-        folder = given.get("keys")
+        """Read a hosts file. Raise `UsageError` if it contains a mistake."""
+        settings = input_limits.read_toml(path, "hosts")
+        for name in settings:
+            _check_setting_name(path, name)
+        folder = settings.get("keys")
         if folder is not None and not isinstance(folder, str):
             raise UsageError(f"{path}: keys is {folder!r}; it must be the folder with the keys")
-        keys = None if folder is None else path.parent / folder
-        return cls(tuple(_addresses(path, given.get("devices"))), keys)
+        key_folder = None if folder is None else path.parent / folder
+        addresses = _parse_addresses(path, settings.get("devices"))
+        return cls(tuple(addresses), key_folder)
 
     def read_keys(self, index: int) -> tuple[str, list[str]]:
-        """Return the secret key of a device and the public keys of all.
+        """Return the secret key of device `index`, and the public keys of all devices.
 
-        Raises `UsageError` where one is missing or is no key.
+        Raises `UsageError` if a file is missing or does not contain a key.
         """
         assert self.key_folder is not None
-        public = [
-            _key(public_key_file(self.key_folder, other)) for other in range(len(self.addresses))
+        public_keys = [
+            _read_key(public_key_file(self.key_folder, device))
+            for device in range(len(self.addresses))
         ]
-        return _key(secret_key_file(self.key_folder, index)), public
+        secret_key = _read_key(secret_key_file(self.key_folder, index))
+        return secret_key, public_keys
 
 
-def _addresses(path: Path, given: Any) -> list[str]:
-    if not isinstance(given, list) or len(given) < 2:
+def _check_setting_name(path: Path, name: str) -> None:
+    """Raise `UsageError` if the hosts file at `path` has no setting with this name."""
+    if name in _SETTINGS:
+        return
+    suggestion = closest_match(name, _SETTINGS)
+    if suggestion:
+        raise UsageError(f"{path}: unknown key {name} (did you mean {suggestion}?)")
+    raise UsageError(f"{path}: unknown key {name}; choose from {', '.join(_SETTINGS)}")
+
+
+def _parse_addresses(path: Path, entries: Any) -> list[str]:
+    """Check the list `devices` of the hosts file at `path`, and return it as ZeroMQ addresses."""
+    if not isinstance(entries, list) or len(entries) < 2:
         raise UsageError(
             f"{path}: devices must be a list of at least 2 addresses, as in {HOSTS_EXAMPLE}"
         )
-    input_limits.check_limit(len(given), input_limits.MAX_PROCESSES, f"devices in {path}")
-    found = [_address(path, one) for one in given]
-    twice = [one for number, one in enumerate(found) if one in found[:number]]
-    if twice:
-        raise UsageError(f"{path}: the address {twice[0].removeprefix('tcp://')} appears twice")
-    return found
+    input_limits.check_limit(len(entries), input_limits.MAX_PROCESSES, f"devices in {path}")
+    for entry in entries:
+        if not _is_address(entry):
+            raise UsageError(
+                f"{path}: {entry!r} is not an address; write HOST:PORT, as in {HOSTS_EXAMPLE}"
+            )
+    seen = set()
+    for entry in entries:
+        if entry in seen:
+            raise UsageError(f"{path}: the address {entry} appears twice")
+        seen.add(entry)
+    return [f"tcp://{entry}" for entry in entries]
 
 
-def _address(path: Path, given: Any) -> str:
-    host, _, port = str(given).rpartition(":")
-    if not isinstance(given, str) or not host or not port.isdecimal() or not 0 < int(port) < 65536:
-        raise UsageError(
-            f"{path}: {given!r} is not an address; write HOST:PORT, as in {HOSTS_EXAMPLE}"
-        )
-    return f"tcp://{given}"
+def _is_address(entry: object) -> bool:
+    """Return whether a value is a string of the form HOST:PORT."""
+    if not isinstance(entry, str):
+        return False
+    host, _, port = entry.rpartition(":")
+    return host != "" and port.isdecimal() and 1 <= int(port) <= _MAX_PORT
 
 
 def public_key_file(folder: Path, index: int) -> Path:
@@ -84,48 +102,48 @@ def secret_key_file(folder: Path, index: int) -> Path:
     return folder / f"device-{index}.secret"
 
 
-_LENGTH = 40
-"""Characters of a key in Z85, as CURVE has them."""
-
-
-def _key(path: Path) -> str:
+def _read_key(path: Path) -> str:
+    """Read a key file. Raise `UsageError` if it is missing or does not contain a key."""
     try:
-        text = input_limits.read_bytes(path, "key").decode("ascii").strip()
+        key = input_limits.read_bytes(path, "key").decode("ascii").strip()
     except UsageError as error:
         raise UsageError(f"{error}; generate keys with {command()} keys") from None
     except UnicodeDecodeError:
-        text = ""
-    if len(text) != _LENGTH:
+        key = ""
+    if len(key) != _KEY_LENGTH:
         raise UsageError(f"{path} is not a key; generate keys with {command()} keys")
-    return text
+    return key
 
 
 def write_keys(folder: Path, devices: int) -> list[Path]:
-    """Create a pair of keys for each device; return the files written. Raises `UsageError`."""
+    """Create a key pair for each device, and return the files that were written.
+
+    Raises `UsageError` if pyzmq is missing, or if a file exists already or cannot be written.
+    """
     try:
         import zmq
     except ImportError:
         raise UsageError(f"keys need the package pyzmq: {format_pip_command('pyzmq')}") from None
-    files = [
-        name(folder, index)
-        for index in range(devices)
-        for name in (public_key_file, secret_key_file)
-    ]
-    there = [file for file in files if file.exists()]
-    if there:
-        raise UsageError(f"{there[0]} already exists: choose another folder, or remove it")
+    files = []
+    for index in range(devices):
+        files.append(public_key_file(folder, index))
+        files.append(secret_key_file(folder, index))
+    for file in files:
+        if file.exists():
+            raise UsageError(f"{file} already exists: choose another folder, or remove it")
     try:
         folder.mkdir(parents=True, exist_ok=True)
         for index in range(devices):
-            public, secret = zmq.curve_keypair()
-            public_key_file(folder, index).write_text(public.decode("ascii") + "\n")
-            _write_secret(secret_key_file(folder, index), secret.decode("ascii") + "\n")
+            public_key, secret_key = zmq.curve_keypair()
+            public_key_file(folder, index).write_text(public_key.decode("ascii") + "\n")
+            _write_secret(secret_key_file(folder, index), secret_key.decode("ascii") + "\n")
     except OSError as error:
         raise UsageError(f"cannot write keys into {folder}: {error.strerror}") from None
     return files
 
 
 def _write_secret(path: Path, text: str) -> None:
-    """Write a file that only its owner can read."""
-    with os.fdopen(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
+    """Create a file that only its owner can read."""
+    descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    with os.fdopen(descriptor, "w") as file:
         file.write(text)

@@ -1,4 +1,9 @@
-"""The messages between a supervisor and the process of a device."""
+"""The messages that a supervisor exchanges with the process of a device.
+
+The supervisor writes orders to the standard input of the process, and reads reports from its
+standard output. Each message is MessagePack, preceded by its length. When its input ends, a process
+knows that its supervisor is gone, and exits.
+"""
 
 from __future__ import annotations
 
@@ -9,42 +14,46 @@ import msgspec
 
 from emulators.base.errors import Failure
 
-_HEAD = 4
-"""Bytes before each message, with its length."""
+_LENGTH_BYTES = 4
+"""The size of the length prefix before each message."""
 
-# -- orders of the supervisor
+# -- orders from the supervisor
 
 
 class RendezvousOptions(msgspec.Struct):
-    """Options to find the devices on other machines: addresses, keys, digest of the exercise."""
+    """What a device needs in order to find the devices on other machines."""
 
     addresses: dict[int, str]
     keys: tuple[str, list[str]] | None
+    """The secret key of this device and the public keys of all devices."""
     program_digest: str
+    """The digest of the exercise file, which must be the same on all machines."""
 
 
 class DeviceJob(msgspec.Struct, tag="job"):
-    """First order to a process: which device to run, with which exercise, network and transport.
-
-    `socket_folder` is for sockets that are files. With `reports_storage` the process reports its stable storage.
-    `life` counts restarts; `stable_storage` is the stable storage from before the last crash.
-    """
+    """The first order to a process: the device to run, and its exercise, network and transport."""
 
     index: int
     config: dict[str, Any]
     seed: int
     devices: int
     secret: bytes
+    """Known only to the processes of this run, which identify each other with it."""
     socket_folder: str | None
+    """The folder for Unix sockets, on systems where they are files."""
     transport: str
     network: dict[str, Any]
     quiet: bool
     is_recorded: bool
     color: bool = False
     reports_storage: bool = False
+    """Whether the process reports its stable storage to the supervisor."""
     stable_storage: bytes = b""
+    """The stable storage from before the last crash."""
     incarnation: int = 0
+    """How often the device has been restarted."""
     start_time: float | None = None
+    """For a restarted device, the start of the run on this machine's performance counter."""
     max_messages: int | None = None
     rendezvous: RendezvousOptions | None = None
 
@@ -56,11 +65,10 @@ class ConnectOrder(msgspec.Struct, tag="go"):
 
 
 class BeginOrder(msgspec.Struct, tag="begin"):
-    """Order to call `run` of the device. `start_time` is the start of the run on this machine's
-    performance counter.
-    """
+    """Order to call the `run` method of the device."""
 
     start_time: float
+    """The start of the run on this machine's performance counter."""
 
 
 class StopOrder(msgspec.Struct, tag="stop"):
@@ -98,13 +106,14 @@ class RefusedReport(msgspec.Struct, tag="refused"):
 
 
 class BuiltReport(msgspec.Struct, tag="built"):
-    """Report that the device is constructed; a server says for how many seconds it `lingers`."""
+    """Report that the device has been constructed."""
 
     lingers: float | None = None
+    """For a server, the seconds that it keeps running once only servers are left."""
 
 
 class RendezvousReport(msgspec.Struct, tag="met"):
-    """Report that the devices on other machines are connected, or did not come in time."""
+    """Report that the devices on other machines have connected, or have missed the timeout."""
 
 
 class OutputReport(msgspec.Struct, tag="output"):
@@ -153,15 +162,14 @@ class LogReport(msgspec.Struct, tag="logged"):
 
 
 class StoppedReport(msgspec.Struct, tag="stopped"):
-    """Report that the device has stopped, with its statistics. `statistics` are its statistics,
-    `dropped` counts frames by reason.
-    """
+    """Report that the device has stopped, with its final statistics."""
 
     time: int
     ended: bool
     reason: str
     statistics: dict[str, Any]
     dropped: dict[str, int]
+    """The number of frames that the transport dropped, by reason."""
 
 
 class NoteReport(msgspec.Struct, tag="note"):
@@ -175,17 +183,16 @@ class PrintedReport(msgspec.Struct, tag="printed"):
 
 
 class Pong(msgspec.Struct, tag="pong"):
-    """The answer to a `Ping`, with the statistics so far and the time, in seconds.
-
-    `idle`: only a message can wake the device. Then `status` says what it waits for, and where,
-    unless it has ended.
-    """
+    """The answer to a `Ping`, with the statistics so far."""
 
     number: int
     statistics: dict[str, Any]
     idle: bool
+    """Whether only a message can wake the device."""
     status: str
+    """What an idle device waits for, and where. Empty if the device has ended."""
     timestamp: float = 0.0
+    """When the process answered, in seconds."""
 
 
 ChildReport = (
@@ -211,18 +218,18 @@ ChildReport = (
 
 
 class PipeWriter:
-    """Writes orders or reports to a pipe; several threads may do so."""
+    """Writes orders or reports to a pipe. Several threads may share a writer."""
 
     def __init__(self, pipe: IO[bytes]) -> None:
         self._pipe = pipe
         self._lock = threading.Lock()
 
     def write(self, one: SupervisorOrder | ChildReport) -> bool:
-        """Write a message; return False if the other process has closed the pipe."""
+        """Write one order or report. Return False if the pipe has been closed."""
         data = msgspec.msgpack.encode(one)
         try:
             with self._lock:
-                self._pipe.write(len(data).to_bytes(_HEAD, "big") + data)
+                self._pipe.write(len(data).to_bytes(_LENGTH_BYTES, "big") + data)
                 self._pipe.flush()
         except (OSError, ValueError):
             return False
@@ -230,12 +237,16 @@ class PipeWriter:
 
 
 def read_message(pipe: IO[bytes], kinds: Any) -> Any:
-    """Wait for the next message on a pipe; return None when the other process has closed it."""
+    """Wait for the next message on a pipe, and return it. Return None if the pipe has been closed.
+
+    `kinds` is the expected class of the message, or a union of such classes.
+    """
     try:
-        head = pipe.read(_HEAD)
-        data = pipe.read(int.from_bytes(head, "big"))
+        prefix = pipe.read(_LENGTH_BYTES)
+        length = int.from_bytes(prefix, "big")
+        data = pipe.read(length)
     except (OSError, ValueError):
         return None
-    if len(head) < _HEAD or len(data) < int.from_bytes(head, "big"):
+    if len(prefix) < _LENGTH_BYTES or len(data) < length:
         return None
     return msgspec.msgpack.decode(data, type=kinds)

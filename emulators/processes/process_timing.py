@@ -1,4 +1,7 @@
-"""What the timings of a live run and of its replay have in common."""
+"""What the timings of a run in real processes and of its replay have in common.
+
+In both, devices start one after another, and messages travel as bytes.
+"""
 
 from __future__ import annotations
 
@@ -18,76 +21,87 @@ from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming
 
 LOST_LATENCY = -1
-"""Latency that stands for a message that is lost."""
+"""The latency that marks a message as lost."""
 
-
-_MOST_MESSAGE = MAX_FRAME_BYTES - (1 << 20)
-"""Bytes of the largest message: its frame has some more."""
+_MAX_MESSAGE_BYTES = MAX_FRAME_BYTES - (1 << 20)
+"""The size of the largest message, which leaves space for the rest of its frame."""
 
 
 class ProcessTiming(EventTiming):
-    """Base class of the timings of real processes, live and replayed; also their serializer.
+    """The base class of the live and the replayed timing of real processes.
 
-    A message is lost if its latency is `LOST_LATENCY`.
+    It also acts as the serializer of the simulation. To send a message, the simulation calls `pack`
+    and then `transmit`.
     """
 
     def __init__(self, simulation: Simulation, devices: IsolatedDeviceFactory) -> None:
         super().__init__(simulation)
         self.codecs = devices.codecs
-        self.outgoing_bytes = b""  # of the message that is being sent
+        self.outgoing_bytes = b""
+        """The message that is being sent, as `pack` has encoded it."""
         self.scheduler.clock_read_duration = ticks(0.0001)
-        simulation.graph, simulation.serializer = devices.graph, self
+        simulation.graph = devices.graph
+        simulation.serializer = self
 
     @property
     def has_common_clock(self) -> bool:
-        """False: each process has its own."""
+        """False, because each process has its own clock."""
         return False
 
     def begin(self) -> None:
-        """Start the devices one tick after another, so that no two events have the same time."""
-        scheduler, devices = self.scheduler, len(self.simulation.ports)
+        """Start the devices one tick apart, so that no two events have the same time."""
+        scheduler = self.scheduler
+        number_of_devices = len(self.simulation.ports)
         while scheduler.ready:
             task: Any = scheduler.ready.popleft()
-            scheduler.call_at(devices + task.owner.index, partial(scheduler.wake, task))
+            # A device acts only at ticks that equal its index modulo the number of devices.
+            start_time = number_of_devices + task.owner.index
+            scheduler.call_at(start_time, partial(scheduler.wake, task))
 
     def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
-        """Convert a message of a device to bytes; return its fields for the observers."""
+        """Encode a message of device `index` into `outgoing_bytes`, and return its fields."""
         cls = type(message)
         fields = message_fields(message)
         if not all_immutable(map(type, fields.values())):
-            copy_fields(fields)  # what its receiver cannot copy, its sender is told
+            # Only a check: if the receiver could not copy a field, the sender gets the error.
+            copy_fields(fields)
         self.outgoing_bytes = self.codecs[index].encode(cls, fields)
-        if len(self.outgoing_bytes) > _MOST_MESSAGE:
+        size = len(self.outgoing_bytes)
+        if size > _MAX_MESSAGE_BYTES:
             raise StudentError(
-                f"the message is too large for real processes: {len(self.outgoing_bytes):,} bytes; the "
-                f"limit is {_MOST_MESSAGE:,}",
+                f"the message is too large for real processes: {size:,} bytes; the "
+                f"limit is {_MAX_MESSAGE_BYTES:,}",
                 "send it in several messages",
             )
         return fields
 
     def unpack(self, index: int, data: Any) -> tuple[type[MessageStub], dict[str, Any], bool]:
-        """Return class and fields of a message to a device, and whether they are immutable."""
+        """Decode a message for device `index`.
+
+        Return its class, its fields, and whether it is plain: an ordinary object whose fields are
+        all immutable.
+        """
         cls, fields = self.codecs[index].decode(data)
-        return (
-            cls,
-            fields,
-            all_immutable(map(type, fields.values())) and not has_slots_or_is_frozen(cls),
-        )
+        is_plain = all_immutable(map(type, fields.values())) and not has_slots_or_is_frozen(cls)
+        return cls, fields, is_plain
 
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
-        """Send the message that was packed last, and perhaps a duplicate; either may be lost."""
-        simulation = self.simulation
-        copy = (
-            simulation.duplicate_message(target.index, envelope)
-            if self.should_duplicate()
-            else None
-        )
-        self._travel(target, envelope)
-        if copy is not None:
-            self._travel(target, (envelope[7] + simulation.timing.latency(), *copy[1:]))
+        """Send the message that was packed last, and perhaps a duplicate. Either may be lost."""
+        if not self.should_duplicate():
+            self._send_unless_lost(target, envelope)
+            return
+        duplicate = self.simulation.duplicate_message(target.index, envelope)
+        self._send_unless_lost(target, envelope)
+        # The duplicate gets a latency of its own.
+        _, serial, sender, destination, cls, fields, is_plain, sent = duplicate
+        arrives = sent + self.simulation.timing.latency()
+        duplicate = (arrives, serial, sender, destination, cls, fields, is_plain, sent)
+        self._send_unless_lost(target, duplicate)
 
-    def _travel(self, target: Port, envelope: RawEnvelope) -> None:
-        if envelope[0] - envelope[7] == LOST_LATENCY:
+    def _send_unless_lost(self, target: Port, envelope: RawEnvelope) -> None:
+        """Send the packed message, or record its loss if its latency marks it as lost."""
+        arrives, _, _, _, _, _, _, sent = envelope  # hot path: a plain tuple
+        if arrives - sent == LOST_LATENCY:
             self.simulation.record_loss(target.index, envelope, "loss")
         else:
             self.send_packed(target, envelope)
@@ -97,5 +111,5 @@ class ProcessTiming(EventTiming):
         raise NotImplementedError
 
     def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
-        """Take the bytes of the message that is being sent to their device."""
+        """Send `outgoing_bytes` to the device of the port `target`."""
         raise NotImplementedError

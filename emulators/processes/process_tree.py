@@ -1,7 +1,7 @@
-"""A process with all processes that it has started: what they use, and how they are ended.
+"""Measures and kills a process together with all the processes that it has started.
 
-On Windows even a single command is several processes: the launcher of a virtual environment, and a
-parent that waits for each restart. Without psutil the tree is empty.
+On Windows, even a single command is several processes: the launcher of a virtual environment, and a
+parent that waits for each restart. Without psutil, the tree is empty.
 """
 
 from __future__ import annotations
@@ -17,6 +17,9 @@ if TYPE_CHECKING:
     from psutil import Process
 
 
+_POLL_SECONDS = 0.01
+
+
 class ResourceUsage(NamedTuple):
     """Seconds of processor time, and bytes of memory."""
 
@@ -25,44 +28,59 @@ class ResourceUsage(NamedTuple):
 
 
 class ProcessTree:
-    """A process and its descendants. One that was seen stays known after its parent has ended."""
+    """A process and its descendants. A descendant stays known even after its parent has ended."""
 
     def __init__(self, pid: int) -> None:
-        self._members: list[Process] = []
-        self._gone: tuple[type[Exception], ...] = ()
+        self._members: list[Process] = []  # the root comes first
+        # Any call of psutil can fail, because a process can end at any time.
+        self._psutil_errors: tuple[type[Exception], ...] = ()
         if psutil := load_psutil():
-            self._gone = (psutil.Error,)
-            with contextlib.suppress(*self._gone):
+            self._psutil_errors = (psutil.Error,)
+            with contextlib.suppress(*self._psutil_errors):
                 self._members.append(psutil.Process(pid))
         self.update()
 
     def update(self) -> None:
-        """Add the processes that were started meanwhile."""
-        for root in self._members[:1]:
-            with contextlib.suppress(*self._gone):
-                self._members = [*dict.fromkeys([*self._members, *root.children(recursive=True)])]
+        """Add the descendants that have been started since the last call."""
+        if not self._members:
+            return
+        root = self._members[0]
+        with contextlib.suppress(*self._psutil_errors):
+            descendants = root.children(recursive=True)
+            self._members = list(dict.fromkeys(self._members + descendants))  # without duplicates
 
     def usage(self) -> ResourceUsage:
-        """Return what the known processes use together."""
-        seconds, memory = 0.0, 0
+        """Return the total processor time and memory of the known processes."""
+        cpu_seconds = 0.0
+        memory = 0
         for member in self._members:
-            with contextlib.suppress(*self._gone):
-                seconds += sum(member.cpu_times()[:2])
-                taken = member.memory_info()
-                # On Windows `vms` is what is committed; elsewhere it counts mere addresses.
-                memory += max(taken.rss, taken.vms if os.name == "nt" else 0)
-        return ResourceUsage(seconds, memory)
+            with contextlib.suppress(*self._psutil_errors):
+                cpu_times = member.cpu_times()
+                cpu_seconds += cpu_times.user + cpu_times.system
+                memory += _memory_in_use(member)
+        return ResourceUsage(cpu_seconds, memory)
 
     def kill(self, patience: float = 0.0) -> None:
-        """Kill the first process, and the others if they outlive it by `patience` seconds."""
+        """Kill the root process, and any descendants that outlive it by `patience` seconds."""
         self.update()
-        end = time.monotonic() + patience
+        deadline = time.monotonic() + patience
         for member in self._members:
-            with contextlib.suppress(*self._gone):
-                while member is not self._members[0] and time.monotonic() < end and _lives(member):
-                    time.sleep(0.01)
+            with contextlib.suppress(*self._psutil_errors):
+                if member is not self._members[0]:
+                    _wait_for_exit(member, deadline)
                 member.kill()
 
 
-def _lives(process: Process) -> bool:
-    return process.is_running() and process.status() != "zombie"
+def _memory_in_use(process: Process) -> int:
+    """Return the number of bytes of memory that a process occupies."""
+    memory = process.memory_info()
+    if os.name == "nt":
+        # On Windows, `vms` is committed memory. Elsewhere it is only address space.
+        return max(memory.rss, memory.vms)
+    return memory.rss
+
+
+def _wait_for_exit(process: Process, deadline: float) -> None:
+    """Wait until a process has ended, or until the monotonic clock reaches `deadline`."""
+    while time.monotonic() < deadline and process.is_running() and process.status() != "zombie":
+        time.sleep(_POLL_SECONDS)

@@ -1,8 +1,9 @@
-"""Scheduler that runs the tasks of one device by the real clock, in place of simulated time.
+"""A scheduler that runs the tasks of one device by the real clock instead of simulated time.
 
-Between two waits a device is deterministic: its clock stands still, and messages that arrive in the
-meantime are seen after the next wait only. So its run is determined by how long its waits lasted,
-when messages arrived, and what its random draws gave. A log of these lets the simulator repeat it.
+Between two waits, a device is deterministic: its clock stands still, and it sees the messages that
+arrive in the meantime only after the next wait. Its run is therefore determined by how long its
+waits lasted, when messages arrived, and the results of its random draws. A log of these lets the
+simulator repeat the run.
 """
 
 from __future__ import annotations
@@ -18,40 +19,42 @@ from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle, 
 from emulators.kernel.time_units import TICKS_PER_SECOND, seconds
 
 NEVER = 1 << 52
-"""Ticks of a wait that does not end, or of a message that does not arrive: 142 years."""
-_MANY = 4096
+"""The ticks of a wait that does not end, or of a message that does not arrive: 142 years."""
+_MIN_PRUNE_THRESHOLD = 4096
+"""The number of used times that may pile up before those in the past are forgotten."""
 
 
 class DecisionLog(Protocol):
-    """Interface of a log for all that the program does not decide, such as the length of waits."""
+    """A log of everything that the program does not decide itself, such as the length of waits."""
 
     def log_decision(self, time: int, value: int | float) -> None:
         """Log a decision that was taken at `time`."""
 
     def log_open_decision(self, time: int) -> int:
-        """Record that a wait begins; return the number under which its length is recorded."""
+        """Log that a wait begins. Return the number to pass to `log_duration` when it ends."""
 
     def log_duration(self, number: int, value: int) -> None:
-        """Record the length of a wait that has ended."""
+        """Log the length of a wait that has ended."""
 
 
 class _Pause:
-    """A task that waits for some time or for a message, whichever comes first."""
+    """A task's wait for a timeout or a message, whichever comes first."""
 
-    __slots__ = ("began", "number", "task", "timer", "until")
+    __slots__ = ("decision_number", "end_time", "start_time", "task", "timer")
 
-    def __init__(self, task: Task, began: int, number: int) -> None:
-        self.task, self.began, self.number = task, began, number
-        self.until = NEVER
+    def __init__(self, task: Task, start_time: int, decision_number: int) -> None:
+        self.task = task
+        self.start_time = start_time
+        self.decision_number = decision_number  # identifies the wait in the decision log
+        self.end_time = NEVER
         self.timer: TimerHandle | None = None
 
 
 class RealTimeScheduler(Scheduler):
-    """Scheduler that runs the tasks of one device by the real clock.
+    """A scheduler that runs the tasks of one device by the real clock.
 
-    No two events of a run have the same time: those of device `index` are at ticks with this
-    remainder modulo `number_of_devices`, and each tick is used once. So time orders all events.
-    ``wait(seconds)`` blocks until a message arrives or the time has passed; None means no limit.
+    Time alone orders all the events of a run, because no two of them have the same time. Device
+    `index` uses only the ticks that equal `index` modulo `number_of_devices`, and each only once.
     """
 
     def __init__(
@@ -64,28 +67,35 @@ class RealTimeScheduler(Scheduler):
         super().__init__(choices)
         self.start_time = time.perf_counter()
         self.clock_offset = 0
-        self.waiting = self.waits_forever = False
+        """The ticks by which the clock has been set forward to keep up with other devices."""
+        self.waiting = False
+        self.waits_forever = False
         self.wait: Callable[[float | None], object] = lambda seconds: None
-        self.actual_duration = self._measured_duration
+        """Blocks until a message arrives or some seconds have passed. None means no limit."""
+        self.actual_duration = self._measure_duration
         self._log = log
         if log is not None:
-            self.choices = InterceptedDecisions(choices, self._logged)
-        self._index, self._step = index, number_of_devices
-        self._taken: set[int] = set()
-        self._most_taken = _MANY
-        self._arrived = 0
+            self.choices = InterceptedDecisions(choices, self._draw_and_log)
+        self._index = index
+        self._number_of_devices = number_of_devices
+        self._used_times: set[int] = set()
+        self._prune_threshold = _MIN_PRUNE_THRESHOLD
+        self._last_arrival = 0
         self._pauses: list[_Pause] = []
-        self._bounds = random.Random(index)
+        self._pause_rng = random.Random(index)
 
-    def _logged(self, draw: Callable[[], Decision]) -> Decision:
+    def _draw_and_log(self, draw: Callable[[], Decision]) -> Decision:
+        """Make a random decision by calling `draw`, and log it for the replay."""
         assert self._log is not None
-        value = draw()
-        self._log.log_decision(self.now, value)
-        return value
+        decision = draw()
+        self._log.log_decision(self.now, decision)
+        return decision
 
     def progress(self) -> int:
-        """Return a number that also grows while the device waits."""
-        return super().progress() + (self.clock() if self.waiting else 0)
+        """Return a number that keeps growing unless a task hangs. Waiting counts as progress."""
+        if self.waiting:
+            return super().progress() + self.clock()
+        return super().progress()
 
     # -- the clock
 
@@ -94,128 +104,164 @@ class RealTimeScheduler(Scheduler):
         return int((time.perf_counter() - self.start_time) * TICKS_PER_SECOND) + self.clock_offset
 
     def catch_up(self, time: int) -> int:
-        """Set the clock forward to `time` if it is behind; return the new time."""
+        """Set the clock forward to `time` if it is behind. Return the clock's new time."""
         now = self.clock()
         if now < time:
             self.clock_offset += time - now
-        return max(now, time)
+            return time
+        return now
 
     def unique_time(self, time: int) -> int:
-        """Return the first time from `time` on at which no other event of any device happens."""
-        step, taken = self._step, self._taken
+        """Reserve and return the first future tick from `time` on that no other event uses."""
         if time <= self.now:
             time = self.now + 1
-        time += (self._index - time) % step
-        while time in taken:
-            time += step
-        if len(taken) > self._most_taken:
-            self._taken = taken = {one for one in taken if one > self.now}
-            self._most_taken = max(_MANY, 2 * len(taken))
-        taken.add(time)
+        # Round up to a tick that belongs to this device.
+        time += (self._index - time) % self._number_of_devices
+        while time in self._used_times:
+            time += self._number_of_devices
+        if len(self._used_times) > self._prune_threshold:
+            self._forget_past_times()
+        self._used_times.add(time)
         return time
 
-    def arrival_time(self, sent: int, delay: int) -> int:
-        """Return the time of arrival for a message: later than it was sent.
+    def _forget_past_times(self) -> None:
+        """Drop the reserved times that have passed, so that the set does not grow forever."""
+        self._used_times = {time for time in self._used_times if time > self.now}
+        self._prune_threshold = max(_MIN_PRUNE_THRESHOLD, 2 * len(self._used_times))
 
-        `delay` are ticks that the scenario adds. The clock is set forward if it is behind that of
-        the sender (Lamport 1978), because no message arrives before it was `sent`.
+    def arrival_time(self, sent: int, delay: int) -> int:
+        """Choose the arrival time of a message that was sent at the time `sent`.
+
+        No message may arrive before it was sent, so the clock is set forward if it is behind the
+        sender's (Lamport 1978). `delay` is the latency that the scenario adds, in ticks.
         """
-        time = max(self.catch_up(sent), self.now) + 1
+        earliest = max(self.catch_up(sent), self.now) + 1
         if delay:
-            return self.unique_time(time + delay)
-        self._arrived = self.unique_time(max(time, self._arrived + 1))  # in the order of arrival
-        return self._arrived
+            return self.unique_time(earliest + delay)
+        # Messages without added latency keep the order in which they really arrived.
+        self._last_arrival = self.unique_time(max(earliest, self._last_arrival + 1))
+        return self._last_arrival
 
     def advance_to(self, time: int) -> bool:
-        """Set the present time to `time`; return False if another event is due before."""
-        if (
-            self.current_task() is not None
-        ):  # it sends to its own device, and its clock stands still
+        """Move the present time to `time` if that is safe. Return whether it was moved."""
+        if self.current_task() is not None:
+            # The task is sending to its own device, and the clock stands still while it runs.
             return False
-        timers = self.timers
-        if self.ready or (timers and timers[0][0] < time) or time > self.clock() + self._step:
+        if self.ready:
+            return False
+        if self.timers:
+            due_time, _, _ = self.timers[0]
+            if due_time < time:
+                return False
+        if time > self.clock() + self._number_of_devices:  # still in the future, by the real clock
             return False
         self.now = time
         return True
 
     # -- waiting
 
-    def _measured_duration(self, duration: int) -> int:
-        """Return how long a wait of `duration` ticks takes by the real clock, and log it."""
-        lasts = self.unique_time(max(self.clock(), self.now) + duration) - self.now
+    def _measure_duration(self, duration: int) -> int:
+        """Return how long a wait of `duration` ticks really takes, and log that.
+
+        It takes longer than requested, because the real clock has run on since `now`.
+        """
+        end_time = self.unique_time(max(self.clock(), self.now) + duration)
+        actual_duration = end_time - self.now
         if self._log is not None:
-            self._log.log_decision(self.now, lasts)
-        return lasts
+            self._log.log_decision(self.now, actual_duration)
+        return actual_duration
 
     def pause_until_message(self, low: int, high: int, until: int | None) -> None:
-        """Suspend the task for `low` to `high` ticks, or until a message arrives."""
-        number = 0 if self._log is None else self._log.log_open_decision(self.now)
+        """Suspend the running task for `low` to `high` ticks, or until a message arrives.
+
+        If `until` is not None, the pause ends at that time at the latest.
+        """
+        decision_number = 0 if self._log is None else self._log.log_open_decision(self.now)
         task = self.current
         assert isinstance(task, Task)
-        pause = _Pause(task, self.now, number)
+        pause = _Pause(task, self.now, decision_number)
         self._pauses.append(pause)
-        bound = max(self.clock(), self.now) + self._bounds.randrange(low, high)
-        self._end_at(pause, bound if until is None else min(bound, until))
+        end_time = max(self.clock(), self.now) + self._pause_rng.randrange(low, high)
+        if until is not None:
+            end_time = min(end_time, until)
+        self._schedule_end(pause, end_time)
         self.park("the next round")
 
     def end_pauses(self, time: int) -> None:
-        """End all waits that a message interrupts, at the `time` of its arrival."""
+        """Cut all pauses short for a message that arrives at `time`."""
         for pause in self._pauses:
-            if time < pause.until:
-                self._end_at(pause, time)
+            if time < pause.end_time:
+                self._schedule_end(pause, time)
 
-    def _end_at(self, pause: _Pause, time: int) -> None:
+    def _schedule_end(self, pause: _Pause, time: int) -> None:
+        """Schedule the end of a pause for `time`, replacing any end that was scheduled before."""
         if pause.timer is not None:
             pause.timer.cancel()
-        pause.until = self.unique_time(time)
-        pause.timer = self.call_at(pause.until, lambda: self._end(pause))
+        pause.end_time = self.unique_time(time)
+        pause.timer = self.call_at(pause.end_time, lambda: self._end_pause(pause))
 
-    def _end(self, pause: _Pause) -> None:
+    def _end_pause(self, pause: _Pause) -> None:
+        """Log how long a pause has lasted, and wake its task."""
         self._pauses.remove(pause)
         if self._log is not None:
-            self._log.log_duration(pause.number, self.now - pause.began)
+            self._log.log_duration(pause.decision_number, self.now - pause.start_time)
         self.wake(pause.task)
 
     # -- the loop
 
     def run(self, once: bool = False) -> bool:
-        """Resume tasks and timers in real time until the scheduler is stopped."""
+        """Resume tasks and timers in real time until the scheduler is stopped.
+
+        Unlike the simulator's scheduler, this one ignores `once` and always returns False.
+        """
         self._halt = bool(self.stop_reason)
         while not self._halt:
-            item = self.ready.popleft() if self.ready else self._next()
+            item = self.ready.popleft() if self.ready else self._wait_for_next_item()
             if item is not None:
                 self.steps += 1
                 self.current = item
                 item.resume()
         self.current = None
-        self.now = max(self.now, self.clock())  # the time at which the run was over
+        self.now = max(self.now, self.clock())  # the time at which the run ended
         return False
 
-    def _next(self) -> Resumable | None:
-        """Wait for the next timer or message; return the task to resume, or None at the end."""
+    def _wait_for_next_item(self) -> Resumable | None:
+        """Wait until a task or timer can be resumed, and return it. Return None if the run ends."""
         self.current = None
-        timers = self.timers
-        looked = False
+        # Always poll the network once, so that timers that are due cannot starve it.
+        has_polled = False
         while not self._halt:
-            while timers and timers[0][2].resume is _do_nothing:
-                heappop(timers)
-            due = min(timers[0][0] if timers else NEVER, self.deadline)
-            left = due - self.clock()
-            if left <= self._step and looked:
-                if due >= self.deadline:
+            due_time = min(self._next_timer_time(), self.deadline)
+            ticks_left = due_time - self.clock()
+            # `unique_time` rounds times up by as much as one tick per device.
+            if has_polled and ticks_left <= self._number_of_devices:
+                if due_time >= self.deadline:
                     self.stop("time")
-                    break
-                self.now, _, item = heappop(timers)
+                    return None
+                self.now, _, item = heappop(self.timers)
                 return item
-            self._pass(None if due >= NEVER else max(0.0, seconds(left)))
+            timeout = None if due_time >= NEVER else max(0.0, seconds(ticks_left))
+            self._wait_for_messages(timeout)
             if self.ready:
                 return self.ready.popleft()
-            looked = True
+            has_polled = True
         return None
 
-    def _pass(self, duration: float | None) -> None:
-        self.waiting, self.waits_forever = True, duration is None
+    def _next_timer_time(self) -> int:
+        """Return when the next timer is due, or `NEVER`. Discard canceled timers on the way."""
+        while self.timers:
+            due_time, _, item = self.timers[0]
+            if item.resume is not _do_nothing:
+                return due_time
+            heappop(self.timers)
+        return NEVER
+
+    def _wait_for_messages(self, timeout: float | None) -> None:
+        """Call `wait`, and set the flags that tell other threads that the device is waiting."""
+        self.waiting = True
+        self.waits_forever = timeout is None
         try:
-            self.wait(duration)
+            self.wait(timeout)
         finally:
-            self.waiting = self.waits_forever = False
+            self.waiting = False
+            self.waits_forever = False

@@ -1,6 +1,7 @@
-"""Timing of a device in a process of its own; the other devices run in other processes.
+"""The timing of a device that has a process to itself, while the others run in other processes.
 
-The device runs by the real clock. What it sends is serialized and handed to a transport.
+The device runs by the real clock. Its messages are serialized and handed to a transport. Loss,
+duplication and latency from a scenario are drawn by the sender.
 """
 
 from __future__ import annotations
@@ -31,50 +32,56 @@ from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import POLL_DELAY_RANGE, ROUND_WAIT_RANGE
 
-_LIFE = 32
-"""Bits of a message's number within one life of its sender; the others count the lives."""
-_encode = msgspec.msgpack.Encoder().encode
-_decode = msgspec.msgpack.Decoder(MessageFrame).decode
+_MESSAGE_NUMBER_BITS = 32
+"""The low bits of a message number, which count the messages of one incarnation of the sender. The
+higher bits count its restarts."""
+_encode_frame = msgspec.msgpack.Encoder().encode
+_decode_frame = msgspec.msgpack.Decoder(MessageFrame).decode
 
 
 def first_message_number(life: int) -> int:
-    """Return the first message number of a device that was restarted `life` times."""
-    return life << _LIFE
+    """Return the number from which a device counts its messages after `life` restarts."""
+    return life << _MESSAGE_NUMBER_BITS
 
 
 @dataclass
 class ProcessSetup:
-    """Surroundings of device `index`, which reaches the devices in other processes by `transport`.
-
-    `faults` has the loss, duplication and latency that the sender adds to each message. `history`
-    records the run, so that the simulator can execute it again. A device that was restarted has a
-    `life` above 0, the start of the run in `start_time` (by this machine's performance counter), and its
-    `stable` storage as bytes. `save_stable` keeps that storage for the next restart; None if there
-    is none. `on_storage_failure` takes the report of an attribute that cannot be stored.
-    `on_end` is called when `run` of the device has ended, `before_waiting` before each wait.
-    """
+    """Everything that the device of a process needs from its surroundings."""
 
     index: int
     transport: FrameTransport
+    """Reaches the devices in other processes."""
     seed: int
     incarnation: int = 0
+    """How often the device has been restarted."""
     start_time: float | None = None
+    """For a restarted device, the start of the run on this machine's performance counter."""
     history: DeviceHistory | None = None
+    """Records the run, so that the simulator can replay it."""
     stable_storage: bytes = b""
+    """For a restarted device, its stable storage from before the crash."""
     save_stable: Callable[[bytes], object] | None = None
+    """Saves the stable storage for the next restart. None if there will be no restart."""
     on_storage_failure: Callable[[Failure], object] = lambda failure: None
+    """Called with the failure report for an attribute that cannot be stored."""
     faults: Network = field(default_factory=Network)
+    """The loss, duplication and latency that the sender adds to its messages."""
     rendezvous: Rendezvous | None = None
     on_end: Callable[[], object] = lambda: None
+    """Called when the `run` method of the device has ended."""
     before_waiting: Callable[[], object] = lambda: None
+    """Called before each wait."""
 
     def build(
         self, number_of_devices: int, kind: IsolatedDeviceFactory, **options: Any
     ) -> RealTiming:
-        """Construct the device in a `Simulation` with these options; return its timing."""
+        """Create a `Simulation` with `options` that runs only this device, and return its timing.
+
+        `kind` constructs the device.
+        """
         choices = Seeded(derive_seed(self.seed, self.index))
         scheduler = RealTimeScheduler(choices, self.index, number_of_devices, self.history)
-        if self.start_time is not None:
+        if self.start_time is not None:  # a restarted device joins a run that is under way
             scheduler.start_time = self.start_time
             scheduler.now = scheduler.unique_time(scheduler.clock())
         if self.history is not None:
@@ -94,7 +101,7 @@ class ProcessSetup:
 
 
 class RealTiming(ProcessTiming):
-    """Timing by the real clock and the real network, to which only the sender's faults add."""
+    """Timing by the real clock and the real network, plus the faults that the sender adds."""
 
     scheduler: RealTimeScheduler
 
@@ -103,36 +110,42 @@ class RealTiming(ProcessTiming):
     ) -> None:
         super().__init__(simulation, kind)
         self._setup = setup
-        self.index, self.transport, self.history = setup.index, setup.transport, setup.history
+        self.index = setup.index
+        self.transport = setup.transport
+        self.history = setup.history
         self.largest_inbox = 0
-        self.was_interrupted = False  # code that ran on after the end of the run was interrupted
+        self.was_interrupted = False
+        """Whether code that kept running after the end of the run had to be interrupted."""
         self._storage: StableStorage | None = None
-        self._first = first_message_number(setup.incarnation)
+        self._first_number = first_message_number(setup.incarnation)
         self.faults = SenderFaults(setup.faults, setup.index, setup.seed)
-        self.latency = self._log_flight
-        scheduler, pause = self.scheduler, self.faults.between(*ROUND_WAIT_RANGE)
-        self.round_duration = lambda: scheduler.actual_duration(pause())
-        scheduler.wait = self._wait
-        self._report_task_end, scheduler.on_task_end = scheduler.on_task_end, self._task_ended
+        self.latency = self._draw_and_log_loss
+
+        scheduler = self.scheduler
+        draw_round_wait = self.faults.between(*ROUND_WAIT_RANGE)
+        self.round_duration = lambda: scheduler.actual_duration(draw_round_wait())
+        scheduler.wait = self._wait_for_frames
+        self._report_task_end = scheduler.on_task_end
+        scheduler.on_task_end = self._on_task_end
 
     # -- the device
 
     def is_local(self, index: int) -> bool:
-        """Return whether this is the process of a device."""
+        """Return whether device `index` runs in this process."""
         return index == self.index
 
     def begin(self) -> None:
-        """Give a restarted device its stable storage, and start it."""
-        setup, codec = self._setup, self.codecs[self.index]
+        """Start the device. If it is being restarted, restore its stable storage first."""
+        setup = self._setup
+        codec = self.codecs[self.index]
         if self.history is not None:
             self.history.log_start(self.scheduler.now, setup.stable_storage)
-        restore_stable_storage(
-            self.simulation.ports[self.index].device, codec, setup.stable_storage
-        )
+        device = self.simulation.ports[self.index].device
+        restore_stable_storage(device, codec, setup.stable_storage)
         if setup.save_stable is not None:
             self._storage = StableStorage(codec, setup.save_stable)
         self._update_storage()
-        if not setup.incarnation:
+        if setup.incarnation == 0:  # a restarted device runs at once, without a staggered start
             super().begin()
 
     def _update_storage(self) -> None:
@@ -143,133 +156,145 @@ class RealTiming(ProcessTiming):
         try:
             self._storage.update(device)
         except StudentError as error:
-            place = location_of_function(type(device).run)
-            failure = Failure(self.index, self.describe_time(), str(error), place, hint=error.hint)
+            location = location_of_function(type(device).run)
+            when = self.describe_time()
+            failure = Failure(self.index, when, str(error), location, hint=error.hint)
             self._setup.on_storage_failure(failure)
 
     def finish_run(self) -> None:
-        """Report the end of the device; its threads go on until all devices have ended."""
+        """Report that the device has ended. Its threads keep running until all devices have."""
         self._setup.on_end()
 
-    def _task_ended(self, task: Task, error: BaseException | None) -> None:
+    def _on_task_end(self, task: Task, error: BaseException | None) -> None:
+        """Report the end of a task to the simulation, unless we interrupted it ourselves."""
         if not self.was_interrupted:
             self._report_task_end(task, error)
             self._setup.before_waiting()
 
     def describe_time(self) -> str:
-        """Return the present time in words."""
+        """Describe the present time for a failure report."""
         return f"at {seconds(self.scheduler.now):.4f} seconds"
 
     def wait_status(self) -> tuple[bool, str]:
-        """Return whether the device only waits for messages, and in words for what and where.
+        """Return whether only a message can wake the device, and what it waits for and where.
 
-        May be called from another thread.
+        The text is empty if the device is busy or has ended. Any thread may call this.
         """
         port = self.simulation.ports[self.index]
-        idle, main = self.scheduler.waits_forever, port.main_task
-        if not idle or main is None or port.ended:
-            return idle, ""
-        place = self.simulation.waiting_location(port)
-        where = f" at {place}" if place else ""
-        return idle, f"waits for {main.wait_reason or 'the next round'}{where}"
+        is_idle = self.scheduler.waits_forever
+        main_task = port.main_task
+        if not is_idle or main_task is None or port.ended:
+            return is_idle, ""
+        location = self.simulation.waiting_location(port)
+        status = f"waits for {main_task.wait_reason or 'the next round'}"
+        if location:
+            status += f" at {location}"
+        return is_idle, status
 
     def collect_statistics(self) -> dict[str, Any]:
         """Return the statistics of this device, such as the number of messages sent."""
-        counted = self.simulation.statistics
-        counted.largest_inbox = self.largest_inbox
-        counted.time = self.scheduler.now
-        return counted.as_dict()
+        statistics = self.simulation.statistics
+        statistics.largest_inbox = self.largest_inbox
+        statistics.time = self.scheduler.now
+        return statistics.as_dict()
 
     # -- sending
 
-    def _log_flight(self) -> int:
-        """Draw whether the next message is lost, and log that; return `LOST_LATENCY` or latency 0.
+    def _draw_and_log_loss(self) -> int:
+        """Draw whether the next message is lost, log that, and return a latency for its envelope.
 
-        How long a message really takes is known to its receiver, which logs its arrival.
+        The latency is `LOST_LATENCY` or 0. Only the receiver learns the real one, and logs it as
+        the time of arrival.
         """
-        is_lost = self.faults.draw_loss()
-        if self.history is not None:
-            if is_lost:
+        if self.faults.draw_loss():
+            if self.history is not None:
                 self.history.log_decision(self.scheduler.now, LOST_LATENCY)
-            else:
-                self.history.log_flight(self.scheduler.now, self._first + self.simulation.sent)
-        return LOST_LATENCY if is_lost else 0
+            return LOST_LATENCY
+        if self.history is not None:
+            self.history.log_flight(self.scheduler.now, self._first_number + self.simulation.sent)
+        return 0
 
     def should_duplicate(self) -> bool:
         """Draw whether the message that is being sent arrives twice, and log that."""
         if not self.faults.can_duplicate:
             return False
-        duplicated = self.faults.draw_duplicate()
+        is_duplicated = self.faults.draw_duplicate()
         if self.history is not None:
-            self.history.log_decision(self.scheduler.now, int(duplicated))
-        return duplicated
+            self.history.log_decision(self.scheduler.now, int(is_duplicated))
+        return is_duplicated
 
     def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
-        """Hand the bytes of a message to the transport."""
+        """Hand the packed message to the transport, or deliver it if it is for this device."""
+        _, serial, _, _, _, _, _, sent = envelope  # hot path: a plain tuple
         delay = self.faults.draw_delay(target.index)
+        # This process may be killed at any time, so its storage and its history must be safe
+        # before another device can see the message.
         self._update_storage()
         clock = None
         if self.history is not None:
             clock = self.history.clock
-            self.history.publish()  # before another device can know of it
-        number, now = self._first + envelope[1], envelope[7]
+            self.history.publish()
+        number = self._first_number + serial
         if target.index == self.index:
-            self._deliver(self.index, number, now, delay, self.outgoing_bytes, clock)
+            self._deliver(self.index, number, sent, delay, self.outgoing_bytes, clock)
             return
-        frame = _encode((number, now, delay, msgspec.Raw(self.outgoing_bytes), clock))
-        self.scheduler.waiting = True  # perhaps for the other device to read
+        # A tuple is encoded in the same way as a `MessageFrame`.
+        frame = _encode_frame((number, sent, delay, msgspec.Raw(self.outgoing_bytes), clock))
+        self.scheduler.waiting = True  # sending may block until the receiver reads
         self.transport.send(target.index, frame)
         self.scheduler.waiting = False
 
     # -- rendezvous with devices on other machines
 
     def wait_for_others(self, patience: float) -> None:
-        """Wait until the devices on all machines are there, for at most `patience` seconds."""
+        """Wait at most `patience` seconds for the devices on all other machines to connect."""
         rendezvous = self._setup.rendezvous
         if rendezvous is None:
             return
         rendezvous.greet(GreetingKind.HELLO)
-        end = time.monotonic() + patience
-        while (
-            rendezvous.absent
-            and not self.scheduler.stop_reason
-            and (left := end - time.monotonic()) > 0
-        ):
-            self._wait(left)
+        deadline = time.monotonic() + patience
+        while rendezvous.absent and not self.scheduler.stop_reason:
+            seconds_left = deadline - time.monotonic()
+            if seconds_left <= 0:
+                break
+            self._wait_for_frames(seconds_left)
         rendezvous.begin()
 
     def say_goodbye(self) -> None:
-        """Tell the devices on other machines that this device has ended regularly."""
+        """Tell the devices on other machines that this device has ended normally."""
         if self._setup.rendezvous is not None:
             self._setup.rendezvous.greet(GreetingKind.BYE)
 
     # -- receiving
 
     def pause_between_polls(self, port: Port) -> None:
-        """Suspend the running task for a moment, or until a message arrives."""
-        later = (one[0] for one in port.inbox if one[0] > self.scheduler.now)
-        self.scheduler.pause_until_message(*POLL_DELAY_RANGE, min(later, default=None))
+        """Suspend the running task briefly, but no longer than until the next message arrives."""
+        now = self.scheduler.now
+        # The inbox can hold messages that the scenario delays beyond the present.
+        future_arrivals = (arrives for arrives, _, _, _, _, _, _, _ in port.inbox if arrives > now)
+        next_arrival = min(future_arrivals, default=None)
+        self.scheduler.pause_until_message(*POLL_DELAY_RANGE, until=next_arrival)
 
     def wake_at(self, port: Port, time: int) -> None:
-        """Wake the tasks that wait for a message when it arrives."""
+        """Wake the tasks that wait for a message at `time`, without a timer if that is possible."""
         if self.scheduler.advance_to(time):
             port.wake()
         else:
             super().wake_at(port, time)
 
-    def _wait(self, timeout: float | None) -> None:
-        """Wait for frames, for at most `timeout` seconds, and handle those that have arrived."""
+    def _wait_for_frames(self, timeout: float | None) -> None:
+        """Wait at most `timeout` seconds for frames, and handle those that have arrived."""
         self._update_storage()
         self._setup.before_waiting()
         for sender, data in self.transport.wait(timeout):
-            self._receive(sender, data)
+            self._receive_frame(sender, data)
 
-    def _receive(self, sender: int, data: bytes) -> None:
-        """Handle a frame that has arrived: a message or a greeting; drop and count all others."""
+    def _receive_frame(self, sender: int, data: bytes) -> None:
+        """Handle a frame with a message or a greeting. Drop and count any other frame."""
         try:
-            frame = _decode(data)
-            self._check(sender, frame)
-            if frame.number > 0:
+            frame = _decode_frame(data)
+            self._check_frame(sender, frame)
+            if frame.number > 0:  # a message, because greetings have no number
                 message = frame.message
                 self._deliver(sender, frame.number, frame.sent, frame.delay, message, frame.clock)
             elif self._setup.rendezvous is None:
@@ -280,12 +305,13 @@ class RealTiming(ProcessTiming):
         except (MalformedMessage, msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
             self.transport.dropped["frames that are not messages of this exercise"] += 1
 
-    def _check(self, sender: int, frame: MessageFrame) -> None:
-        number_of_devices, clock = self.simulation.statistics.devices, frame.clock
+    def _check_frame(self, sender: int, frame: MessageFrame) -> None:
+        """Raise `MalformedMessage` if no device of this run could have sent the frame."""
+        number_of_devices = self.simulation.statistics.devices
         times_are_possible = 0 <= frame.sent < NEVER and 0 <= frame.delay < NEVER
         if not (0 <= sender < number_of_devices and times_are_possible):
             raise MalformedMessage("numbers out of range")
-        if clock is not None and len(clock) != number_of_devices:
+        if frame.clock is not None and len(frame.clock) != number_of_devices:
             raise MalformedMessage("a different number of devices")
 
     def _deliver(
@@ -299,36 +325,36 @@ class RealTiming(ProcessTiming):
     ) -> None:
         """Put a message into the inbox of the device, and log its arrival.
 
-        `number` and `clock` are the message's number and vector clock at its sender; it was `sent`
-        at a time in ticks, and takes `delay` ticks longer than the real network.
+        `number` and `clock` are the sender's message number and vector clock. `sent` is the time of
+        sending, and `delay` the latency that the scenario adds, both in ticks.
         """
-        cls, fields, plain = self.unpack(self.index, data)
+        cls, fields, is_plain = self.unpack(self.index, data)
         port = self.simulation.ports[self.index]
         arrives = self.scheduler.arrival_time(sent, delay)
         if self.fifo and arrives <= port.last_arrival_from.get(sender, 0):
+            # The message must not overtake an earlier one that has a longer delay.
             arrives = self.scheduler.unique_time(port.last_arrival_from[sender] + 1)
         if self.history is not None:
             self.history.log_arrival(sender, number, arrives, clock)
-        self.put(port, (arrives, number, sender, self.index, cls, fields, plain, sent))
+        envelope = (arrives, number, sender, self.index, cls, fields, is_plain, sent)
+        self.put(port, envelope)
         if len(port.inbox) > self.largest_inbox:
             self.largest_inbox = len(port.inbox)
         self.scheduler.end_pauses(arrives)
 
 
 class SenderFaults:
-    """Draws the faults of messages that device `index` sends: loss, duplication, latency.
-
-    `between` draws how long a wait for the next round lasts.
-    """
+    """Draws the loss, duplication and latency of the messages that device `index` sends."""
 
     def __init__(self, network: Network, index: int, seed: int) -> None:
-        random = Seeded(derive_seed(seed, f"fate {index}"))
-        self.between = random.between
+        rng = Seeded(derive_seed(seed, f"fate {index}"))
+        self.between = rng.between
+        """Makes a function that draws from a range. It is used for the waits between rounds."""
         self.can_duplicate = network.duplicate > 0
-        self._random = random.random
-        self._network, self._index = network, index
-        latency = network.latency
-        self._latency = latency.make_sampler(random, False) if latency else None
+        self._random = rng.random
+        self._network = network
+        self._index = index
+        self._draw_latency = network.latency.make_sampler(rng, False) if network.latency else None
 
     def draw_loss(self) -> bool:
         """Draw whether the next message is lost."""
@@ -340,52 +366,55 @@ class SenderFaults:
 
     def draw_delay(self, destination: Any) -> int:
         """Draw the additional latency of the next message, in ticks."""
-        if self._latency is None:
+        if self._draw_latency is None:
             return 0
         if destination == self._index and not self._network.delay_self:
             return 0
-        return self._latency()
+        return self._draw_latency()
 
 
 # -- stable storage
 
 
 class StableStorage:
-    """Saves the attributes of a device that its class declares as `stable`, for a restart.
+    """Saves the attributes that the class of a device declares as `stable`, for a restart.
 
-    The supervisor keeps the bytes that `save` gets: a process that is killed loses its memory.
+    A process that is killed loses its memory, so `save` passes the bytes to the supervisor.
     """
 
     def __init__(self, codec: Codec, save: Callable[[bytes], object]) -> None:
         self._codec = codec
         self._save = save
-        self._saved = b""
-        self._not_storable: set[str] = set()
+        self._last_saved = b""
+        self._reported_attributes: set[str] = set()
 
     def update(self, device: Any) -> None:
-        """Save the attributes if they have changed.
+        """Save the stable attributes of the device if they have changed.
 
-        Raises `StudentError`, once for each attribute, if one cannot be stored.
+        If an attribute cannot be stored, the others are saved all the same, and then `StudentError`
+        is raised. That happens only once for each attribute.
         """
-        values, problem = {}, None
+        encoded_attributes = {}
+        error = None
         for name in stable_attributes(device):
             try:
-                values[name] = self._codec.encode_value(getattr(device, name))
+                encoded_attributes[name] = self._codec.encode_value(getattr(device, name))
             except NotSerializable:
-                if name not in self._not_storable:
-                    self._not_storable.add(name)
-                    problem = unstorable_attribute_error(device, name)
-        if values:
-            data = self._codec.encode_value(values)
-            if data != self._saved:
-                self._saved = data
+                if name not in self._reported_attributes:
+                    self._reported_attributes.add(name)
+                    error = unstorable_attribute_error(device, name)
+        if encoded_attributes:
+            data = self._codec.encode_value(encoded_attributes)
+            if data != self._last_saved:
+                self._last_saved = data
                 self._save(data)
-        if problem is not None:
-            raise problem
+        if error is not None:
+            raise error
 
 
 def restore_stable_storage(device: Any, codec: Codec, stable: bytes) -> None:
-    """Set the attributes of a restarted device to those in its stable storage."""
-    if stable:
-        for name, value in codec.decode_value(stable).items():
-            setattr(device, name, codec.decode_value(value))
+    """Set the attributes of a restarted device from `stable`, which `StableStorage` has saved."""
+    if not stable:
+        return
+    for name, encoded_value in codec.decode_value(stable).items():
+        setattr(device, name, codec.decode_value(encoded_value))

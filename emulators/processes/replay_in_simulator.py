@@ -1,7 +1,7 @@
 """Replays a run of real processes in the simulator, with the same events and decisions.
 
-How long waits and messages take is read from the recording, like all other decisions. Devices share
-no memory here either.
+The durations of waits and the latencies of messages are read from the recording, like all other
+decisions. As in the real run, the devices share no memory.
 """
 
 from __future__ import annotations
@@ -9,9 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 from heapq import heapify
-from typing import Any
+from typing import Any, NamedTuple
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import Envelope, RawEnvelope
 from emulators.events.model import CALL, RawEvent
 from emulators.kernel.decisions import Decision, InterceptedDecisions, Seeded
 from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
@@ -26,8 +26,19 @@ from emulators.simulation.simulation import Simulation
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.simulation.timing.event_timing import POLL_DELAY_RANGE
 
-_NOT_LOGGED = frozenset({"todo", "crash", "restart", "lose", "duplicate"})
-"""Kinds of events that are not counted as entries in the log of a device."""
+_UNCOUNTED_KINDS = frozenset({"todo", "crash", "restart", "lose", "duplicate"})
+"""The kinds of events that do not count as entries in the history of a device."""
+
+
+class _RecordedIncarnation(NamedTuple):
+    """One incarnation of a device, as `Incarnation.as_list` has written it into the recording."""
+
+    device: int
+    number: int
+    start_time: int
+    kill_time: int | None
+    entry_count: int
+    stable_storage_hex: str = ""
 
 
 def make_replay_emulator(
@@ -41,23 +52,36 @@ def make_replay_emulator(
     fifo: bool,
     **options: Any,
 ) -> Simulation:
-    """Return an emulator with a `ReplayedTiming`: faults and latencies are the recorded ones."""
+    """Create an emulator whose faults and latencies are those of a recorded real run.
+
+    `kind` constructs the devices. With `in_steps`, the result is a `SteppingEmulator`. `lives`,
+    `end` and `fifo` go to `ReplayedTiming`, and `options` to the emulator.
+    """
     options.pop("latency", None)
-    duplicates = network is not None and network.duplicate > 0
-    options["timing"] = lambda run: ReplayedTiming(run, kind, lives, end, duplicates, fifo)
+    can_duplicate = network is not None and network.duplicate > 0
+
+    def make_timing(simulation: Simulation) -> ReplayedTiming:
+        return ReplayedTiming(simulation, kind, lives, end, can_duplicate, fifo)
+
+    options["timing"] = make_timing
     options["network"] = only_clocks(network)
     if in_steps:
-        return SteppingEmulator(number_of_devices, kind, **options | {"synchronous": False})
+        options["synchronous"] = False
+        return SteppingEmulator(number_of_devices, kind, **options)
     return Simulation(number_of_devices, kind, **options)
 
 
 class ReplayedTiming(ProcessTiming):
-    """Timing of a run that was recorded in real processes.
+    """The timing of a run that was recorded in real processes.
 
-    `lives` are all lives of all devices, as `Incarnation.as_list` in `history` returns them; `end`
-    is the time at which the recording ends, in ticks. A device that was killed is suspended after
-    the last event that was logged of it. When a person acts, for example drops a message, the run
-    departs from the recording and goes on as an ordinary simulation.
+    `lives` lists the incarnations of all devices, in the form of `Incarnation.as_list`. `end` is
+    the time at which the recording ends, in ticks. `duplicates` says whether the scenario could
+    duplicate messages, and `fifo` whether its channels kept their order.
+
+    A real process can be killed between any two events. The replay therefore counts the entries in
+    each device's history, and suspends the device after the last one. When the user intervenes, for
+    example by dropping a message, the run departs from the recording and continues as an ordinary
+    simulation.
     """
 
     controls_devices = True
@@ -74,119 +98,142 @@ class ReplayedTiming(ProcessTiming):
         scheduler = simulation.scheduler
         scheduler.choices = InterceptedDecisions(scheduler.choices, self._count_decision)
         super().__init__(simulation, devices)
-        self._lives, self._end = lives, end
-        self._duplicates, self._was_fifo = duplicates, fifo
-        self._remaining = {life[0]: life[4] for life in lives if not life[1]}
-        self._departed = False
-        recorded = scheduler.choices.between(LOST_LATENCY, NEVER + 1)
-        self.latency = self.round_duration = self.poll_duration = recorded
-        scheduler.actual_duration = lambda requested: recorded()
-        simulation.diagnostics.grace_period = (
-            NEVER  # a failure does not end the run before the recording
-        )
+        self._incarnations = [_RecordedIncarnation(*values) for values in lives]
+        self._end_time = end
+        self._can_duplicate = duplicates
+        self._was_fifo = fifo
+        self._entries_left = {
+            incarnation.device: incarnation.entry_count
+            for incarnation in self._incarnations
+            if incarnation.number == 0
+        }
+        self._has_departed = False
+
+        # Every duration is a recorded decision, so its range must admit all possible values.
+        next_duration = scheduler.choices.between(LOST_LATENCY, NEVER + 1)
+        self.latency = self.round_duration = self.poll_duration = next_duration
+        scheduler.actual_duration = lambda requested: next_duration()
+        # A failure must not end the replay before the recording ends.
+        simulation.diagnostics.grace_period = NEVER
         for kind, listeners in simulation.observers.listeners.items():
-            if kind not in _NOT_LOGGED:
+            if kind not in _UNCOUNTED_KINDS:
                 listeners.insert(0, self._count_event)
 
     def begin(self) -> None:
         """Start the devices, and schedule their recorded crashes and restarts."""
         super().begin()
-        scheduler, simulation = self.scheduler, self.simulation
-        for device, number, began, killed, *rest in self._lives:
-            port = simulation.ports[device]
-            if killed is not None:
-                scheduler.call_at(killed, partial(self._crash, port))
-            if number:
-                simulation.lifecycle.expect_restart()
-                scheduler.call_at(began, partial(self._restart, port, *rest))
-        scheduler.deadline = self._end
-        scheduler.call_at(self._end + 1, lambda: None)  # tasks that wait for ever wait until then
-        if simulation.server_monitor.indices:
-            scheduler.call_at(self._end, self._end_with_servers)
+        scheduler = self.scheduler
+        for incarnation in self._incarnations:
+            port = self.simulation.ports[incarnation.device]
+            if incarnation.kill_time is not None:
+                scheduler.call_at(incarnation.kill_time, partial(self._crash, port))
+            if incarnation.number != 0:
+                self.simulation.lifecycle.expect_restart()
+                scheduler.call_at(incarnation.start_time, partial(self._restart, port, incarnation))
+        scheduler.deadline = self._end_time
+        # This timer keeps the run going until its deadline, even if all tasks wait forever.
+        scheduler.call_at(self._end_time + 1, lambda: None)
+        if self.simulation.server_monitor.indices:
+            scheduler.call_at(self._end_time, self._finish_if_only_servers_remain)
 
-    def _end_with_servers(self) -> None:
-        if self.simulation.server_monitor.only_servers_remain and not self._departed:
+    def _finish_if_only_servers_remain(self) -> None:
+        if self.simulation.server_monitor.only_servers_remain and not self._has_departed:
             self.finish_run()
 
     def _crash(self, port: Port) -> None:
-        if self._departed:
+        """Replay the killing of a device's process."""
+        if self._has_departed:
             return
         self.simulation.critical_section.inside.discard(port.index)
         if not port.ended:
             self.simulation.lifecycle.crash(port)
-        port.inbox[:] = [one for one in port.inbox if one[0] > self.scheduler.now]
+        # The messages that had already arrived were lost with the process.
+        now = self.scheduler.now
+        port.inbox[:] = [raw for raw in port.inbox if Envelope(*raw).arrives > now]
         heapify(port.inbox)
         self.simulation.lifecycle.stop_if_all_ended()
 
-    def _restart(self, port: Port, items: int, kept: str = "") -> None:
+    def _restart(self, port: Port, incarnation: _RecordedIncarnation) -> None:
+        """Replay the restart of a device, with the stable storage that it had in the real run."""
         self.simulation.lifecycle.stop_expecting_restart()
-        if self._departed:
+        if self._has_departed:
             return
-        self._remaining[port.index] = items
+        self._entries_left[port.index] = incarnation.entry_count
         self.simulation.lifecycle.restart(port, stable=False)
         if not port.ended:
-            restore_stable_storage(port.device, self.codecs[port.index], bytes.fromhex(kept))
+            storage = bytes.fromhex(incarnation.stable_storage_hex)
+            restore_stable_storage(port.device, self.codecs[port.index], storage)
 
     def handle_user_action(self, step: int) -> None:
-        """Depart from the recording: all further decisions are random."""
-        if self._departed:
+        """Depart from the recording when the user intervenes. Later decisions are random."""
+        if self._has_departed:
             return
-        self._departed = True
-        scheduler, simulation = self.scheduler, self.simulation
-        choices = scheduler.choices = Seeded(simulation.seed + step)
-        scheduler.actual_duration = self.round_duration = int
-        self.latency = choices.between(*map(ticks, DEFAULT_LATENCY))
+        self._has_departed = True
+        scheduler = self.scheduler
+        choices = Seeded(self.simulation.seed + step)
+        scheduler.choices = choices
+        # Waits now take exactly as long as requested: int(ticks) is ticks, and int() is 0.
+        scheduler.actual_duration = int
+        self.round_duration = int
+        min_latency, max_latency = DEFAULT_LATENCY
+        self.latency = choices.between(ticks(min_latency), ticks(max_latency))
         self.poll_duration = choices.between(*POLL_DELAY_RANGE)
         self.fifo = self._was_fifo
-        limit = simulation.limits.time
-        scheduler.deadline = max(scheduler.now, self._end if limit is None else ticks(limit))
-        simulation.connect_ports()
+        time_limit = self.simulation.limits.time
+        end_time = self._end_time if time_limit is None else ticks(time_limit)
+        scheduler.deadline = max(scheduler.now, end_time)
+        self.simulation.connect_ports()
 
-    # -- the end of the log of a device
+    # -- the end of a device's history
 
-    def _stop_at_end_of_log(self, device: int) -> None:
-        """Suspend the running task for ever if its device did nothing more in the recording."""
-        is_over = self._remaining.get(device, 0) <= 0 and not self._departed
-        if is_over and self.scheduler.current_task() is not None:
+    def _stop_at_end_of_history(self, device: int) -> None:
+        """Suspend the running task forever if its device did nothing more in the recording."""
+        if self._has_departed or self._entries_left.get(device, 0) > 0:
+            return
+        if self.scheduler.current_task() is not None:
             self.scheduler.suspend()
 
     def _count_event(self, event: RawEvent) -> None:
-        """Count an event as an entry in the log of its device, before any observer hears of it."""
+        """Count an event as an entry in the history of its device, before any observer sees it."""
         kind, _, device, _ = event
+        # For messages, `before_send` and `take` have made this check already.
         if device is not None and kind not in ("send", "receive"):
-            self._stop_at_end_of_log(device)
-        if device in self._remaining and kind != CALL:
-            self._remaining[device] -= 1
+            self._stop_at_end_of_history(device)
+        if device in self._entries_left and kind != CALL:
+            self._entries_left[device] -= 1
 
     def _count_decision(self, draw: Callable[[], Decision]) -> Decision:
-        """Return a decision of the running device, and count it as an entry in its log."""
+        """Make a decision by calling `draw`, and count it in the history of the running device."""
         port = self.scheduler.current_owner()
         if port is not None:
-            self._stop_at_end_of_log(port.index)
-            self._remaining[port.index] = self._remaining.get(port.index, 0) - 1
+            self._stop_at_end_of_history(port.index)
+            self._entries_left[port.index] = self._entries_left.get(port.index, 0) - 1
         return draw()
 
     # -- messages
 
     def before_send(self, port: Port) -> None:
-        """Stop a device that did not get as far as this message."""
-        self._stop_at_end_of_log(port.index)
+        """Stop a device that did not get as far as this message in the real run."""
+        self._stop_at_end_of_history(port.index)
 
     def pack(self, index: int, message: MessageStub) -> dict[str, Any]:
-        """Convert a message to bytes; return a copy of its fields, which observers keep."""
+        """Encode a message, and return a copy of its fields that observers can keep."""
         super().pack(index, message)
-        return self.unpack(index, self.outgoing_bytes)[1]
+        _, fields, _ = self.unpack(index, self.outgoing_bytes)
+        return fields
 
     def should_duplicate(self) -> bool:
         """Return whether the recording has a duplicate of the message that is being sent."""
-        return self._duplicates and bool(self.scheduler.choices.below(2))
+        return self._can_duplicate and bool(self.scheduler.choices.below(2))
 
     def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
-        """Send a message on, as an object of the receiver's own classes."""
-        content = self.unpack(target.index, self.outgoing_bytes)
-        self.simulation.transmit(target, (*envelope[:4], *content, envelope[7]))
+        """Send the packed message, decoded with the classes of the receiver's own exercise."""
+        arrives, serial, sender, destination, _, _, _, sent = envelope
+        cls, fields, is_plain = self.unpack(target.index, self.outgoing_bytes)
+        decoded = (arrives, serial, sender, destination, cls, fields, is_plain, sent)
+        self.simulation.transmit(target, decoded)
 
     def take(self, port: Port) -> RawEnvelope | None:
-        """Remove and return the message that arrived first, or None."""
-        self._stop_at_end_of_log(port.index)
+        """Remove and return the message that arrived first, or None if there is none."""
+        self._stop_at_end_of_history(port.index)
         return super().take(port)

@@ -1,9 +1,9 @@
-"""Devices that share no memory: each has a copy of the exercise, and messages travel as bytes.
+"""Constructs devices that share no memory, because each has its own copy of the exercise.
 
-This is so for devices in real processes, and when the simulator executes such a run again. Exercise
-files expect that all devices are built before one runs, and may keep one in a class variable.
-So each copy of the exercise builds all devices. All but one of them are placeholders: they never
-run, and what they send is discarded.
+Devices are built this way in real processes, and when the simulator replays such a run. Exercise
+files expect all devices to be constructed before any of them runs, and may keep one in a class
+variable. Each copy of the exercise therefore constructs all the devices. All but one of them are
+placeholders, which never run and whose messages are discarded.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from emulators.base.errors import StudentError, Unresponsive
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import active_scheduler
+from emulators.kernel.scheduler import Scheduler, Task, active_scheduler
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.processes.codec import ClassRegistry, Codec
@@ -34,7 +34,7 @@ class LoadedExercise(NamedTuple):
 
 
 def derive_seed(seed: int, index: int | str) -> int:
-    """Return a random seed for one device, computed from the seed of the run."""
+    """Derive a seed from that of the run. `index` is a device, or a name for what is drawn."""
     digest = hashlib.sha256(f"{seed} {index}".encode()).digest()
     return int.from_bytes(digest[:8], "big")
 
@@ -42,29 +42,32 @@ def derive_seed(seed: int, index: int | str) -> int:
 class IsolatedDeviceFactory:
     """Constructs each device from its own copy of the exercise, so that they share no variables.
 
-    `load` makes a copy. `codecs` serialize the messages of each device, by index. `graph` has the
-    channels between devices, or is None if each one reaches all others.
+    `load` returns a new copy of the exercise each time it is called.
     """
 
     def __init__(
         self, load: Callable[[], LoadedExercise], seed: int, graph: TopologyGraph | None = None
     ) -> None:
         self.graph = graph
+        """The channels between the devices, or None if every device reaches all the others."""
         self._load = load
         self._seed = seed
-        self._first: LoadedExercise | None = load()
-        self.__wrapped__ = self._first.device_factory
+        # The first copy is loaded early, so that the framework can inspect the device class.
+        self._unused_copy: LoadedExercise | None = load()
+        self.__wrapped__ = self._unused_copy.device_factory
         self._prepare: Callable[[list[ModuleType]], object] = lambda modules: None
         self.codecs: dict[int, Codec] = {}
+        """The codec for the messages of each device, by index."""
 
     def set_prepare_hook(self, each: Callable[[list[ModuleType]], object]) -> None:
-        """Set a function to call with the modules of each copy before its device is constructed."""
+        """Have `each` called with the modules of every copy, before its device is constructed."""
         self._prepare = each
 
     @calls_program
     def __call__(self, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Construct device `index`, and placeholders for all others in the same copy."""
-        exercise, self._first = self._first or self._load(), None
+        """Construct device `index`, and placeholders for all the others, in a fresh copy."""
+        exercise = self._unused_copy or self._load()
+        self._unused_copy = None
         self._prepare(exercise.modules())
         self.codecs[index] = Codec(ClassRegistry(exercise.modules))
         device = None
@@ -77,31 +80,40 @@ class IsolatedDeviceFactory:
 
     @calls_program
     def _build_placeholder(
-        self, kind: Callable[..., Any], index: int, number_of_devices: int
+        self, device_factory: Callable[..., Any], index: int, number_of_devices: int
     ) -> None:
-        """Construct a device that never runs, since constructors may change shared variables.
+        """Construct a device that never runs, for its constructor's effect on shared variables.
 
-        Its own errors are ignored here: the process of the real device reports them.
+        Errors in the constructor are ignored, because the process of the real device reports them.
         """
-        world = _PlaceholderEmulator(number_of_devices, derive_seed(self._seed, index), self.graph)
-        style = CallMedium if factory_uses_legacy_syntax(kind) else Medium
+        seed = derive_seed(self._seed, index)
+        emulator = _PlaceholderEmulator(number_of_devices, seed, self.graph)
+        medium_class = CallMedium if factory_uses_legacy_syntax(device_factory) else Medium
         scheduler = active_scheduler()
         assert scheduler is not None
-        known = set(scheduler.tasks)
-        choices, scheduler.choices = scheduler.choices, world.choices
-        before = set_active_emulator(world)
+        existing_tasks = set(scheduler.tasks)
+        # The placeholder must not use up the random draws of the real device.
+        real_choices = scheduler.choices
+        scheduler.choices = emulator.choices
+        real_emulator = set_active_emulator(emulator)
         try:
-            kind(index, number_of_devices, style(index, world))
+            device_factory(index, number_of_devices, medium_class(index, emulator))
         except (Exception, Unresponsive) as error:
             if is_framework_fault(error):
                 raise
         finally:
-            scheduler.choices = choices
-            set_active_emulator(before)
-            for task in [task for task in scheduler.tasks if task not in known]:
-                scheduler.kill(task)  # a thread of the placeholder, which has not begun
-                if task in scheduler.ready:
-                    scheduler.ready.remove(task)
+            scheduler.choices = real_choices
+            set_active_emulator(real_emulator)
+            _discard_new_tasks(scheduler, existing_tasks)
+
+
+def _discard_new_tasks(scheduler: Scheduler, existing_tasks: set[Task]) -> None:
+    """Kill the threads that a placeholder's constructor has started, before they begin to run."""
+    new_tasks = [task for task in scheduler.tasks if task not in existing_tasks]
+    for task in new_tasks:
+        scheduler.kill(task)
+        if task in scheduler.ready:
+            scheduler.ready.remove(task)
 
 
 class _PlaceholderEmulator(EmulatorStub):
@@ -174,11 +186,14 @@ class _PlaceholderEmulator(EmulatorStub):
         return self.choices.below(count)
 
     def todo(self, text: str, file: str, line: int) -> None:
-        """Do nothing: the device itself reports it."""
+        """Ignore an unimplemented part of the exercise: the real device reports it."""
 
 
 def draw_topology(network: Network | None, devices: int, seed: int) -> TopologyGraph | None:
-    """Return the channels of a run, equal in each process; None if all devices are neighbors."""
+    """Draw the channels of a run, with the same result in every process.
+
+    Return None if the scenario has no topology, so that all devices are neighbors.
+    """
     if network is None or network.topology is None:
         return None
     return network.topology.build_graph(devices, Seeded(derive_seed(seed, "topology")))

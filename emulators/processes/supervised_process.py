@@ -26,45 +26,52 @@ from emulators.processes.pipe_messages import (
     read_message,
 )
 
-_EXCHANGED = ("messages", "received", "largest_inbox")
+_TRAFFIC_STATISTICS = ("messages", "received", "largest_inbox")
+"""The statistics that show whether a device has sent or received anything."""
 
 
 @dataclass
 class ChildProcess:
-    """Process of one device, as its supervisor sees it: its state, updated by its reports.
-
-    `life` counts restarts of the device; `stable_storage` is its stable storage. `has_exited`: the process has
-    ended; `killed`: the supervisor has ended it.
-    """
+    """The supervisor's handle on the process of a device, kept up to date by its reports."""
 
     index: int
     incarnation: int
+    """How often the device has been restarted."""
     process: subprocess.Popen[bytes]
     orders: PipeWriter
     stable_storage: bytes = b""
     address: str = ""
+    """Where the device receives messages. Empty until the exercise is loaded."""
     refusal: str = ""
+    """Why the process could not load the exercise."""
     built: bool = False
     lingers: float | None = None
+    """For a server, the seconds that it keeps running once only servers are left."""
     failed: bool = False
     ended: bool = False
+    """Whether the device's `run` method is over. Its process may still be alive."""
     stop_report: StoppedReport | None = None
     has_printed_result: bool = False
     has_exited: bool = False
     killed: bool = False
+    """Whether the supervisor has killed the process on purpose."""
     last_report_time: float = field(default_factory=time.monotonic)
     statistics: dict[str, Any] = field(default_factory=dict)
     pongs: list[Pong] = field(default_factory=list)
+    """The answers to the last two pings."""
 
     def read_reports(self, reports: ReportQueue) -> None:
-        """Read the reports of the process into a queue, in a thread; put None at the end."""
+        """Put each report of the process into a queue, followed by None when the process exits.
+
+        This blocks, so it runs in a separate thread.
+        """
         assert self.process.stdout is not None
         while (report := read_message(self.process.stdout, ChildReport)) is not None:
             reports.put((self, report))
         self.process.wait()
         reports.put((self, None))
 
-    def update(self, report: ChildReport) -> None:
+    def update(self, report: ChildReport) -> None:  # noqa: C901
         """Update the known state of the device from a report."""
         match report:
             case ReadyReport():
@@ -72,36 +79,45 @@ class ChildProcess:
             case RefusedReport():
                 self.refusal = report.problem
             case BuiltReport():
-                self.built, self.lingers = True, report.lingers
-            case FailedReport():
-                self.failed = self.failed or report.failure.fatal
+                self.built = True
+                self.lingers = report.lingers
+            case FailedReport() if report.failure.fatal:
+                self.failed = True
             case EndedReport():
                 self.ended = True
             case StorageReport():
                 self.stable_storage = report.values
             case StoppedReport():
-                self.stop_report, self.statistics = report, report.statistics
-                self.ended = self.ended or report.ended
+                self.stop_report = report
+                self.statistics = report.statistics
+                if report.ended:
+                    self.ended = True
             case PrintedReport():
                 self.has_printed_result = True
             case Pong():
-                self.pongs = [*self.pongs[-1:], report]
-                self.statistics = report.statistics or self.statistics
+                self.pongs.append(report)
+                self.pongs = self.pongs[-2:]
+                if report.statistics:
+                    self.statistics = report.statistics
 
     def is_quiescent(self, number: int, seconds: float) -> bool:
-        """Return whether the device waits for a message and did nothing between two pings.
+        """Return whether the device waits for a message, and did nothing between two pings.
 
-        `number` is that of the last ping. A process that was held answers all of them at once; so
-        the answers have to be some `seconds` apart.
+        `number` is the number of the latest ping. The two answers must be at least `seconds`
+        apart, because a process that was suspended answers all pending pings at once.
         """
         if [pong.number for pong in self.pongs] != [number - 1, number]:
             return False
-        before, now = self.pongs
-        same = all(before.statistics.get(name) == now.statistics.get(name) for name in _EXCHANGED)
-        return before.idle and now.idle and same and now.timestamp - before.timestamp >= seconds
+        previous, latest = self.pongs
+        if not (previous.idle and latest.idle):
+            return False
+        for name in _TRAFFIC_STATISTICS:
+            if previous.statistics.get(name) != latest.statistics.get(name):
+                return False
+        return latest.timestamp - previous.timestamp >= seconds
 
     def describe_exit(self) -> str:
-        """Return how the process ended, as a sentence for a failure report."""
+        """Describe how the process ended, for a failure report."""
         return describe_exit_status(self.process.returncode)
 
     def kill(self) -> None:
@@ -118,14 +134,17 @@ class ChildProcess:
 
 
 ReportQueue = queue.SimpleQueue["tuple[ChildProcess | None, Any]"]
-"""Reports that were not handled yet, with their senders; None stands for the end of a process, and
-without a process for Ctrl-C."""
+"""The reports that have not been handled yet, as (process, report).
+
+(process, None) means that the process has exited, and (None, None) stands for Ctrl-C.
+"""
 
 
 def launch_device_process(module: str, index: int, life: int, reports: ReportQueue) -> ChildProcess:
-    """Start the process of a device: `main` of `module`, which waits for its `DeviceJob`.
+    """Start the process of device `index`, and a thread that reads its reports into `reports`.
 
-    A thread reads its reports.
+    The process calls the function `main` of `module`, which waits for a `DeviceJob`. `life` is the
+    number of times that the device has been restarted.
     """
     process = start_process(module)
     assert process.stdin is not None

@@ -1,12 +1,14 @@
-"""Supervisor of a run in real processes: starts, watches, stops and kills one process per device.
+"""The supervisor of a run in real processes, which starts, watches and stops a process per device.
 
-It talks to each process over pipes. Threads read the reports; everything is decided in the thread
-of the caller, which waits for the next report or for the next planned crash or restart.
+The supervisor talks to each process over pipes. One thread per process reads its reports into a
+queue. All decisions are made in the caller's thread, which waits for the next report or for the
+next planned crash or restart.
 """
 
 from __future__ import annotations
 
 import contextlib
+import math
 import queue
 import secrets
 import shutil
@@ -16,8 +18,8 @@ import sys
 import time
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass
-from operator import itemgetter
-from typing import Any
+from operator import attrgetter
+from typing import Any, NamedTuple
 
 from emulators.base.errors import Failure, UsageError
 from emulators.events.log_files import make_log_line
@@ -31,32 +33,46 @@ from emulators.processes.supervised_process import ChildProcess, ReportQueue, la
 from emulators.scenarios.config_table import DeviceChoice, to_ticks
 from emulators.scenarios.network import Network
 
-_START = 60.0
-"""Seconds that a process may take to load the exercise, and to build its device."""
-_STOP = 4.0
-"""Seconds that a process may take to stop; then it is killed."""
-_RESULT = 20.0
-"""Seconds that a device may take to print its result."""
-_RENDEZVOUS = 20.0
-"""Seconds that finding the devices on other machines may take; they are no part of the run."""
-_GRACE = 5.0
-"""Seconds that the other devices may go on after one has failed."""
-_PING = 1.0
-"""Seconds between two pings of every process."""
-_SILENCE = 3.0
-"""Seconds without an answer after which a process counts as missing."""
+# All these times are in seconds.
+_START_TIMEOUT = 60.0
+"""How long a process may take to load the exercise, and again to construct its device."""
+_PROCESSES_PER_START_TIMEOUT = 10
+"""Many processes at once start more slowly, so each batch of this size adds one timeout."""
+_STOP_TIMEOUT = 4.0
+"""How long a process may take to stop before it is killed."""
+_RESULT_TIMEOUT = 20.0
+"""How long a device may take to print its result."""
+_RENDEZVOUS_TIMEOUT = 20.0
+"""How long it may take to find the devices on other machines. This is not part of the run."""
+_GRACE_PERIOD = 5.0
+"""How long the other devices may continue after one has failed."""
+_PING_INTERVAL = 1.0
+_SILENCE_TIMEOUT = 3.0
+"""How long a process may be silent before it counts as missing."""
+_MAX_REPORT_WAIT = 1.0
+"""How long a single wait for a report lasts at most."""
 
-# -- faults of a scenario
+_MAX_DEADLOCK_DETAILS = 20
+"""The number of waiting devices that the report of a deadlock lists."""
 
-_SUPPORTED = {
-    *("title", "topology", "loss", "duplicate", "latency", "fifo", "delay_self"),
-    *("crash", "clock"),
+# -- the faults of a scenario
+
+_SUPPORTED_SCENARIO_KEYS = {
+    "title",
+    "topology",
+    "loss",
+    "duplicate",
+    "latency",
+    "fifo",
+    "delay_self",
+    "crash",
+    "clock",
 }
 
 
 def check_scenario_for_processes(network: Network) -> Network:
-    """Raise `UsageError` for faults that real processes cannot have; else return the scenario."""
-    unsupported = sorted(set(network.plain()) - _SUPPORTED)
+    """Return the scenario, or raise `UsageError` if real processes cannot have its faults."""
+    unsupported = sorted(set(network.plain()) - _SUPPORTED_SCENARIO_KEYS)
     if unsupported:
         raise UsageError(
             f"real processes do not support a scenario's {unsupported[0]}: they can only lose, "
@@ -72,47 +88,71 @@ def check_scenario_for_processes(network: Network) -> Network:
 
 @dataclass(frozen=True)
 class PlannedCrash:
-    """A crash that the supervisor causes: it kills the process of device `index` at `time`.
-
-    At `recovery_time` it starts the device again, with its stable storage if that `keeps_storage`. Times are
-    seconds since the run began.
-    """
+    """A crash that the supervisor causes by killing the process of device `index`."""
 
     index: int
     time: float
+    """When the process is killed, in seconds since the run began."""
     recovery_time: float | None = None
+    """When the device is restarted, in seconds since the run began. None means never."""
     keeps_storage: bool = True
+    """Whether the restarted device gets its stable storage back."""
 
 
 def plan_crashes(network: Network, devices: int, seed: int) -> Iterator[PlannedCrash]:
-    """Return the crashes of a scenario; raise `UsageError` for a device that does not exist."""
+    """Yield the crashes of a scenario. Raise `UsageError` for a device that does not exist."""
     network.validate(devices)
-    random = Seeded(derive_seed(seed, "crashes"))
+    rng = Seeded(derive_seed(seed, "crashes"))
 
-    def choose(device: DeviceChoice) -> int:
+    def choose_index(device: DeviceChoice) -> int:
         if device == "any":
-            return random.below(devices)
-        return devices - 1 if device == "last" else int(device)
+            return rng.below(devices)
+        if device == "last":
+            return devices - 1
+        return int(device)
 
     for crash in network.crashes:
-        at = seconds(to_ticks(crash.at, False))
-        recovery = None
+        crash_time = seconds(to_ticks(crash.at, False))
+        recovery_time = None
         if crash.recovery is not None:
-            recovery = at + seconds(to_ticks(crash.recovery, False))
-        yield PlannedCrash(choose(crash.device), at, recovery, crash.storage == "stable")
+            recovery_time = crash_time + seconds(to_ticks(crash.recovery, False))
+        keeps_storage = crash.storage == "stable"
+        yield PlannedCrash(choose_index(crash.device), crash_time, recovery_time, keeps_storage)
+
+
+class _PlanStep(NamedTuple):
+    """One half of a planned crash: either the kill or the restart."""
+
+    time: float
+    crash: PlannedCrash
+    is_restart: bool
+
+
+def _make_plan(crashes: Iterable[PlannedCrash]) -> list[_PlanStep]:
+    """Return the kills and restarts of some planned crashes, ordered by time."""
+    steps = []
+    for crash in crashes:
+        steps.append(_PlanStep(crash.time, crash, is_restart=False))
+        if crash.recovery_time is not None:
+            steps.append(_PlanStep(crash.recovery_time, crash, is_restart=True))
+    return sorted(steps, key=attrgetter("time"))
 
 
 # -- the supervisor
 
 
 class Supervisor:
-    """Runs each device in a process of its own, and ends the run at its limits.
+    """Runs each device in its own process, and ends the run at its limits.
 
-    Each process runs `main` of `module`.
-    `planned` are crashes to cause; `logged` receives the log lines of the devices as events,
-    `noted` what is added to `histories` and `crashes`.
-    `most_time` (seconds) and `most_messages` limit the run. Afterwards `histories` has the recorded
-    histories by device and life, and `crashes` what really crashed: device, life, time in ticks.
+    Call `start`, `run`, `stop`, `print_results` and `close`, in this order. The arguments are:
+
+    - `module`: each process calls its function `main`.
+    - `job`: returns the job for the device with an index.
+    - `indices`: the devices on this machine. A run on several machines has only one here.
+    - `planned`: the crashes to cause.
+    - `logged`: called with each line that a device logs, as an event.
+    - `noted`: called with device, incarnation and each addition to `histories` or `crashes`.
+    - `most_time`, `most_messages`: the limits of the run, in seconds and messages.
     """
 
     def __init__(
@@ -129,43 +169,55 @@ class Supervisor:
     ) -> None:
         self.children: dict[int, ChildProcess] = {}
         self.replaced_children: list[ChildProcess] = []
+        """The former processes of devices that have been restarted."""
         self.failures: list[Failure] = []
         self.todos: list[str] = []
         self.notes: list[str] = []
         self.stopped_by = ""
-        self.elapsed = self._calm_since = 0.0
+        """What stopped the run early, such as "time" or "messages"."""
+        self.elapsed = 0.0
         self.histories: dict[tuple[int, int], list[bytes]] = {}
+        """The recorded pieces of history, by (device, incarnation)."""
         self.crashes: list[tuple[int, int, int]] = []
+        """The crashes that really happened, as (device, incarnation, time in ticks)."""
         self.secret = secrets.token_bytes(16)
         self.socket_folder = make_socket_folder()
         self._module = module
-        self._job = job
-        self._logged = logged
-        self._noted = noted
+        self._make_job = job
+        self._on_log = logged
+        self._add_to_journal = noted
         self._indices = indices
-        self._plan: list[tuple[float, PlannedCrash, bool]] = []  # …, whether the device recovers
-        for one in planned:
-            self._plan.append((one.time, one, False))
-            if one.recovery_time is not None:
-                self._plan.append((one.recovery_time, one, True))
-        self._plan.sort(key=itemgetter(0))
-        self._most_time, self._most_messages = most_time, most_messages
+        self._plan = _make_plan(planned)
+        self._max_time = most_time
+        self._max_messages = most_messages
         self._reports: ReportQueue = queue.SimpleQueue()
-        self._began = 0.0
-        self._deadline = float("inf")
-        self._at_deadline = "time"  # what the run is stopped by then
-        self._next_ping = 0.0
-        self._pings = 0
-        self._stopping = False
-        self._missing: dict[int, float] = {}  # device -> since when it has not answered
+        self._start_time = 0.0  # on the performance counter
+        self._has_begun = False
+        self._deadline = math.inf
+        self._deadline_reason = "time"
+        self._only_servers_since = 0.0
+        self._next_ping_time = 0.0
+        self._ping_count = 0
+        self._is_stopping = False
+        self._missing_since: dict[int, float] = {}  # by device
+
+    @property
+    def _has_remote_devices(self) -> bool:
+        """Whether the run spans several machines, in which case each one runs a single device."""
+        return len(self._indices) == 1
+
+    def _living_children(self) -> list[ChildProcess]:
+        return [child for child in self.children.values() if not child.has_exited]
 
     # -- starting
 
     def start(self) -> None:
-        """Start all processes; raises `UsageError` when the exercise cannot be loaded."""
+        """Start all processes. Raise `UsageError` if they cannot load the exercise."""
         for index in self._indices:
-            self._start(index)
-        self._wait_for(lambda one: one.address or one.refusal, _START, "loading the exercise")
+            self._start_child(index)
+        self._wait_for_all(
+            lambda child: bool(child.address or child.refusal), "loading the exercise"
+        )
         for child in self.children.values():
             if child.refusal:
                 raise UsageError(child.refusal)
@@ -176,131 +228,163 @@ class Supervisor:
         Nothing runs if a process is lost, or a device cannot be built, before the run begins.
         """
         if not self.failures:
-            self._introduce(self._indices)
-            self._wait_for(lambda child: child.built, _START, "building its device")
+            self._send_addresses(self._indices)
+            self._wait_for_all(lambda child: child.built, "building its device")
         if self.failures:
             return
-        self._began = time.perf_counter()
+        self._start_time = time.perf_counter()
+        self._has_begun = True
         try:
-            self._order_all(pipes.BeginOrder(self._began))
+            self._order_all(pipes.BeginOrder(self._start_time))
             self._watch()
         finally:
-            self.elapsed = time.perf_counter() - self._began
+            self.elapsed = self.now()
 
-    def _start(self, index: int, life: int = 0, kept: bytes = b"") -> None:
-        child = self.children[index] = launch_device_process(
-            self._module, index, life, self._reports
-        )
-        child.stable_storage = kept
-        job = self._job(index)
-        if life:
-            job.incarnation, job.start_time, job.stable_storage = life, self._began, kept
+    def _start_child(self, index: int, incarnation: int = 0, stable_storage: bytes = b"") -> None:
+        """Start or restart the process of a device, and send it its job."""
+        child = launch_device_process(self._module, index, incarnation, self._reports)
+        self.children[index] = child
+        child.stable_storage = stable_storage
+        job = self._make_job(index)
+        if incarnation > 0:
+            job.incarnation = incarnation
+            job.start_time = self._start_time
+            job.stable_storage = stable_storage
         child.orders.write(job)
 
-    def _introduce(self, newcomers: Collection[int]) -> None:
-        """Send the addresses of new processes to all, and all addresses to the new ones."""
-        addresses = {index: child.address for index, child in self.children.items()}
-        new = {index: addresses[index] for index in newcomers}
+    def _send_addresses(self, new_devices: Collection[int]) -> None:
+        """Send all addresses to the new devices, and the new addresses to the other devices."""
+        all_addresses = {index: child.address for index, child in self.children.items()}
+        new_addresses = {index: all_addresses[index] for index in new_devices}
         for index, child in self.children.items():
-            child.orders.write(pipes.ConnectOrder(addresses if index in new else new))
+            addresses = all_addresses if index in new_addresses else new_addresses
+            child.orders.write(pipes.ConnectOrder(addresses))
 
     def _order_all(self, order: pipes.SupervisorOrder) -> None:
+        """Send an order to every process."""
         for child in self.children.values():
             child.orders.write(order)
 
-    def _wait_for(self, done: Callable[[ChildProcess], Any], patience: float, doing: str) -> None:
-        """Handle reports until each process is `done`; kill processes that take too long.
+    def _wait_for_all(self, is_done: Callable[[ChildProcess], bool], activity: str) -> None:
+        """Handle reports until all processes have finished a step of their start, or have exited.
 
-        `patience` is in seconds, for ten processes: many at once take longer. `doing` says in the
-        failure report what took so long.
+        Processes that take too long are killed. `activity` names the step in their failure report.
         """
-        patience *= -(-len(self.children) // 10)
-        end = time.monotonic() + patience
-        while waiting := [
-            one for one in self.children.values() if not (done(one) or one.has_exited)
-        ]:
-            if time.monotonic() > end:
-                for child in waiting:
+        batches = math.ceil(len(self.children) / _PROCESSES_PER_START_TIMEOUT)
+        timeout = _START_TIMEOUT * batches
+        deadline = time.monotonic() + timeout
+        while True:
+            pending = [child for child in self._living_children() if not is_done(child)]
+            if not pending:
+                return
+            if time.monotonic() > deadline:
+                for child in pending:
                     child.kill()
-                    self._report_loss(child, f"{doing} took more than {patience:g} seconds")
-                end = float("inf")  # their ends are reported in a moment
-            self._handle_next(end - time.monotonic())
+                    self._report_loss(child, f"{activity} took more than {timeout:g} seconds")
+                deadline = math.inf  # now wait only for them to exit
+            self._handle_next_report(deadline - time.monotonic())
 
     # -- watching
 
     def now(self) -> float:
         """Return the seconds since the run began."""
-        return time.perf_counter() - self._began
+        return time.perf_counter() - self._start_time
 
     def _watch(self) -> None:
-        """Handle reports, ping processes, crash and restart devices, until the run is over."""
-        patience = _RENDEZVOUS if len(self._indices) == 1 else 0.0
-        self._deadline = float("inf") if self._most_time is None else self._most_time + patience
+        """Handle reports, ping processes, and crash and restart devices, until the run is over."""
+        if self._max_time is not None:
+            self._deadline = self._max_time
+            if self._has_remote_devices:
+                self._deadline += _RENDEZVOUS_TIMEOUT
         while not self._is_over():
             now = self.now()
-            while self._plan and self._plan[0][0] <= now:
-                _, crash, recovers = self._plan.pop(0)
-                (self._restart if recovers else self._crash)(crash)
-            if now >= self._next_ping:
-                if self._is_deadlocked():  # of more than servers, or the run would be over
-                    return self._report_deadlock()
-                self._ping(now)
-            due = min(self._deadline, self._next_ping, self._plan[0][0] if self._plan else now + 1)
-            self._handle_next(due - now)
+            self._carry_out_plan(now)
+            if now >= self._next_ping_time:
+                # If only servers were waiting, the run would be over already.
+                if self._is_deadlocked():
+                    self._report_deadlock()
+                    return
+                self._ping_all(now)
+            wake_time = min(self._deadline, self._next_ping_time)
+            if self._plan:
+                wake_time = min(wake_time, self._plan[0].time)
+            self._handle_next_report(wake_time - now)
+
+    def _carry_out_plan(self, now: float) -> None:
+        """Carry out the planned crashes and restarts that are due."""
+        while self._plan and self._plan[0].time <= now:
+            step = self._plan.pop(0)
+            if step.is_restart:
+                self._restart(step.crash)
+            else:
+                self._crash(step.crash)
 
     def _is_over(self) -> bool:
-        """Return whether all devices have ended or a limit is reached; store which limit."""
-        living = [child for child in self.children.values() if not child.has_exited]
-        if all(child.ended for child in living) and not any(step[2] for step in self._plan):
+        """Return whether all devices have ended or a limit is reached, which sets `stopped_by`."""
+        living = self._living_children()
+        restart_is_planned = any(step.is_restart for step in self._plan)
+        if all(child.ended for child in living) and not restart_is_planned:
             return True
         if self._servers_are_done(living):
             return True
         if not self.stopped_by:
             sent = sum(child.statistics.get("messages", 0) for child in self.children.values())
             if self.now() >= self._deadline:
-                self.stopped_by = self._at_deadline
-            elif self._most_messages is not None and sent >= self._most_messages:
+                self.stopped_by = self._deadline_reason
+            elif self._max_messages is not None and sent >= self._max_messages:
                 self.stopped_by = "messages"
         return bool(self.stopped_by)
 
     def _servers_are_done(self, living: list[ChildProcess]) -> bool:
-        """Return whether only servers are left, and they all wait or have lingered long enough."""
+        """Return whether only servers are left, and they are idle or have lingered long enough."""
         running = [child for child in living if not child.ended]
-        times = [child.lingers for child in running if child.lingers is not None]
-        if self._plan or len(self._indices) < 2 or not times or len(times) < len(running):
-            self._calm_since = self.now()
+        # Only servers have a time to linger.
+        linger_times = [child.lingers for child in running if child.lingers is not None]
+        only_servers_run = bool(running) and len(linger_times) == len(running)
+        if self._plan or self._has_remote_devices or not only_servers_run:
+            self._only_servers_since = self.now()
             return False
-        return self.now() - self._calm_since >= max(times) or self._is_deadlocked()
+        seconds_lingered = self.now() - self._only_servers_since
+        return seconds_lingered >= max(linger_times) or self._is_deadlocked()
 
-    def _ping(self, now: float) -> None:
-        """Ask every process for a sign of life, and report those that do not answer."""
-        self._next_ping = now + _PING
-        self._pings += 1
-        self._order_all(pipes.Ping(self._pings))
-        for child in self.children.values():
-            silent = time.monotonic() - child.last_report_time
-            if silent > _SILENCE and not child.has_exited and child.index not in self._missing:
-                self._missing[child.index] = now - silent
+    def _ping_all(self, now: float) -> None:
+        """Ping every process, and mark those as missing that have been silent for too long."""
+        self._next_ping_time = now + _PING_INTERVAL
+        self._ping_count += 1
+        self._order_all(pipes.Ping(self._ping_count))
+        for child in self._living_children():
+            silence = time.monotonic() - child.last_report_time
+            if silence > _SILENCE_TIMEOUT and child.index not in self._missing_since:
+                self._missing_since[child.index] = now - silence
 
     def _is_deadlocked(self) -> bool:
-        """Return whether all devices wait for a message and none is in transit.
+        """Return whether all devices wait for a message while none is in transit.
 
-        All have stood still between two pings: a message would have arrived in that time.
+        That is so if no device did anything between two pings, because a message would have arrived
+        in that time. A remote or missing device, or a planned crash, could still end the wait.
         """
-        if len(self._indices) < 2 or self._plan or self._missing:
+        if self._has_remote_devices or self._plan or self._missing_since:
             return False
-        living = [child for child in self.children.values() if not child.has_exited]
-        return all(child.is_quiescent(self._pings, _PING / 2) for child in living)
+        return all(
+            child.is_quiescent(self._ping_count, _PING_INTERVAL / 2)
+            for child in self._living_children()
+        )
 
     def _report_deadlock(self) -> None:
-        standing = {child.index: child.pongs[-1].status for child in self.children.values()}
-        details = [f"device {index} {what}" for index, what in standing.items() if what]
+        """Add a failure that lists what each device is waiting for."""
+        details = []
+        for child in self.children.values():
+            status = child.pongs[-1].status
+            if status:
+                details.append(f"device {child.index} {status}")
+        if len(details) > _MAX_DEADLOCK_DETAILS:
+            details = [*details[:_MAX_DEADLOCK_DETAILS], "…"]
         self.failures.append(
             Failure(
                 device=None,
                 when=f"after {self.now():.1f} seconds",
                 problem="all devices wait forever (deadlock)",
-                details=details[:20] + (["…"] if len(details) > 20 else []),
+                details=details,
                 hint=(
                     "find the device that should have sent or released what the others are "
                     "waiting for"
@@ -309,193 +393,215 @@ class Supervisor:
         )
 
     def _crash(self, crash: PlannedCrash) -> None:
-        if not self.children[crash.index].has_exited:
-            self.children[crash.index].kill()
-            _print(f"\tCrash device {crash.index}")
+        """Kill the process of a device as planned, unless it has exited already."""
+        child = self.children[crash.index]
+        if not child.has_exited:
+            child.kill()
+            _print_line(f"\tCrash device {crash.index}")
 
     def _restart(self, crash: PlannedCrash) -> None:
+        """Start a new process for a device that was killed as planned."""
         child = self.children[crash.index]
         if not child.killed:
             return
-        while not child.has_exited:  # it was killed just now
-            self._handle_next(1.0)
+        while not child.has_exited:  # it may have been killed only just now
+            self._handle_next_report(_MAX_REPORT_WAIT)
         self.replaced_children.append(child)
-        self._start(
-            crash.index, child.incarnation + 1, child.stable_storage if crash.keeps_storage else b""
-        )
-        _print(f"\tRestart device {crash.index}")
+        stable_storage = child.stable_storage if crash.keeps_storage else b""
+        self._start_child(crash.index, child.incarnation + 1, stable_storage)
+        _print_line(f"\tRestart device {crash.index}")
 
     # -- reports
 
     @contextlib.contextmanager
     def deferring_interrupts(self) -> Iterator[None]:
-        """Context manager: delay Ctrl-C until the current report of a process is handled.
+        """Within a `with` statement, let Ctrl-C take effect only between two reports.
 
-        Otherwise the recording would miss the events in that report.
+        If it interrupted the handling of a report, the recording would miss the events in it.
         """
-        before: dict[Any, Any] = {}
+        previous_handlers: dict[Any, Any] = {}
 
-        def interrupt(number: int, frame: Any) -> None:
-            self._reports.put((None, None))
+        def queue_interrupt(signal_number: int, frame: Any) -> None:
+            self._reports.put((None, None))  # makes `_handle_next_report` raise KeyboardInterrupt
 
-        with contextlib.suppress(ValueError):  # in another thread than the main one
+        with contextlib.suppress(ValueError):  # only the main thread can set signal handlers
             for number in signal.valid_signals():
                 if signal.getsignal(number) is signal.default_int_handler:
-                    before[number] = signal.signal(number, interrupt)
+                    previous_handlers[number] = signal.signal(number, queue_interrupt)
         try:
             yield
         finally:
-            for number, handler in before.items():
+            for number, handler in previous_handlers.items():
                 signal.signal(number, handler)
 
-    def _handle_next(self, timeout: float) -> None:
-        """Handle the next report of a process, if one comes within `timeout` seconds."""
+    def _handle_next_report(self, timeout: float) -> None:
+        """Handle the next report from any process, if one comes within `timeout` seconds."""
+        timeout = max(0.0, min(timeout, _MAX_REPORT_WAIT))
         try:
-            child, report = self._reports.get(timeout=max(0.0, min(timeout, 1.0)))
+            child, report = self._reports.get(timeout=timeout)
         except queue.Empty:
             return
-        if child is None:
+        if child is None:  # queued by `deferring_interrupts`
             raise KeyboardInterrupt
         child.last_report_time = time.monotonic()
         if report is None:
             self._process_ended(child)
             return
-        if child.index in self._missing and not child.has_exited:
-            since = self._missing.pop(child.index)
+        if child.index in self._missing_since and not child.has_exited:
+            since = self._missing_since.pop(child.index)
             self.notes.append(
                 f"Device {child.index} did not answer from {since:.1f} s to {self.now():.1f} s"
             )
         child.update(report)
-        self._advance(child, report)
-        self._show(child, report)
+        self._steer_run(child, report)
+        self._handle_output(child, report)
 
-    def _advance(self, child: ChildProcess, report: pipes.ChildReport) -> None:
-        """Send the order that follows from a report, such as to begin when a device is ready."""
+    def _steer_run(self, child: ChildProcess, report: pipes.ChildReport) -> None:
+        """React to a report that affects the course of the run, or its recorded history."""
+        # A restarted device goes through the steps of `start` and `run` on its own.
+        is_restarted = child.incarnation > 0
         match report:
-            case pipes.ReadyReport() if child.incarnation:
-                self._introduce([child.index])
-            case pipes.BuiltReport() if child.incarnation:
-                child.orders.write(pipes.BeginOrder(self._began))
-            case pipes.RendezvousReport() if (
-                len(self._indices) == 1 and self._most_time is not None
-            ):
-                self._deadline = self.now() + self._most_time  # the run begins only now
-            case pipes.FailedReport() if child.failed and self.now() + _GRACE < self._deadline:
-                self._deadline = self.now() + _GRACE
-                self._at_deadline = "failure"
-            case pipes.StoppedReport() if not self._stopping:
-                self.stopped_by = self.stopped_by or report.reason
+            case pipes.ReadyReport() if is_restarted:
+                self._send_addresses([child.index])
+            case pipes.BuiltReport() if is_restarted:
+                child.orders.write(pipes.BeginOrder(self._start_time))
+            case pipes.RendezvousReport() if self._has_remote_devices:
+                if self._max_time is not None:  # the time limit counts from the rendezvous
+                    self._deadline = self.now() + self._max_time
+            case pipes.FailedReport() if child.failed:
+                end_of_grace = self.now() + _GRACE_PERIOD
+                if end_of_grace < self._deadline:
+                    self._deadline = end_of_grace
+                    self._deadline_reason = "failure"
+            case pipes.StoppedReport() if not self._is_stopping and not self.stopped_by:
+                self.stopped_by = report.reason
             case pipes.HistoryReport():
-                self.histories.setdefault((child.index, child.incarnation), []).append(
-                    report.records
-                )
-                self._noted(child.index, child.incarnation, report.records)
+                pieces = self.histories.setdefault((child.index, child.incarnation), [])
+                pieces.append(report.records)
+                self._add_to_journal(child.index, child.incarnation, report.records)
 
-    def _show(self, child: ChildProcess, report: pipes.ChildReport) -> None:
-        """Print the output or note that a process reports, or store its failure or log line."""
+    def _handle_output(self, child: ChildProcess, report: pipes.ChildReport) -> None:
+        """Print or store what a process reports for the user: output, failures, logs and notes."""
         match report:
             case pipes.OutputReport():
-                stream, other = sys.stdout, sys.stderr
-                if report.is_error:
-                    stream, other = other, stream
-                other.flush()
-                stream.write(report.text)
-                stream.flush()
+                _write_device_output(report.text, report.is_error)
             case pipes.FailedReport():
                 self.failures.append(report.failure)
             case pipes.TodoReport() if report.text not in self.todos:
                 self.todos.append(report.text)
-                _print(f"Not implemented yet: {report.text} ({report.file}, line {report.line})")
+                _print_line(
+                    f"Not implemented yet: {report.text} ({report.file}, line {report.line})"
+                )
             case pipes.LogReport():
                 line = make_log_line(report.text, report.name)
-                self._logged(("log", report.time, child.index, line))
+                self._on_log(("log", report.time, child.index, line))
             case pipes.NoteReport():
                 self.notes.append(report.text)
-                _print(f"\t{report.text}")
+                _print_line(f"\t{report.text}")
 
     # -- processes that have ended
 
     def _process_ended(self, child: ChildProcess) -> None:
-        """Handle the end of a process: report a failure if it was unexpected."""
+        """Handle the exit of a process, and report a failure if it was unexpected."""
         child.has_exited = True
         child.close()
-        if self._began and not (self._stopping or child.stop_report):
-            self.crashes.append((child.index, child.incarnation, ticks(self.now())))
-            self._noted(*self.crashes[-1])
-        if not (child.has_printed_result or child.refusal or child.killed or child.failed):
+        if self._has_begun and not self._is_stopping and child.stop_report is None:
+            crash_time = ticks(self.now())
+            self.crashes.append((child.index, child.incarnation, crash_time))
+            self._add_to_journal(child.index, child.incarnation, crash_time)
+        was_expected = child.has_printed_result or child.refusal or child.killed or child.failed
+        if not was_expected:
             self._report_loss(child, child.describe_exit())
 
-    def _report_loss(self, child: ChildProcess, why: str) -> None:
-        when = f"after {self.now():.1f} seconds" if self._began else "before the run began"
-        self.failures.append(
-            Failure(
+    def _report_loss(self, child: ChildProcess, reason: str) -> None:
+        """Add a failure for a process that is gone. It is fatal only if the run has not begun."""
+        if self._has_begun:
+            failure = Failure(
                 device=child.index,
-                when=when,
-                problem=f"{why}; it has been missing since then" if self._began else why,
-                hint="the others continued without it" if self._began else "start the run again",
-                fatal=not self._began,
+                when=f"after {self.now():.1f} seconds",
+                problem=f"{reason}; it has been missing since then",
+                hint="the others continued without it",
+                fatal=False,
             )
-        )
+        else:
+            failure = Failure(
+                device=child.index,
+                when="before the run began",
+                problem=reason,
+                hint="start the run again",
+                fatal=True,
+            )
+        self.failures.append(failure)
 
     # -- the end
 
     def stop(self, reason: str) -> None:
-        """Stop all devices, and collect their statistics; kill processes that do not answer.
+        """Stop all devices and collect their statistics. Kill the processes that do not answer.
 
         `reason` is ``ended``, ``interrupted``, or the limit that was reached.
         """
-        for index, since in self._missing.items():
+        for index, since in self._missing_since.items():
             self.notes.append(f"Device {index} has not answered since {since:.1f} s")
-        self.stopped_by = self.stopped_by or ("" if reason == "ended" else reason)
-        self._stopping = True
-        for child in self.children.values():
-            if not (child.built or child.has_exited):  # it has nothing to say yet
+        if not self.stopped_by and reason != "ended":
+            self.stopped_by = reason
+        self._is_stopping = True
+        for child in self._living_children():
+            if not child.built:  # it has nothing to report yet
                 child.kill()
         self._order_all(pipes.StopOrder(reason))
-        end = time.monotonic() + _STOP
-        while late := [c for c in self.children.values() if not (c.has_exited or c.stop_report)]:
-            if time.monotonic() > end:
-                for child in late:
+        self._wait_until_stopped()
+
+    def _wait_until_stopped(self) -> None:
+        """Handle reports until each process has stopped or exited. Kill those that are too slow."""
+        deadline = time.monotonic() + _STOP_TIMEOUT
+        while True:
+            pending = [child for child in self._living_children() if child.stop_report is None]
+            if not pending:
+                return
+            if time.monotonic() > deadline:
+                for child in pending:
                     child.kill()
                     self._report_unstoppable(child)
-                end = float("inf")
-            self._handle_next(0.5 if end == float("inf") else end - time.monotonic())
+                deadline = math.inf  # now wait only for them to exit
+            self._handle_next_report(deadline - time.monotonic())
 
     def _report_unstoppable(self, child: ChildProcess) -> None:
+        """Add a failure for a process that ignored the order to stop."""
         self.failures.append(
             Failure(
                 device=child.index,
                 when=f"after {self.now():.1f} seconds",
-                problem=f"its process did not stop within {_STOP:g} seconds and was killed",
+                problem=f"its process did not stop within {_STOP_TIMEOUT:g} seconds and was killed",
                 hint="is there an endless loop, or was the process suspended from outside?",
                 fatal=False,
             )
         )
 
     def print_results(self) -> None:
-        """Let every device print its result, in index order."""
+        """Let the devices print their results one after another, in the order of their indices."""
         for index in self._indices:
             child = self.children[index]
-            if not (self._began or child.built):
+            if not self._has_begun and not child.built:
                 continue
             if child.has_exited:
-                _print(f"Device {index}: no result, its process is gone")
+                _print_line(f"Device {index}: no result, its process is gone")
                 continue
             child.orders.write(pipes.PrintResultOrder())
-            end = time.monotonic() + _RESULT
+            deadline = time.monotonic() + _RESULT_TIMEOUT
             while not (child.has_printed_result or child.has_exited):
-                if time.monotonic() > end:
+                if time.monotonic() > deadline:
                     child.kill()
-                self._handle_next(end - time.monotonic())
+                self._handle_next_report(deadline - time.monotonic())
 
     def close(self) -> None:
         """End all remaining processes, and remove the folder of their sockets."""
+        # A process that has printed its result gets some time to exit by itself.
         for child in self.children.values():
             if child.process.poll() is None and not child.has_printed_result:
                 child.kill()
         for child in self.children.values():
             with contextlib.suppress(subprocess.TimeoutExpired):
-                child.process.wait(_STOP)
+                child.process.wait(_STOP_TIMEOUT)
             if child.process.poll() is None:
                 child.kill()
                 child.process.wait()
@@ -504,5 +610,18 @@ class Supervisor:
             shutil.rmtree(self.socket_folder, ignore_errors=True)
 
 
-def _print(line: str) -> None:
+def _write_device_output(text: str, is_error: bool) -> None:
+    """Write what a device has printed to our standard output or standard error."""
+    # Flush the other stream first, so that the two appear in the right order.
+    if is_error:
+        sys.stdout.flush()
+        stream = sys.stderr
+    else:
+        sys.stderr.flush()
+        stream = sys.stdout
+    stream.write(text)
+    stream.flush()
+
+
+def _print_line(line: str) -> None:
     print(line, flush=True)

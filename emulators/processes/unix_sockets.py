@@ -1,7 +1,8 @@
-"""Transport over sockets of one machine: Unix sockets where there are any, else loopback.
+"""A transport for one machine, over Unix sockets where they exist and over loopback TCP elsewhere.
 
-Each device listens; who sends to it for the first time connects, and says who it is with a secret
-that only the processes of this run know. A channel is used in one direction, so it is in order.
+Each device listens on a socket. A sender connects when it has its first message for a device, and
+identifies itself with a secret that only the processes of this run know. A connection carries
+frames in one direction only, in order, and each frame is preceded by its length.
 """
 
 from __future__ import annotations
@@ -14,268 +15,291 @@ import socket
 import sys
 import time
 from collections import Counter
-from collections.abc import Callable
+from functools import partial
 from pathlib import Path
-from typing import Any
 
 import msgspec
 
 from emulators.processes.transport import MAX_BUFFERED_BYTES, MAX_FRAME_BYTES, SEND_TIMEOUT
 
-_HEAD = 4
-_CHUNK = 1 << 16
-"""Bytes that are read at once. From 128 kB on the C library asks the system for every buffer anew,
-which takes ten times as long as to read a small message."""
+_LENGTH_BYTES = 4
+"""The size of the length prefix before each frame."""
+_CHUNK_BYTES = 1 << 16
+"""How much is read at once. From 128 kB on, the C library gets each buffer from the system, which
+takes ten times as long as reading a small message."""
 _BACKLOG = 1024
-_CALL = 1.0
-"""Seconds that a connection to a device of the same machine may take."""
-_LOOK = 0.5
-"""Seconds after which a device that waits to send can be interrupted."""
+_CONNECT_TIMEOUT = 1.0
+"""The seconds that it may take to connect to a device on the same machine."""
+_POLL_INTERVAL = 0.5
+"""The seconds after which a device that is waiting to send can be interrupted."""
+
+# The prefixes of addresses.
+_TCP = "tcp "  # a port on the loopback interface
+_ABSTRACT = "abstract "  # a Unix socket without a file, which only Linux has
+_FILE = "file "  # a Unix socket that is a file
 
 
 class _Hello(msgspec.Struct, array_like=True):
+    """The first frame on a connection, in which the sender identifies itself."""
+
     secret: bytes
     index: int
 
 
-_read_hello = msgspec.msgpack.Decoder(_Hello).decode
+_decode_hello = msgspec.msgpack.Decoder(_Hello).decode
 
 
-class _Incoming:
-    """Connection from another device to this one, with the bytes received so far."""
+class _IncomingChannel:
+    """A connection from another device to this one."""
 
     def __init__(self, connection: socket.socket) -> None:
         self.socket = connection
-        self.sender: int | None = None
-        self._held = bytearray()
+        self.sender: int | None = None  # unknown until its hello has arrived
+        self._buffer = bytearray()  # the start of a frame that has not arrived completely
 
-    def frames(self, data: bytes) -> list[bytes]:
-        """Return the frames that have arrived completely; raises ValueError for a long one."""
-        held = self._held
-        if not held:  # nearly always: one frame, and all of it
-            length = int.from_bytes(data[:_HEAD], "big")
-            if len(data) == length + _HEAD and length <= MAX_FRAME_BYTES:
-                return [data[_HEAD:]]
-        held += data
-        found, start = [], 0
-        while len(held) - start >= _HEAD:
-            length = int.from_bytes(held[start : start + _HEAD], "big")
+    def extract_frames(self, data: bytes) -> list[bytes]:
+        """Add newly received bytes, and return the frames that are now complete.
+
+        Raises ValueError for a frame that is too large.
+        """
+        buffer = self._buffer
+        if not buffer:  # hot path: nearly always, the data is exactly one frame
+            length = int.from_bytes(data[:_LENGTH_BYTES], "big")
+            if len(data) == _LENGTH_BYTES + length and length <= MAX_FRAME_BYTES:
+                return [data[_LENGTH_BYTES:]]
+        buffer += data
+        frames = []
+        consumed = 0
+        while len(buffer) - consumed >= _LENGTH_BYTES:
+            frame_start = consumed + _LENGTH_BYTES
+            length = int.from_bytes(buffer[consumed:frame_start], "big")
             if length > MAX_FRAME_BYTES:
                 raise ValueError("frames over the size limit")
-            if len(held) - start - _HEAD < length:
+            frame_end = frame_start + length
+            if frame_end > len(buffer):
                 break
-            found.append(bytes(held[start + _HEAD : start + _HEAD + length]))
-            start += _HEAD + length
-        del held[:start]
-        return found
+            frames.append(bytes(buffer[frame_start:frame_end]))
+            consumed = frame_end
+        del buffer[:consumed]
+        return frames
 
 
-class _Outgoing:
-    """Connection from this device to another one, with the bytes that are not sent yet.
-
-    `is_stuck`: the other device has read nothing for a long time.
-    """
+class _OutgoingChannel:
+    """A connection from this device to another one."""
 
     def __init__(self, connection: socket.socket) -> None:
         self.socket = connection
-        self.waiting = bytearray()
-        self.is_stuck = False
+        self.unsent = bytearray()
+        self.is_stuck = False  # the other device has read nothing for a long time
 
 
 class SocketTransport:
-    """Transport between processes of one machine, by sockets of the system.
+    """A `FrameTransport` between the processes of one machine, over the system's own sockets.
 
-    `folder` holds the sockets of the Unix family where they are files. `secret` is that of the run.
+    `secret` is the secret of the run. `folder` holds the Unix sockets on systems where they are
+    files.
     """
 
     def __init__(self, index: int, secret: bytes, folder: Path | None) -> None:
         self.dropped: Counter[str] = Counter()
         self._index = index
         self._secret = secret
+        # Each socket is registered with the function to call when it is ready.
         self._selector = selectors.DefaultSelector()
         self._addresses: dict[int, str] = {}
-        self._outgoing: dict[int, _Outgoing] = {}
+        self._outgoing: dict[int, _OutgoingChannel] = {}
         self._arrived: list[tuple[int, bytes]] = []
-        self._listener, self.address = _listener(index, folder)
-        self._waker, self._wakened = socket.socketpair()
-        for waiting, handler in ((self._listener, self._accept), (self._wakened, self._woken)):
-            waiting.setblocking(False)
-            self._selector.register(waiting, selectors.EVENT_READ, handler)
-        self._waker.setblocking(False)
+        self._listener, self.address = _open_listener(index, folder)
+        self._listener.setblocking(False)
+        self._selector.register(self._listener, selectors.EVENT_READ, self._accept_connection)
+        self._wakeup_sender, self._wakeup_receiver = socket.socketpair()
+        self._wakeup_sender.setblocking(False)
+        self._wakeup_receiver.setblocking(False)
+        self._selector.register(self._wakeup_receiver, selectors.EVENT_READ, self._drain_wakeups)
 
     def connect(self, addresses: dict[int, str]) -> None:
-        """Set the addresses of devices."""
+        """Set the addresses of some devices. A connection is opened only for the first message."""
         for index, address in addresses.items():
-            if self._addresses.get(index, address) != address:
-                self._hang_up(index)
+            if index in self._addresses and self._addresses[index] != address:
+                self._close_outgoing(index)
             self._addresses[index] = address
 
     # -- sending
 
     def send(self, destination: int, data: bytes) -> bool:
-        """Send the bytes of a message to a device; return False if they were dropped.
+        """Send a frame to a device. Return False if it was dropped.
 
-        Bytes that the socket does not take at once are buffered.
+        Bytes that the socket does not take at once are buffered. If the buffer is full, this waits
+        for the device to read.
         """
         if len(data) > MAX_FRAME_BYTES:
             return self._drop("messages over the size limit")
         channel = self._outgoing.get(destination)
-        if channel is not None and len(channel.waiting) + len(data) > MAX_BUFFERED_BYTES:
-            if not self._has_read(channel, MAX_BUFFERED_BYTES - len(data)):
+        if channel is not None and len(channel.unsent) + len(data) > MAX_BUFFERED_BYTES:
+            if not self._wait_for_buffer_space(channel, MAX_BUFFERED_BYTES - len(data)):
                 return self._drop("messages to a device that does not read")
-            channel = self._outgoing.get(destination)  # it may be gone
-        if channel is None or not channel.waiting:
-            frame = len(data).to_bytes(_HEAD, "big") + data
-            if self._begin(destination, channel, frame):
+            channel = self._outgoing.get(destination)  # it may have been closed in the meantime
+        frame = len(data).to_bytes(_LENGTH_BYTES, "big") + data
+        if channel is not None:
+            if channel.unsent:
+                channel.unsent += frame
                 return True
-            if channel is not None and self._begin(destination, None, frame):
-                return True  # over a new channel: the old one was broken
-            return self._drop("messages to a device that is not there")
-        channel.waiting += len(data).to_bytes(_HEAD, "big") + data
-        return True
+            if self._start_sending(destination, channel, frame):
+                return True
+        # There is no channel yet, or the old one was broken.
+        channel = self._open_outgoing(destination)
+        if channel is not None and self._start_sending(destination, channel, frame):
+            return True
+        return self._drop("messages to a device that is not there")
 
-    def _has_read(self, channel: _Outgoing, most: int) -> bool:
-        """Wait until the send buffer has at most `most` bytes; return False after a timeout."""
-        left = len(channel.waiting)
-        end = time.monotonic() + (0 if channel.is_stuck else SEND_TIMEOUT)
-        while left > most:
-            self._exchange(_LOOK if time.monotonic() < end else 0)
-            if len(channel.waiting) < left:
-                left, end = len(channel.waiting), time.monotonic() + SEND_TIMEOUT
-            elif time.monotonic() >= end:
+    def _wait_for_buffer_space(self, channel: _OutgoingChannel, max_unsent: int) -> bool:
+        """Wait until at most `max_unsent` bytes are buffered. Return False after a timeout.
+
+        The timeout restarts whenever the device reads something. A device that has timed out before
+        is not waited for again until it does.
+        """
+        unsent = len(channel.unsent)
+        deadline = time.monotonic() + (0 if channel.is_stuck else SEND_TIMEOUT)
+        while unsent > max_unsent:
+            self._handle_ready_sockets(_POLL_INTERVAL if time.monotonic() < deadline else 0)
+            if len(channel.unsent) < unsent:
+                unsent = len(channel.unsent)
+                deadline = time.monotonic() + SEND_TIMEOUT
+            elif time.monotonic() >= deadline:
                 channel.is_stuck = True
                 return False
         channel.is_stuck = False
         return True
 
-    def _begin(self, destination: int, channel: _Outgoing | None, data: bytes) -> bool:
-        """Write a frame to a socket without blocking; return False if the socket is broken."""
-        channel = channel or self._call(destination)
-        if channel is None:
-            return False
+    def _start_sending(self, destination: int, channel: _OutgoingChannel, frame: bytes) -> bool:
+        """Send as much of a frame as the socket takes without blocking, and buffer the rest.
+
+        If the connection is broken, close it and return False.
+        """
         try:
-            done = channel.socket.send(data)
+            bytes_sent = channel.socket.send(frame)
         except (BlockingIOError, InterruptedError):
-            done = 0
+            bytes_sent = 0
         except OSError:
-            self._hang_up(destination)
+            self._close_outgoing(destination)
             return False
-        if done < len(data):
-            channel.waiting += data[done:]
-            write = self._writer(destination, channel)
-            self._selector.register(channel.socket, selectors.EVENT_WRITE, write)
+        if bytes_sent < len(frame):
+            channel.unsent += frame[bytes_sent:]
+            on_writable = partial(self._continue_sending, destination, channel)
+            self._selector.register(channel.socket, selectors.EVENT_WRITE, on_writable)
         return True
 
-    def _writer(self, destination: int, channel: _Outgoing) -> Callable[[Any], None]:
-        def write(ready: Any) -> None:
-            try:
-                done = channel.socket.send(memoryview(channel.waiting)[:_CHUNK])
-            except (BlockingIOError, InterruptedError):
-                return
-            except OSError:
-                self._hang_up(destination)
-                return
-            del channel.waiting[:done]
-            if not channel.waiting:
-                self._selector.unregister(channel.socket)
+    def _continue_sending(self, destination: int, channel: _OutgoingChannel) -> None:
+        """Send some of the buffered bytes of a channel whose socket has become writable."""
+        try:
+            bytes_sent = channel.socket.send(memoryview(channel.unsent)[:_CHUNK_BYTES])
+        except (BlockingIOError, InterruptedError):
+            return
+        except OSError:
+            self._close_outgoing(destination)
+            return
+        del channel.unsent[:bytes_sent]
+        if not channel.unsent:
+            self._selector.unregister(channel.socket)
 
-        return write
-
-    def _call(self, destination: int) -> _Outgoing | None:
+    def _open_outgoing(self, destination: int) -> _OutgoingChannel | None:
+        """Connect to a device and identify ourselves. Return None if it cannot be reached."""
         address = self._addresses.get(destination)
         if address is None:
             return None
         connection = None
         try:
-            connection = _connection(address)
+            connection = _open_connection(address)
             hello = msgspec.msgpack.encode(_Hello(self._secret, self._index))
-            connection.sendall(len(hello).to_bytes(_HEAD, "big") + hello)
+            connection.sendall(len(hello).to_bytes(_LENGTH_BYTES, "big") + hello)
             connection.setblocking(False)
         except OSError:
             if connection is not None:
                 connection.close()
             return None
-        self._outgoing[destination] = channel = _Outgoing(connection)
+        channel = _OutgoingChannel(connection)
+        self._outgoing[destination] = channel
         return channel
 
-    def _hang_up(self, destination: int) -> None:
+    def _close_outgoing(self, destination: int) -> None:
+        """Close the connection to a device, if there is one, and discard its unsent bytes."""
         channel = self._outgoing.pop(destination, None)
-        if channel is not None:
-            with contextlib.suppress(KeyError, ValueError):
-                self._selector.unregister(channel.socket)
-            channel.socket.close()
-            channel.waiting.clear()
+        if channel is None:
+            return
+        with contextlib.suppress(KeyError, ValueError):  # registered only while bytes are unsent
+            self._selector.unregister(channel.socket)
+        channel.socket.close()
+        channel.unsent.clear()
 
     def _drop(self, reason: str) -> bool:
+        """Count a dropped frame, and return False as the result for `send`."""
         self.dropped[reason] += 1
         return False
 
     # -- receiving
 
     def wait(self, timeout: float | None) -> list[tuple[int, bytes]]:
-        """Wait for frames, and return them with their senders."""
-        self._exchange(0 if self._arrived else timeout)
-        arrived, self._arrived = self._arrived, []
+        """Wait at most `timeout` seconds for frames, and return them as (sender, bytes)."""
+        # Frames may have arrived already, while `send` was waiting.
+        self._handle_ready_sockets(0 if self._arrived else timeout)
+        arrived = self._arrived
+        self._arrived = []
         return arrived
 
-    def _exchange(self, timeout: float | None) -> None:
-        """Read and write what can be read and written, once something can."""
+    def _handle_ready_sockets(self, timeout: float | None) -> None:
+        """Wait at most `timeout` seconds for sockets to become ready, and call their handlers."""
         for key, _ in self._selector.select(timeout):
-            key.data(key.fileobj)
+            handler = key.data
+            handler()
 
     def wake(self) -> None:
-        """End a call of `wait` from another thread."""
-        with contextlib.suppress(OSError):  # full: it is awake already; closed: it is over
-            self._waker.send(b"!")
+        """Make `wait` return. This is meant to be called from another thread."""
+        # If the socket is full, a wakeup is pending already. If it is closed, nobody is waiting.
+        with contextlib.suppress(OSError):
+            self._wakeup_sender.send(b"!")
 
-    def _woken(self, ready: Any) -> None:
+    def _drain_wakeups(self) -> None:
+        """Discard the bytes that `wake` has sent."""
         with contextlib.suppress(BlockingIOError):
-            self._wakened.recv(1 << 12)
+            self._wakeup_receiver.recv(4096)
 
-    def _accept(self, ready: Any) -> None:
+    def _accept_connection(self) -> None:
+        """Accept a new connection, and start to read from it."""
         try:
             connection, _ = self._listener.accept()
         except OSError:
-            return  # it was gone before it was taken
+            return  # the peer has gone away already
         connection.setblocking(False)
-        read = self._reader(_Incoming(connection))
-        self._selector.register(connection, selectors.EVENT_READ, read)
+        on_readable = partial(self._read_frames, _IncomingChannel(connection))
+        self._selector.register(connection, selectors.EVENT_READ, on_readable)
 
-    def _reader(self, channel: _Incoming) -> Callable[[Any], None]:
-        connection, arrived = channel.socket, self._arrived_from
-        take = connection.recv
-
-        def read(ready: Any) -> None:
-            try:
-                data = take(_CHUNK)
-                if not data:
-                    raise ConnectionResetError
-                frames = channel.frames(data)
-            except (BlockingIOError, InterruptedError):
-                return
-            except (OSError, ValueError) as error:
-                if isinstance(error, ValueError):
-                    self.dropped[str(error)] += 1
-                self._selector.unregister(connection)
-                connection.close()
-                return
-            arrived(channel, frames)
-
-        return read
-
-    def _arrived_from(self, channel: _Incoming, frames: list[bytes]) -> None:
+    def _read_frames(self, channel: _IncomingChannel) -> None:
+        """Read from a channel that has data, and queue its complete frames for `wait`."""
+        try:
+            data = channel.socket.recv(_CHUNK_BYTES)
+            if not data:  # the sender has closed the connection
+                raise ConnectionResetError
+            frames = channel.extract_frames(data)
+        except (BlockingIOError, InterruptedError):
+            return
+        except OSError:
+            self._close_incoming(channel)
+            return
+        except ValueError as error:  # a frame is too large
+            self.dropped[str(error)] += 1
+            self._close_incoming(channel)
+            return
         for frame in frames:
             if channel.sender is not None:
                 self._arrived.append((channel.sender, frame))
-            elif not self._greeted(channel, frame):
-                self._selector.unregister(channel.socket)
-                channel.socket.close()
+            elif not self._authenticate(channel, frame):
+                self._close_incoming(channel)
                 return
 
-    def _greeted(self, channel: _Incoming, frame: bytes) -> bool:
-        """Return whether a new connection begins with the greeting of a device of this run."""
+    def _authenticate(self, channel: _IncomingChannel, frame: bytes) -> bool:
+        """Identify the sender of a channel by its first frame. Return False if it is a stranger."""
         try:
-            hello = _read_hello(frame)
+            hello = _decode_hello(frame)
         except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
             hello = None
         if hello is None or not hmac.compare_digest(hello.secret, self._secret):
@@ -284,70 +308,77 @@ class SocketTransport:
         channel.sender = hello.index
         return True
 
+    def _close_incoming(self, channel: _IncomingChannel) -> None:
+        self._selector.unregister(channel.socket)
+        channel.socket.close()
+
     # -- the end
 
     def flush(self, timeout: float) -> None:
-        """Send all frames that are still queued, for at most `timeout` seconds."""
-        end = time.monotonic() + timeout
-        while any(channel.waiting for channel in self._outgoing.values()):
-            left = end - time.monotonic()
-            if left <= 0:
+        """Spend at most `timeout` seconds on sending the frames that are still queued."""
+        deadline = time.monotonic() + timeout
+        while any(channel.unsent for channel in self._outgoing.values()):
+            seconds_left = deadline - time.monotonic()
+            if seconds_left <= 0:
                 return
-            self.wait(left)
+            self.wait(seconds_left)
 
     def close(self) -> None:
         """Close all connections, and remove the file of the Unix socket."""
         for destination in list(self._outgoing):
-            self._hang_up(destination)
+            self._close_outgoing(destination)
         for key in list(self._selector.get_map().values()):
             key.fileobj.close()  # type: ignore[union-attr]
-        self._waker.close()
+        self._wakeup_sender.close()
         self._selector.close()
         if self.address.startswith(_FILE):
             with contextlib.suppress(OSError):
                 os.unlink(self.address.removeprefix(_FILE))
 
 
-_TCP = "tcp "
-_ABSTRACT = "abstract "
-_FILE = "file "
-"""How addresses begin: loopback; a name without a file, which only Linux has; a file."""
-
-
-def _listener(
+def _open_listener(
     index: int, folder: Path | None, platform: str = sys.platform
 ) -> tuple[socket.socket, str]:
+    """Open the socket on which a device accepts connections, and return it with its address.
+
+    With a folder, it is a Unix socket in that folder. Without one, it is an abstract Unix socket on
+    Linux, and a loopback TCP socket elsewhere.
+    """
     if folder is None and platform != "linux":
-        made = socket.create_server(("127.0.0.1", 0), backlog=_BACKLOG)
-        return made, f"{_TCP}{made.getsockname()[1]}"
-    made = socket.socket(socket.AF_UNIX)
+        listener = socket.create_server(("127.0.0.1", 0), backlog=_BACKLOG)
+        _, port = listener.getsockname()
+        return listener, f"{_TCP}{port}"
+    listener = socket.socket(socket.AF_UNIX)
     if folder is None:
-        made.bind("")  # the system chooses the name
-        address = _ABSTRACT + bytes(made.getsockname()).hex()
+        listener.bind("")  # the system chooses the name
+        address = _ABSTRACT + bytes(listener.getsockname()).hex()
     else:
         path = str(folder / str(index))
         with contextlib.suppress(OSError):
-            os.unlink(path)  # of the process that was here before
-        made.bind(path)
+            os.unlink(path)  # left behind if the device has crashed before
+        listener.bind(path)
         address = _FILE + path
-    made.listen(_BACKLOG)
-    return made, address
+    listener.listen(_BACKLOG)
+    return listener, address
 
 
-def _connection(address: str) -> socket.socket:
+def _open_connection(address: str) -> socket.socket:
+    """Connect to an address that `_open_listener` has returned."""
     if address.startswith(_TCP):
         port = int(address.removeprefix(_TCP))
-        made = socket.create_connection(("127.0.0.1", port), _CALL)
-        made.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        return made
-    name: str | bytes = address.removeprefix(_FILE)
+        connection = socket.create_connection(("127.0.0.1", port), _CONNECT_TIMEOUT)
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return connection
+    name: str | bytes
     if address.startswith(_ABSTRACT):
         name = bytes.fromhex(address.removeprefix(_ABSTRACT))
-    made = socket.socket(socket.AF_UNIX)
-    made.settimeout(_CALL)
+    else:
+        name = address.removeprefix(_FILE)
+    connection = socket.socket(socket.AF_UNIX)
+    connection.settimeout(_CONNECT_TIMEOUT)
     try:
-        made.connect(name)
+        connection.connect(name)
     except OSError:
-        made.close()
+        connection.close()
         raise
-    return made
+    return connection

@@ -1,8 +1,9 @@
-"""Transport over ZeroMQ and TCP, between processes of one machine or of many.
+"""A transport over ZeroMQ and TCP, between processes on one machine or on many.
 
-Each device binds one socket on which it hears all others, and has one to each of them. ZeroMQ
-connects again and again, so nobody has to start first, and keeps what was sent to who is not there
-yet. With CURVE keys only devices of the run are let in, and each speaks for itself only.
+Each device binds one PULL socket, on which it receives from all the others, and connects a PUSH
+socket to each of them. ZeroMQ keeps reconnecting, and queues frames for a device that is not there
+yet, so the devices can start in any order. Each frame begins with the index of its sender. With
+CURVE keys, only the devices of the run can connect, and none can pose as another.
 """
 
 from __future__ import annotations
@@ -23,25 +24,29 @@ from emulators.base.errors import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.processes.transport import MAX_FRAME_BYTES, SEND_TIMEOUT
 
-_HEAD = 4
-_MOST_FRAMES = 100_000
-"""Frames that may wait for a device that does not read or is not there."""
-_LOOK = 500
-"""Milliseconds after which a device that waits to send can be interrupted."""
-_BEAT = 1000
-"""Milliseconds between two signs of life on each connection; ZeroMQ sends them by itself."""
-_SILENCE = 3000
-"""Milliseconds without one after which a connection is given up, and made again."""
-_OWN = "inproc://own"
-"""Where a device hears itself, to be woken."""
-_WAKE = b""
-_FAILED = (
+_INDEX_BYTES = 4
+"""The size of the sender's index at the start of each frame."""
+_MAX_QUEUED_FRAMES = 100_000
+"""The number of frames that may be queued for a device that is absent or does not read."""
+_POLL_INTERVAL = 0.5
+"""The seconds after which a device that is waiting to send can be interrupted."""
+_HEARTBEAT_INTERVAL_MS = 1000
+"""The time between the heartbeats that ZeroMQ itself sends on each connection."""
+_HEARTBEAT_TIMEOUT_MS = 3000
+"""The time without a heartbeat after which a connection is closed and opened again."""
+_MIN_RECONNECT_INTERVAL_MS = 50
+_MAX_RECONNECT_INTERVAL_MS = 1000
+_NO_TIMEOUT = -1
+_WAKEUP_ADDRESS = "inproc://own"
+_WAKEUP_FRAME = b""
+_GATEKEEPER_ADDRESS = "inproc://porter"
+_ZAP_ADDRESS = "inproc://zeromq.zap.01"
+_HANDSHAKE_FAILED = (
     zmq.EVENT_HANDSHAKE_FAILED_AUTH
     | zmq.EVENT_HANDSHAKE_FAILED_PROTOCOL
     | zmq.EVENT_HANDSHAKE_FAILED_NO_DETAIL
 )
-"""What a socket that connects is told where the keys of both sides do not fit."""
-_ZAP = "inproc://zeromq.zap.01"
+"""The events of a connecting socket when the keys of the two sides do not match."""
 
 
 class CurveKeys(NamedTuple):
@@ -52,11 +57,14 @@ class CurveKeys(NamedTuple):
 
 
 class ZeroMQTransport:
-    """Transport between processes of one machine or many, by ZeroMQ over TCP. `bind` is an address
-    as ``tcp://127.0.0.1:*``.
+    """A `FrameTransport` over ZeroMQ and TCP, between processes on one machine or on many.
 
-    From another thread `missing` is told who is lost or back, `refused` which address was refused,
-    `shut_out` which device does not take the keys of this one.
+    `bind` is the address to listen at, such as ``tcp://127.0.0.1:*``. Three callbacks are called
+    from another thread:
+
+    - `missing(index, lost)` when the connection to a device is lost or restored.
+    - `refused(address)` when a peer is refused because its key is unknown.
+    - `shut_out(index)` when a device does not accept the keys of this one.
     """
 
     def __init__(
@@ -75,292 +83,328 @@ class ZeroMQTransport:
             )
         self.dropped: Counter[str] = Counter()
         self._index = index
-        self._head = index.to_bytes(_HEAD, "big")
+        self._sender_prefix = index.to_bytes(_INDEX_BYTES, "big")
         self._keys = keys
         self._addresses: dict[int, str] = {}
         self._outgoing: dict[int, zmq.Socket[bytes]] = {}
+        # What arrived while `send` was waiting. None stands for a wakeup or an invalid frame.
         self._arrived: list[tuple[int, Any] | None] = []
-        self._stuck: set[int] = set()  # devices that have read nothing for a long time
+        self._stuck_devices: set[int] = set()  # they have read nothing for a long time
         self._context = zmq.Context()
-        self._porter = _Gatekeeper(self._context, keys, missing, refused, shut_out)
-        self._incoming = self._socket(zmq.PULL, bind)
-        self._incoming.maxmsgsize = MAX_FRAME_BYTES + _HEAD
-        self._incoming.rcvhwm = 0  # no limit: who stops reading gives no signs of life either
-        if keys is not None:
-            self._incoming.curve_server = True
-            self._incoming.curve_secretkey = keys.secret.encode()
-            self._incoming.curve_publickey = keys.public[index].encode()
-        self.address = self._bound(bind)
-        self._incoming.bind(_OWN)
-        self._patience = -1
-        self._waker = self._context.socket(zmq.PUSH)
-        self._waker.linger = 0
-        self._waker.connect(_OWN)
-        self._waking = threading.Lock()
+        self._gatekeeper = _Gatekeeper(self._context, keys, missing, refused, shut_out)
+        self._incoming = self._create_incoming_socket(bind)
+        self.address = self._listen(bind)
+        self._receive_timeout_ms = _NO_TIMEOUT
 
-    def _bound(self, bind: str) -> str:
+        self._incoming.bind(_WAKEUP_ADDRESS)
+        self._wakeup_socket = self._context.socket(zmq.PUSH)
+        self._wakeup_socket.linger = 0
+        self._wakeup_socket.connect(_WAKEUP_ADDRESS)
+        self._wakeup_lock = threading.Lock()  # ZeroMQ sockets are not thread-safe
+
+    def _create_socket(self, socket_type: int, address: str) -> zmq.Socket[bytes]:
+        """Create a socket with the options for an address, without binding or connecting it."""
+        socket = self._context.socket(socket_type)
+        socket.linger = 0
+        socket.ipv6 = "[" in address
+        # On one machine, heartbeats would only make a slow device lose the frames in transit.
+        if not is_loopback(address):
+            socket.heartbeat_ivl = _HEARTBEAT_INTERVAL_MS
+            socket.heartbeat_timeout = _HEARTBEAT_TIMEOUT_MS
+        socket.reconnect_ivl = _MIN_RECONNECT_INTERVAL_MS
+        socket.reconnect_ivl_max = _MAX_RECONNECT_INTERVAL_MS
+        return socket
+
+    def _create_incoming_socket(self, address: str) -> zmq.Socket[bytes]:
+        """Create the socket that receives from all other devices."""
+        socket = self._create_socket(zmq.PULL, address)
+        socket.maxmsgsize = MAX_FRAME_BYTES + _INDEX_BYTES
+        socket.rcvhwm = 0  # no limit, because a socket that stops reading stops its heartbeats too
+        if self._keys is not None:
+            socket.curve_server = True
+            socket.curve_secretkey = self._keys.secret.encode()
+            socket.curve_publickey = self._keys.public[self._index].encode()
+        return socket
+
+    def _listen(self, address: str) -> str:
+        """Bind the incoming socket, and return its address with the port that was chosen."""
         try:
-            self._incoming.bind(bind)
+            self._incoming.bind(address)
         except zmq.ZMQError as error:
             self._incoming.close()
-            self._porter.close()
+            self._gatekeeper.close()
             self._context.term()
-            raise UsageError(f"cannot listen at {bind}: {error.strerror}") from None
+            raise UsageError(f"cannot listen at {address}: {error.strerror}") from None
         return self._incoming.getsockopt_string(zmq.LAST_ENDPOINT)
 
-    def _socket(self, kind: int, address: str) -> zmq.Socket[bytes]:
-        made = self._context.socket(kind)
-        made.linger = 0
-        made.ipv6 = "[" in address
-        if not is_loopback(address):  # on one machine a slow device would lose what is on its way
-            made.heartbeat_ivl = _BEAT
-            made.heartbeat_timeout = _SILENCE
-        made.reconnect_ivl = 50
-        made.reconnect_ivl_max = 1000
-        return made
-
     def connect(self, addresses: dict[int, str]) -> None:
-        """Set the addresses of devices, and connect to them."""
+        """Connect to the devices whose addresses are new or have changed."""
         for index, address in addresses.items():
             if index == self._index or self._addresses.get(index) == address:
                 continue
             if self._keys is None and not is_loopback(address):
                 raise UsageError(f"{address} is not a loopback address, and there are no keys")
             if index in self._outgoing:
-                self._porter.forget(index)
+                self._gatekeeper.forget(index)
                 self._outgoing.pop(index).close()
             self._addresses[index] = address
-            self._outgoing[index] = self._connected(index, address)
+            self._outgoing[index] = self._open_outgoing(index, address)
 
-    def _connected(self, index: int, address: str) -> zmq.Socket[bytes]:
-        made = self._socket(zmq.PUSH, address)
-        made.sndhwm = _MOST_FRAMES
-        keys = self._keys
-        if keys is not None:
-            made.curve_serverkey = keys.public[index].encode()
-            made.curve_secretkey = keys.secret.encode()
-            made.curve_publickey = keys.public[self._index].encode()
-        self._porter.watch(index, made)
-        made.connect(address)
-        return made
+    def _open_outgoing(self, index: int, address: str) -> zmq.Socket[bytes]:
+        """Create and connect the socket that sends to device `index`."""
+        socket = self._create_socket(zmq.PUSH, address)
+        socket.sndhwm = _MAX_QUEUED_FRAMES
+        if self._keys is not None:
+            socket.curve_serverkey = self._keys.public[index].encode()
+            socket.curve_secretkey = self._keys.secret.encode()
+            socket.curve_publickey = self._keys.public[self._index].encode()
+        self._gatekeeper.watch(index, socket)
+        socket.connect(address)
+        return socket
 
     # -- frames
 
     def send(self, destination: int, data: bytes) -> bool:
-        """Send the bytes of a message to a device; return False if they were dropped.
+        """Send a frame to a device. Return False if it was dropped.
 
-        If the send queue is full, this waits up to `SEND_TIMEOUT` seconds for room.
+        If the send queue is full, this waits up to `SEND_TIMEOUT` seconds for space.
         """
         if len(data) > MAX_FRAME_BYTES:
             return self._drop("messages over the size limit")
-        out = self._outgoing.get(destination)
-        if out is None:
+        socket = self._outgoing.get(destination)
+        if socket is None:
             return self._drop("messages to a device that is not there")
-        frame = self._head + data
+        frame = self._sender_prefix + data
         try:
-            out.send(frame, zmq.NOBLOCK)
+            socket.send(frame, zmq.NOBLOCK)
         except zmq.Again:
-            if not self._has_read(destination, out):
+            if not self._wait_for_queue_space(destination, socket):
                 return self._drop("messages to a device that is not there or does not read")
-            out.send(frame)
+            socket.send(frame)
         return True
 
-    def _has_read(self, destination: int, out: zmq.Socket[bytes]) -> bool:
-        """Wait until the send queue to a device has room; return False after a timeout."""
-        end = time.monotonic() + (0 if destination in self._stuck else SEND_TIMEOUT)
-        while not out.poll(0, zmq.POLLOUT):
-            if time.monotonic() >= end:
-                self._stuck.add(destination)
+    def _wait_for_queue_space(self, destination: int, socket: zmq.Socket[bytes]) -> bool:
+        """Wait until the send queue to a device has space. Return False after a timeout.
+
+        A device that has timed out before is not waited for again until it reads something.
+        """
+        timeout = 0 if destination in self._stuck_devices else SEND_TIMEOUT
+        deadline = time.monotonic() + timeout
+        while not socket.poll(0, zmq.POLLOUT):
+            if time.monotonic() >= deadline:
+                self._stuck_devices.add(destination)
                 return False
-            ready = zmq.select([self._incoming], [out], [], _LOOK / 1000)
-            if ready[0]:  # or two devices would wait for each other
-                self._arrived.append(self._taken())
-        self._stuck.discard(destination)
+            readable, _, _ = zmq.select([self._incoming], [socket], [], _POLL_INTERVAL)
+            if readable:  # keep receiving, or two devices could wait for each other
+                self._arrived.append(self._receive_frame())
+        self._stuck_devices.discard(destination)
         return True
 
     def _drop(self, reason: str) -> bool:
+        """Count a dropped frame, and return False as the result for `send`."""
         self.dropped[reason] += 1
         return False
 
     def wait(self, timeout: float | None) -> list[tuple[int, Any]]:
-        """Wait for a frame, and return it with its sender in a list, which may be empty."""
+        """Wait at most `timeout` seconds for frames, and return them as (sender, bytes)."""
         if self._arrived:
-            arrived, self._arrived = self._arrived, []
-            return [one for one in arrived if one is not None]
-        patience = -1 if timeout is None else math.ceil(timeout * 1000)
-        if patience != self._patience:
-            self._incoming.rcvtimeo = self._patience = patience
+            frames = [frame for frame in self._arrived if frame is not None]
+            self._arrived = []
+            return frames
+        timeout_ms = _NO_TIMEOUT if timeout is None else math.ceil(timeout * 1000)
+        if timeout_ms != self._receive_timeout_ms:  # hot path: set the option only if it changes
+            self._incoming.rcvtimeo = timeout_ms
+            self._receive_timeout_ms = timeout_ms
         try:
-            taken = self._taken()
+            frame = self._receive_frame()
         except zmq.Again:
             return []
-        return [] if taken is None else [taken]
+        return [] if frame is None else [frame]
 
-    def _taken(self) -> tuple[int, Any] | None:
-        """Return the next frame with its sender, or None if the frame is invalid."""
+    def _receive_frame(self) -> tuple[int, Any] | None:
+        """Receive a frame as (sender, bytes). Return None for a wakeup or an invalid frame."""
         if self._keys is None:
             data = self._incoming.recv()
         else:
             frame = self._incoming.recv(copy=False)
             data = frame.bytes
-            if data != _WAKE and frame["User-Id"] != data[:_HEAD].hex():
+            # The gatekeeper has set the User-Id to the index that belongs to the sender's key.
+            if data != _WAKEUP_FRAME and frame["User-Id"] != data[:_INDEX_BYTES].hex():
                 self.dropped["frames with a false sender"] += 1
                 return None
         if self._incoming.rcvmore:
-            self._incoming.recv_multipart()
+            self._incoming.recv_multipart()  # discard the remaining parts
             self.dropped["multipart frames"] += 1
-        elif len(data) >= _HEAD:
-            return int.from_bytes(data[:_HEAD], "big"), memoryview(data)[_HEAD:]
-        elif data != _WAKE:
-            self.dropped["frames that are not messages of this exercise"] += 1
-        return None
+            return None
+        if len(data) < _INDEX_BYTES:
+            if data != _WAKEUP_FRAME:
+                self.dropped["frames that are not messages of this exercise"] += 1
+            return None
+        sender = int.from_bytes(data[:_INDEX_BYTES], "big")
+        return sender, memoryview(data)[_INDEX_BYTES:]
 
     def wake(self) -> None:
-        """End a call of `wait` from another thread."""
-        with self._waking:
-            if not self._waker.closed:
-                self._waker.send(_WAKE)
+        """Make `wait` return. This is meant to be called from another thread."""
+        with self._wakeup_lock:
+            if not self._wakeup_socket.closed:
+                self._wakeup_socket.send(_WAKEUP_FRAME)
 
     # -- the end
 
     def flush(self, timeout: float) -> None:
-        """Send all frames that are still queued, for at most `timeout` seconds."""
-        end = time.monotonic() + timeout
-        for index, out in list(self._outgoing.items()):
-            self._porter.forget(index)
-            out.close(linger=max(0, int((end - time.monotonic()) * 1000)))
+        """Close the outgoing sockets, and give their queued frames `timeout` seconds to leave."""
+        deadline = time.monotonic() + timeout
+        for index, socket in list(self._outgoing.items()):
+            self._gatekeeper.forget(index)
+            milliseconds_left = int((deadline - time.monotonic()) * 1000)
+            socket.close(linger=max(0, milliseconds_left))
         self._outgoing.clear()
 
     def close(self) -> None:
         """Close all connections."""
         self.flush(0)
-        self._porter.close()
+        self._gatekeeper.close()
         self._incoming.close()
-        with self._waking:
-            self._waker.close()
+        with self._wakeup_lock:
+            self._wakeup_socket.close()
         self._context.term()
 
 
 class _Gatekeeper:
-    """Thread that accepts only devices with a known key, and watches their connections.
+    """A thread that admits only peers with a known key, and watches the outgoing connections.
 
-    It answers the questions of ZeroMQ's authentication (ZAP, RFC 27) and reads the monitors of the
-    sockets that send; it waits without looking again and again.
+    It answers ZeroMQ's authentication requests (ZAP, RFC 27), and reads the monitors of the
+    outgoing sockets. Its orders also come over a socket, so that one blocking poll covers all this.
     """
 
     def __init__(
         self,
         context: zmq.Context[zmq.Socket[bytes]],
         keys: CurveKeys | None,
-        missing: Callable[[int, bool], object],
-        refused: Callable[[str], object],
-        shut_out: Callable[[int], object],
+        on_connection_changed: Callable[[int, bool], object],
+        on_peer_refused: Callable[[str], object],
+        on_key_mismatch: Callable[[int], object],
     ) -> None:
-        self._known = {}
+        self._index_by_key = {}
         if keys is not None:
-            self._known = {z85.decode(key.encode()): index for index, key in enumerate(keys.public)}
-        self._missing = missing
-        self._refused = refused
-        self._shut_out = shut_out
-        self._lost: set[int] = set()
+            for index, key in enumerate(keys.public):
+                self._index_by_key[z85.decode(key.encode())] = index
+        self._on_connection_changed = on_connection_changed
+        self._on_peer_refused = on_peer_refused
+        self._on_key_mismatch = on_key_mismatch
+        self._disconnected: set[int] = set()
+        self._monitors: dict[int, zmq.Socket[bytes]] = {}  # only the thread uses them
         self._context = context
-        self._here = context.socket(zmq.PAIR)
-        self._here.linger = 0
-        self._here.bind("inproc://porter")
+        self._control = context.socket(zmq.PAIR)
+        self._control.linger = 0
+        self._control.bind(_GATEKEEPER_ADDRESS)
         self._thread = threading.Thread(target=self._serve, name="porter", daemon=True)
         self._ready = threading.Event()
         self._thread.start()
         self._ready.wait()
 
-    def watch(self, index: int, out: zmq.Socket[bytes]) -> None:
-        """Begin to watch the connection to a device."""
-        name = f"inproc://monitor-{index}-{id(out)}"
-        out.monitor(name, zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _FAILED)
-        self._here.send_multipart([b"watch", str(index).encode(), name.encode()])
-        self._here.recv()
+    def watch(self, index: int, socket: zmq.Socket[bytes]) -> None:
+        """Start to watch the socket that sends to device `index`."""
+        address = f"inproc://monitor-{index}-{id(socket)}"
+        events = zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _HANDSHAKE_FAILED
+        socket.monitor(address, events)
+        self._control.send_multipart([b"watch", str(index).encode(), address.encode()])
+        self._control.recv()  # wait for the thread to confirm
 
     def forget(self, index: int) -> None:
         """Stop watching the connection to a device."""
-        self._here.send_multipart([b"forget", str(index).encode()])
-        self._here.recv()
+        self._control.send_multipart([b"forget", str(index).encode()])
+        self._control.recv()  # wait for the thread to confirm
 
     def close(self) -> None:
         """End the thread."""
-        self._here.send_multipart([b"end"])
+        self._control.send_multipart([b"end"])
         self._thread.join()
-        self._here.close()
+        self._control.close()
 
-    # -- the thread
+    # -- in the thread
 
     def _serve(self) -> None:
-        there = self._context.socket(zmq.PAIR)
-        there.linger = 0
-        there.connect("inproc://porter")
+        """Handle authentication requests, connection events and orders, until told to end."""
+        orders = self._context.socket(zmq.PAIR)
+        orders.linger = 0
+        orders.connect(_GATEKEEPER_ADDRESS)
         zap = self._context.socket(zmq.REP)
         zap.linger = 0
-        zap.bind(_ZAP)
-        self._monitors: dict[int, zmq.Socket[bytes]] = {}
+        zap.bind(_ZAP_ADDRESS)
         self._ready.set()
         poller = zmq.Poller()
-        poller.register(there, zmq.POLLIN)
+        poller.register(orders, zmq.POLLIN)
         poller.register(zap, zmq.POLLIN)
         try:
             while True:
                 ready = dict(poller.poll())
                 if zap in ready:
-                    self._answer(zap)
+                    self._authenticate(zap)
                 for index, monitor in list(self._monitors.items()):
                     if monitor in ready:
-                        self._see(index, monitor)
-                if there in ready and not self._carry_out(there, poller):
+                        self._handle_connection_event(index, monitor)
+                if orders in ready and not self._handle_order(orders, poller):
                     return
         finally:
-            for one in (there, zap, *self._monitors.values()):
-                one.close(linger=0)
+            for socket in (orders, zap, *self._monitors.values()):
+                socket.close(linger=0)
 
-    def _carry_out(self, there: zmq.Socket[bytes], poller: zmq.Poller) -> bool:
-        """Carry out an order to watch or forget a connection; return False for the order to end."""
-        what, *rest = there.recv_multipart()
-        if what == b"end":
+    def _handle_order(self, orders: zmq.Socket[bytes], poller: zmq.Poller) -> bool:
+        """Carry out and confirm an order from `watch` or `forget`. Return False for `close`."""
+        order, *arguments = orders.recv_multipart()
+        if order == b"end":
             return False
-        index = int(rest[0])
-        if what == b"watch":
-            monitor = self._monitors[index] = self._context.socket(zmq.PAIR)
-            monitor.connect(rest[1].decode())
+        index = int(arguments[0])
+        if order == b"watch":
+            address = arguments[1].decode()
+            monitor = self._context.socket(zmq.PAIR)
+            self._monitors[index] = monitor
+            monitor.connect(address)
             poller.register(monitor, zmq.POLLIN)
         elif index in self._monitors:
             monitor = self._monitors.pop(index)
             poller.unregister(monitor)
             monitor.close(linger=0)
-        there.send(b"")
+        orders.send(b"")
         return True
 
-    def _see(self, index: int, monitor: zmq.Socket[bytes]) -> None:
+    def _handle_connection_event(self, index: int, monitor: zmq.Socket[bytes]) -> None:
+        """Read an event of the connection to device `index`, and report it if it is a change."""
         event = zmq.utils.monitor.recv_monitor_message(monitor)["event"]
-        if event & _FAILED:
-            if self._known:
-                self._shut_out(index)
+        if event & _HANDSHAKE_FAILED:
+            if self._index_by_key:
+                self._on_key_mismatch(index)
             return
-        lost = event == zmq.EVENT_DISCONNECTED
-        if lost != (index in self._lost):
-            (self._lost.add if lost else self._lost.discard)(index)
-            self._missing(index, lost)
-
-    def _answer(self, zap: zmq.Socket[bytes]) -> None:
-        """Accept or refuse a new connection, by its key."""
-        version, number, _, address, _, mechanism, *credentials = zap.recv_multipart()
-        index = self._known.get(credentials[0]) if mechanism == b"CURVE" and credentials else None
-        if index is None:
-            self._refused(address.decode("ascii", "replace"))
-            zap.send_multipart([version, number, b"400", b"unknown key", b"", b""])
+        is_lost = event == zmq.EVENT_DISCONNECTED
+        was_lost = index in self._disconnected
+        if is_lost == was_lost:
+            return
+        if is_lost:
+            self._disconnected.add(index)
         else:
-            name = index.to_bytes(_HEAD, "big").hex().encode()
-            zap.send_multipart([version, number, b"200", b"OK", name, b""])
+            self._disconnected.discard(index)
+        self._on_connection_changed(index, is_lost)
+
+    def _authenticate(self, zap: zmq.Socket[bytes]) -> None:
+        """Answer a ZAP request: accept a new connection if its key is known, else refuse it."""
+        version, request_id, _, address, _, mechanism, *credentials = zap.recv_multipart()
+        index = None
+        if mechanism == b"CURVE" and credentials:
+            index = self._index_by_key.get(credentials[0])
+        if index is None:
+            self._on_peer_refused(address.decode("ascii", "replace"))
+            zap.send_multipart([version, request_id, b"400", b"unknown key", b"", b""])
+        else:
+            # ZeroMQ attaches this ID to each frame from the peer, so its sender can be verified.
+            user_id = index.to_bytes(_INDEX_BYTES, "big").hex().encode()
+            zap.send_multipart([version, request_id, b"200", b"OK", user_id, b""])
 
 
 def is_loopback(address: str) -> bool:
     """Return whether an address such as ``tcp://127.0.0.1:5550`` is on this machine."""
-    host = address.removeprefix("tcp://").rpartition(":")[0].strip("[]")
+    host, _, _ = address.removeprefix("tcp://").rpartition(":")
+    host = host.strip("[]")  # an IPv6 address is written in brackets
     if host == "localhost":
         return True
     try:

@@ -224,7 +224,7 @@ def test_with_keys_frames_are_the_same_and_an_unknown_key_is_refused_and_logged(
 
 
 def test_a_process_that_waits_for_others_says_for_whom(caplog, monkeypatch):
-    monkeypatch.setattr(library, "_PATIENCE", 0.0)
+    monkeypatch.setattr(library, "_ABSENCE_WARNING_DELAY", 0.0)
     where = free_addresses(2)
     said = threading.Event()
     caplog.handler.addFilter(lambda record: said.set() or True)

@@ -90,7 +90,7 @@ def test_the_others_go_on_and_it_is_said_once_what_has_happened(row, tmp_path, m
     algorithm, *options, _, status = line.split()
     folder = TALKERS if f"class {algorithm}(" in (TALKERS / "demo.py").read_text() else FAILURES
     if algorithm == "AllWait":
-        monkeypatch.setattr(supervisor, "_PING", 0.2)
+        monkeypatch.setattr(supervisor, "_PING_INTERVAL", 0.2)
     if algorithm == "Gone":
         algorithm, folder = "Talker", tmp_path
         stops = STOPS.format(str(tmp_path / "once"))

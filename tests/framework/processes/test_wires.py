@@ -56,8 +56,10 @@ def pair(request, folder, made, unix, monkeypatch):
     if request.param == "files" and sys.platform == "win32":
         pytest.skip("Windows has no sockets that are files")
     if request.param == "loopback":
-        plain = sockets._listener
-        monkeypatch.setattr(sockets, "_listener", lambda *where: plain(*where, platform="none"))
+        plain = sockets._open_listener
+        monkeypatch.setattr(
+            sockets, "_open_listener", lambda *where: plain(*where, platform="none")
+        )
     kinds = {
         "sockets": unix,
         "files": lambda index: made(SocketTransport(index, SECRET, folder)),
@@ -167,7 +169,7 @@ STRANGERS = {
 @pytest.mark.parametrize("data", STRANGERS.values(), ids=STRANGERS.keys())
 def test_strangers_get_nothing_in_and_break_nothing(unix, data):
     one, honest = unix(0), unix(1)
-    with sockets._connection(one.address) as stranger:
+    with sockets._open_connection(one.address) as stranger:
         stranger.sendall(data)
     honest.connect({0: one.address})
     honest.send(0, b"hello")
@@ -206,7 +208,7 @@ def test_with_keys_a_device_speaks_for_itself_only(made):
     ]
     for end in ends:
         end.connect({index: other.address for index, other in enumerate(ends)})
-    ends[1]._head = (2).to_bytes(4, "big")  # it says that it is device 2
+    ends[1]._sender_prefix = (2).to_bytes(4, "big")  # it says that it is device 2
     ends[1].send(0, b"as another")
     ends[2].send(0, b"honest")
     found = []
