@@ -147,6 +147,7 @@ class Course(Mapping[int, Lecture]):
         file = self._declaration_file(number)
         if not file:
             return None
+        # "lecture4.py" becomes "lecture4.", and "lecture4/__init__.py" becomes "lecture4/".
         prefix = file.removesuffix("py").removesuffix("__init__.")
         return _path(f"{prefix}watch.toml"), _path(f"{prefix}watch.json")
 
@@ -221,7 +222,10 @@ class Course(Mapping[int, Lecture]):
         return bool(course_algorithms) and course_algorithms.isdisjoint(framework_algorithms)
 
     def locate(self, number: int, *parts: str) -> str:
-        """Find a lecture's file by its path within a course, in the first root that has it."""
+        """Find a lecture's file by its path within a course, in the first root that has it.
+
+        If no root has it, the result is where it would be in the course's own folder.
+        """
         paths = [os.path.join(_cached_realpath(root), *parts) for root in self.roots_of(number)]
         for path in paths:
             if os.path.exists(path):
@@ -341,7 +345,9 @@ def _load_declaration(file: str) -> Lecture:
         raise UsageError(message) from None
     if not isinstance(lecture, Lecture):
         raise _invalid_field_error(file, "LECTURE", "a Lecture, as in LECTURE = Lecture(title=…)")
-    for field, expected in find_invalid_fields(lecture):
+    first_invalid = next(find_invalid_fields(lecture), None)
+    if first_invalid is not None:
+        field, expected = first_invalid
         raise _invalid_field_error(file, field, expected)
     return lecture
 

@@ -79,7 +79,11 @@ def _harness_fits(roots: tuple[str, ...], lecture: int, file: Path, source: byte
 
 
 def _interface(provided: ProvidedCode) -> set[str]:
-    """Return the names that the template defines, and uses both inside its harness and outside."""
+    """Return the names that connect the template's harness to the rest of the template.
+
+    These are the names that the template defines, and that occur both inside and outside the
+    harness.
+    """
     inside: list[ast.AST] = []
     outside: list[ast.AST] = []
     for statement in provided.template.tree.body:

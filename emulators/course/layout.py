@@ -31,6 +31,14 @@ _MIN_RING_GAP = 1 / 14
 """The smallest distance between two devices on a ring, as a fraction of the full circle."""
 _INNER_CIRCLE_SCALE = 0.36
 """The size of the circle of devices that are not on the ring, relative to the ring."""
+
+# Angles in radians, for placing devices by role.
+_MAX_ANGLE_PER_DEVICE = 0.3
+_ARC_FOR_ALL_DEVICES = 5.3
+_MIN_BOTTOM_ARC = 3.4
+_MAX_TOP_ARC = 2.4
+_MAX_TOTAL_ARC = 6  # a little less than the full circle
+
 _CAMEL_CASE_WORD = r"[A-Z]+(?![a-z])|[A-Z]?[a-z0-9]+"
 _Result = TypeVar("_Result")
 
@@ -179,9 +187,9 @@ class LectureLayout:
         others = [index for index, role in enumerate(roles) if role != commonest]
         if len(majority) <= len(others):
             return ()
-        # In radians. Together the arcs span at most 6, a little less than the full circle.
-        bottom_arc = max(3.4, len(majority) * min(0.3, 5.3 / len(devices)))
-        top_arc = min(2.4, 6 - bottom_arc)
+        angle_per_device = min(_MAX_ANGLE_PER_DEVICE, _ARC_FOR_ALL_DEVICES / len(devices))
+        bottom_arc = max(_MIN_BOTTOM_ARC, len(majority) * angle_per_device)
+        top_arc = min(_MAX_TOP_ARC, _MAX_TOTAL_ARC - bottom_arc)
         positions = _place_on_arc(majority, bottom_arc, y_radius=0.5)
         positions |= _place_on_arc(others, top_arc, y_radius=-0.5)
         return tuple(positions[index] for index in range(len(devices)))

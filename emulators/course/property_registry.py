@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 
 def _lecture_or_default(number: int | None) -> Lecture:
-    """Return a lecture of the current course, or an empty declaration if there is no such one."""
+    """Return a lecture of the current course, or an empty declaration for an unknown number."""
     return current_course().get(NO_LECTURE if number is None else number, Lecture())
 
 

@@ -68,9 +68,10 @@ class ProvidedCode:
         return [part for part in parts if not _is_listed(part, self._declaration.editable)]
 
     def student_bindings(self, part: str, file: FileParts) -> list[Binding]:
-        """Return the statements of a part that no template has."""
+        """Return the student's own statements that define a part: those that no template has."""
         known = {binding.fingerprint for binding in self.template.bindings.get(part, ())}
         known.update(self._earlier.get(part, ()))
+        # Calls to the student's own helpers that only print do not count as changes.
         printers = file.print_only_functions - self._names_in_template
         return [
             binding
@@ -92,6 +93,7 @@ class ProvidedCode:
             return True
         if owner not in self.template.classes:
             return owner in self.template.bindings  # a patch of something imported
+        # A new method matters if a decorator registers it, or if it overrides an inherited name.
         is_registered = any(map(_is_registered, file.definitions(part)))
         return is_registered or _member(part) in self._attributes(owner)
 
@@ -102,14 +104,16 @@ class ProvidedCode:
         bases = [base for base in file.bases(_owner(part)) if base in harness]
         if not any(f"{base}.{member}" in self.template.bindings for base in bases):
             return False
-        is_task = part in self.template.bindings
-        return not is_task and not any(_calls_base(node, member) for node in file.definitions(part))
+        if part in self.template.bindings:  # The template has this override itself.
+            return False
+        return not any(_calls_base(node, member) for node in file.definitions(part))
 
     def _is_deleted(self, part: str, file: FileParts) -> bool:
         """Return whether a file has deleted a part of the template that it should still have."""
         if part in file.bindings or not self.template.definitions(part) or self._is_import(part):
             return False
-        if self._earlier and ABSENT_FINGERPRINT in self._earlier.get(part, [ABSENT_FINGERPRINT]):
+        released_fingerprints = self._earlier.get(part, [ABSENT_FINGERPRINT])
+        if self._earlier and ABSENT_FINGERPRINT in released_fingerprints:
             return False  # the file may be based on a release that did not have it
         owner = _owner(part)
         if part != owner:
@@ -141,6 +145,7 @@ class ProvidedCode:
         changes = self.changed_parts(file)
         if not changes:
             return []
+        # What students have no reason to edit: finished classes and functions, and what they use.
         fixed = {
             name
             for name in self.template.bindings
@@ -158,7 +163,11 @@ class ProvidedCode:
         ]
 
     def _is_complete(self, name: str, graded: Collection[str]) -> bool:
-        """Return whether a name is a class or function in which students have nothing to do."""
+        """Return whether a name is a class or function in which students have nothing to do.
+
+        A `graded` class, for which a case awards points, is a task even if it has no stub, unless
+        it assigns roles to the devices.
+        """
         if name in self._declaration.editable:
             return False
         definition = self.template.classes.get(name)
@@ -267,7 +276,7 @@ def _names_read_by(file: FileParts, parts: Iterable[str]) -> set[str]:
 
 
 def _is_registered(statement: ast.stmt) -> bool:
-    """Return whether a method has a decorator that may have it called, as `@endpoint` does."""
+    """Return whether a method has a decorator that may register it, as `@endpoint` does."""
     decorators = statement.decorator_list if isinstance(statement, FunctionNode) else []
     return any(ast.unparse(decorator) not in _PLAIN_DECORATORS for decorator in decorators)
 

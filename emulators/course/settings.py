@@ -20,7 +20,9 @@ class CourseSettings(NamedTuple):
 def read_course_settings(file: Path, found: Collection[int]) -> CourseSettings:
     """Read and validate course.toml, given the lecture numbers that exist. Raises `UsageError`."""
     values = read_toml(file, "settings of a course")
-    for key in values.keys() - CourseSettings._fields:
+    unknown_keys = values.keys() - CourseSettings._fields
+    if unknown_keys:
+        key = next(iter(unknown_keys))
         raise UsageError(f"{file}: there is no key {key}; the keys are title and lectures")
     title = values.get("title", "")
     if not isinstance(title, str):

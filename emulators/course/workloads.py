@@ -24,7 +24,8 @@ def load_workload(algorithm: Algorithm) -> Workload:
     except Exception as error:
         fallback = f"your declaration: its workload cannot be used: {error}"
         raise UsageError(describe_course_error(error) or fallback) from None
-    for mistake in _find_workload_mistakes(workload):
+    mistake = next(_find_workload_mistakes(workload), None)
+    if mistake is not None:
         raise UsageError(f"your declaration: {mistake}")
 
     # These functions run inside a device, so they need the stand-ins for `time` and the like.
@@ -92,7 +93,10 @@ def _are_names(value: object) -> bool:
 
 
 def _is_mapping(value: object) -> bool:
-    """Check a field that is typed as a mapping. Inline, mypy would call the check redundant."""
+    """Return whether a value is a mapping.
+
+    This is a function because mypy would consider an inline check of such a field redundant.
+    """
     return isinstance(value, Mapping)
 
 

@@ -182,7 +182,8 @@ def _too_narrow_range(sizes: Array) -> GrowthFit:
 def _is_polynomial(formula: formulas.Formula) -> bool:
     """Return whether a formula is a line or a parabola."""
     powers = (BASIC_TERMS[QUADRATIC], BASIC_TERMS[LINEAR], BASIC_TERMS[CONSTANT])
-    return len(formula) > 1 and all(term in powers for _, term in formula)
+    is_constant = len(formula) <= 1
+    return not is_constant and all(term in powers for _, term in formula)
 
 
 def _classify_exact_formula(formula: formulas.Formula, sample: NoisyMeans) -> GrowthFit:
@@ -311,6 +312,7 @@ def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDeco
     )
     if reason.startswith(GROWS_LIKE) and not is_perfect:
         return ""
+    # No rate is the favorite here. Passing `CONSTANT` gives each rate its widest family.
     families = (_rival_family(rate, CONSTANT, sizes) for rate in RATE_INDICES)
     if all(sample.p_value(closest.curve, family) < P_REFUTED for family in families):
         return reason
@@ -386,7 +388,8 @@ def _find_objection(
     higher_terms = HIGHER_TERMS if rate == QUADRATIC else BASIC_TERMS[rate + 1 :]
     for term in higher_terms:
         if fits_better([*family, term.evaluate(sizes)]):
-            return _Objection(term.text.replace("₂", ""), RATE_INDICES[rate:])
+            without_log_base = term.text.replace("₂", "")
+            return _Objection(without_log_base, RATE_INDICES[rate:])
     for decoy, _ in decoys:
         if fits_better([decoy.curve]):
             neighboring_rates = RATE_INDICES[rate - 1 : rate + 2]

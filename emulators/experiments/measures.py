@@ -304,7 +304,10 @@ def _round_off_float_error(number: float) -> float:
 
 
 def _divide(dividend: float | None, divisor: float | None = 1) -> float | None:
-    """Return the quotient, or None if an operand is missing or the divisor is zero."""
+    """Return the quotient, or None if an operand is missing or the divisor is zero.
+
+    A measure that is not a ratio has only a dividend.
+    """
     if dividend is None or divisor is None or divisor == 0:
         return None
     return dividend / divisor

@@ -114,7 +114,7 @@ class NoisyMeans:
     - `sizes`: The sizes, in ascending order.
     - `unit`: The largest absolute value of any run. All other values are divided by it.
     - `means`: The mean at each size.
-    - `granularity`: The step between the means if they were all integers, and otherwise 0.
+    - `granularity`: If the original means are all integers, their step divided by `unit`; else 0.
     - `is_repeated`: Whether any size has more than one run.
     - `is_noisy`: Whether the runs at any size differ from each other.
     - `seeds`: The typical number of runs per size, or 1 if there is no noise.

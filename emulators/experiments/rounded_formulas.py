@@ -35,7 +35,7 @@ def find_rounded_formula(sizes: Array, values: Array, grain: float) -> Formula:
     steps = (values - values.min()) / grain
     spare_sizes = len(sizes) - 2  # The formula has a coefficient and a constant.
     if spare_sizes * steps.max() ** 2 < MIN_EVIDENCE**2:
-        return []
+        return []  # A short, low staircase could match by chance.
     growing_terms = BASIC_TERMS[1:]
     matches = [
         term

@@ -76,6 +76,7 @@ class StudentFolder:
         if self.exists(MANIFEST_NAME):
             return _read_manifest_file(self.path / MANIFEST_NAME)
         releases = list(_load_releases().values())
+        # Version 0 makes the folder count as older than any update.
         return Manifest(self._infer_entries(releases, offered), version="0")
 
     def _infer_entries(
