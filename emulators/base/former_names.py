@@ -444,6 +444,7 @@ FORMER = {
     "simulation.hints_for_missing_values": "simulation.hints.missing_values",
     "simulation.hints_for_names": "simulation.hints.unknown_names",
     "simulation.judges": "simulation.property_checkers",
+    "simulation.live.beginning": "simulation.live.user_actions",
     "simulation.medium_calls": "simulation.simulation",
     "simulation.mistake_hints": "simulation.hints.exceptions simulation.hints.shared_variables "
     "simulation.hints.suspicious_lines simulation.hints.address_checker",

@@ -1,6 +1,6 @@
-"""The memory of this process and of the machine, to tell when a run or a search grows without end.
+"""Measures memory use, in order to stop a run or a search that grows without end.
 
-A plain run asks only for `peak_memory`, which needs no psutil.
+An ordinary run only calls `peak_memory`, which does not need psutil.
 """
 
 from __future__ import annotations
@@ -20,27 +20,29 @@ from emulators.bootstrap.file_locations import IN_BROWSER
 if sys.platform == "win32":
     import ctypes
 
-    _read_counters = ctypes.WinDLL("kernel32").K32GetProcessMemoryInfo
+    _get_process_memory_info = ctypes.WinDLL("kernel32").K32GetProcessMemoryInfo
 elif sys.platform != "emscripten":
     import resource
 
 MAX_MEMORY_GROWTH = 300_000_000
 """Bytes by which the process may grow during a run."""
-_LEAST_AVAILABLE = 400_000_000
-"""Bytes that are left to other programs."""
-_OF_LINUX = Path("/proc/self/statm")
-"""psutil would open it anew for each look, which a submission's sandbox does not allow."""
+_MIN_AVAILABLE_MEMORY = 400_000_000
+"""Bytes of the machine's memory that should remain available to other programs."""
+_STATM_PATH = Path("/proc/self/statm")
+"""Where Linux reports memory use. It is opened once and kept open. psutil would reopen it for each
+measurement, which the sandbox of a submission does not allow."""
+_STATM_MAX_BYTES = 200
 
 
 def install_psutil() -> None:
     """Install psutil if it is missing, so that this does not happen in the middle of the work."""
     if not IN_BROWSER:
-        find_spec("psutil")  # the import hook of bootstrap/dependencies.py answers
+        find_spec("psutil")  # triggers the import hook of bootstrap/dependencies.py
 
 
 @cache
 def load_psutil() -> ModuleType | None:
-    """Return the module psutil, or None where it cannot be had, as in a browser or offline."""
+    """Return the module psutil, or None if it is not available, as in a browser or offline."""
     if IN_BROWSER:
         return None
     try:
@@ -53,40 +55,56 @@ def load_psutil() -> ModuleType | None:
 def is_memory_low() -> bool:
     """Return whether the machine is known to have little memory left."""
     psutil = load_psutil()
-    return psutil is not None and psutil.virtual_memory().available < _LEAST_AVAILABLE
+    return psutil is not None and psutil.virtual_memory().available < _MIN_AVAILABLE_MEMORY
 
 
 @contextmanager
 def track_memory_growth() -> Iterator[Callable[[], int]]:
-    """Context manager: give a function that returns by how many bytes the process has grown.
+    """Yield a function that returns by how many bytes the process has grown inside the block.
 
-    Where nothing tells what is in use, only growth beyond the earlier peak counts.
+    If the current memory use cannot be measured, only growth beyond the earlier peak counts.
     """
     with ExitStack() as stack:
-        in_use: Callable[[], int]
+        measure: Callable[[], int]
         try:
-            in_use = partial(_resident, os.pread, stack.enter_context(_OF_LINUX.open("rb", 0)))
-        except (OSError, AttributeError):  # Wine shows the files of Linux, and lacks its calls
-            process = psutil.Process() if (psutil := load_psutil()) else None
-            in_use = (lambda: process.memory_info().rss) if process else peak_memory
-        before = in_use()
-        yield lambda: in_use() - before
+            pread = os.pread  # Wine shows the files of Linux, but lacks this call
+            statm = stack.enter_context(_STATM_PATH.open("rb", buffering=0))
+            measure = partial(_read_resident_bytes, pread, statm)
+        except (OSError, AttributeError):
+            measure = _portable_memory_meter()
+        initial_bytes = measure()
+        yield lambda: measure() - initial_bytes
 
 
-def _resident(read: Callable[[int, int, int], bytes], file: FileIO) -> int:
+def _portable_memory_meter() -> Callable[[], int]:
+    """Return a function that measures the process in bytes: with psutil, or else by its peak."""
+    psutil = load_psutil()
+    if psutil is None:
+        return peak_memory
+    process = psutil.Process()
+    return lambda: process.memory_info().rss
+
+
+def _read_resident_bytes(pread: Callable[[int, int, int], bytes], statm: FileIO) -> int:
+    """Return the resident memory of this process from its open `statm` file, or 0 on failure."""
     try:
-        return int(read(file.fileno(), 200, 0).split()[1]) * os.sysconf("SC_PAGE_SIZE")
-    except (OSError, ValueError, IndexError):  # another thread asks just as it is closed
+        fields = pread(statm.fileno(), _STATM_MAX_BYTES, 0).split()
+        resident_pages = int(fields[1])
+        return resident_pages * os.sysconf("SC_PAGE_SIZE")
+    except (OSError, ValueError, IndexError):  # another thread may be closing the file just now
         return 0
 
 
 def peak_memory() -> int:
-    """Return the most bytes that this process has had so far, or 0 where that is not known."""
+    """Return the peak memory use of this process in bytes, or 0 where that is not known."""
     if sys.platform == "emscripten":
         return 0
     if sys.platform == "win32":
-        counters = (ctypes.c_size_t * 10)()  # PROCESS_MEMORY_COUNTERS: 8 bytes, then the peak
-        _read_counters(ctypes.c_void_p(-1), counters, ctypes.sizeof(counters))
-        return int(counters[8 // ctypes.sizeof(ctypes.c_size_t)])
+        # The array stands in for PROCESS_MEMORY_COUNTERS, which has 8 bytes before the peak.
+        counters = (ctypes.c_size_t * 10)()
+        peak_index = 8 // ctypes.sizeof(ctypes.c_size_t)
+        current_process = ctypes.c_void_p(-1)
+        _get_process_memory_info(current_process, counters, ctypes.sizeof(counters))
+        return int(counters[peak_index])
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    return peak if sys.platform == "darwin" else 1024 * peak
+    return peak if sys.platform == "darwin" else 1024 * peak  # only macOS counts in bytes, not KiB

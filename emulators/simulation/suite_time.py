@@ -36,24 +36,28 @@ MAX_STALL = 10.0 * TIME_LIMIT_FACTOR
 """CPU time for which a suite may hold up a run that is in progress."""
 _SLEEP_FACTOR = 3
 """A suite that sleeps uses no CPU time. It may take this many times as long in real time."""
-_ASLEEP = 0.03
+_MAX_ASLEEP_CPU_SHARE = 0.03
 """Below this share of a core, a suite is asleep rather than slowed down by a busy machine."""
-_SUSPENDED = 5.0
+_SUSPENDED_SECONDS = 5.0
 """After so many idle seconds without a sample, the whole process was suspended, as by Ctrl-Z."""
 
 _CHECKING_PARTS = (
-    *(
-        "properties/dispatcher.py",
-        "properties/guard.py",
-        "properties/guarded_calls.py",
-        "properties/run_watcher.py",
-        "explore/monitors/",
-    ),
+    "properties/dispatcher.py",
+    "properties/guard.py",
+    "properties/guarded_calls.py",
+    "properties/run_watcher.py",
+    "explore/monitors/",
     "grading/stories/",
 )
 """The parts of the framework that call properties and stories."""
 _RUNNING_PARTS = (
-    *("explore/", "experiments/", "export/", "runs/", "stress/", "explanation/", "grading/runs.py"),
+    "explore/",
+    "experiments/",
+    "export/",
+    "runs/",
+    "stress/",
+    "explanation/",
+    "grading/runs.py",
     "stand_ins/loader.py",
 )
 """The parts that a case enters to have the program run. Their time is not the suite's."""
@@ -61,6 +65,9 @@ _RUNNING_PARTS = (
 suite_totals = array("d", [0.0, 0.0])
 """The CPU time and the real time that suites have used in this process. It is an array, so that a
 sandbox can read it without calling Python code that a submission may have replaced."""
+_CPU = 0
+_REAL = 1
+"""The indices into `suite_totals`, and into the lists of times that have the same layout."""
 
 _Function = TypeVar("_Function", bound=Callable[..., Any])
 _callers_of_suites: set[CodeType] = set()
@@ -69,12 +76,12 @@ _runners_of_programs: set[CodeType] = set()
 
 def program_time() -> float:
     """Return `time.process_time()` without the time that suites have used."""
-    return time.process_time() - suite_totals[0]
+    return time.process_time() - suite_totals[_CPU]
 
 
 def program_real_time() -> float:
     """Return `time.monotonic()` without the time that suites have used."""
-    return time.monotonic() - suite_totals[1]
+    return time.monotonic() - suite_totals[_REAL]
 
 
 def calls_suite(function: _Function) -> _Function:
@@ -90,27 +97,27 @@ def runs_program(function: _Function) -> _Function:
 
 
 class SuiteTooSlow(Exception):
-    """Raised when a suite has passed one of its own limits. `place` is where it was stopped.
+    """Raised when a suite has passed one of its own limits. `location` is where it was stopped.
 
     `is_stuck` means that it has stalled a run. Otherwise many calls may have added up, which an
     unusually large state of the program can cause too.
     """
 
-    def __init__(self, problem: str, place: SourceLocation, is_stuck: bool) -> None:
+    def __init__(self, problem: str, location: SourceLocation, is_stuck: bool) -> None:
         super().__init__(problem)
-        self.location = place
+        self.location = location
         self.is_stuck = is_stuck
 
 
 class _Role(Enum):
     """What a frame on the call stack says about who is running."""
 
-    SUITE = auto()
-    DECLARATION = auto()
-    PROGRAM = auto()
-    CALLS_SUITE = auto()
-    RUNS_PROGRAM = auto()
-    NEUTRAL = auto()
+    SUITE = auto()  # code in the files of the suite
+    DECLARATION = auto()  # a property or a provided device, which works for whoever calls it
+    PROGRAM = auto()  # code of the program under test
+    CALLS_SUITE = auto()  # framework code whose callees work for the suite
+    RUNS_PROGRAM = auto()  # framework code whose callees work for the program
+    NEUTRAL = auto()  # libraries, and the rest of the framework
 
 
 class _SuiteCall(NamedTuple):
@@ -135,7 +142,7 @@ class SuiteTimer:
         self._overhead = [0.0, 0.0]
         self._callee: FrameType | None = None
         self._callee_seconds = 0.0
-        self._place: SourceLocation | None = None
+        self._location: SourceLocation | None = None
         self.is_suite_running = False
 
     def start_run(self) -> None:
@@ -146,11 +153,16 @@ class SuiteTimer:
         self._totals_at_start = suite_totals.tolist()
 
     def sample(self, frame: FrameType | None, is_in_run: bool) -> None:
-        """Give the time since the last sample to the owner of the code that is running."""
+        """Charge the time since the last sample to the suite, if `frame` is working for it.
+
+        `frame` is the innermost frame of the watched thread, and `is_in_run` says whether a run is
+        in progress there.
+        """
         if frame is not None and frame.f_globals is vars(memory):
             return  # Measuring memory releases the GIL, which attracts more than its share.
         cpu, real = self._take_elapsed_time()
-        if real > _SUSPENDED and cpu < _ASLEEP * real:
+        was_suspended = real > _SUSPENDED_SECONDS and cpu < _MAX_ASLEEP_CPU_SHARE * real
+        if was_suspended:
             return
         call = self._find_suite_call(frame)
         callee = call.callee if call else None
@@ -176,17 +188,18 @@ class SuiteTimer:
     def _charge(self, frame: FrameType, cpu: float, real: float, is_in_run: bool) -> None:
         """Add time to the suite's account, and set `overrun` if that passes a limit."""
         code = frame.f_code
-        self._place = SourceLocation(code.co_filename, frame.f_lineno or 0, code.co_name)
-        suite_totals[0] += cpu
-        suite_totals[1] += real
+        self._location = SourceLocation(code.co_filename, frame.f_lineno or 0, code.co_name)
+        suite_totals[_CPU] += cpu
+        suite_totals[_REAL] += real
         if not is_in_run or is_engine_file(code.co_filename):
-            self._overhead[0] += cpu
-            self._overhead[1] += real
+            self._overhead[_CPU] += cpu
+            self._overhead[_REAL] += real
 
-        for used, limit in (
+        budgets = [
             (self._overhead, MAX_OVERHEAD),
             (_used_since(self._totals_at_start), MAX_SECONDS),
-        ):
+        ]
+        for used, limit in budgets:
             if _exceeds(used, limit):
                 problem = f"it takes more than {limit:.0f} s for one run (an endless loop?)"
                 self._set_overrun(problem, is_stuck=False)
@@ -202,35 +215,49 @@ class SuiteTimer:
         return self._callee_seconds > MAX_OVERHEAD
 
     def check_stall(self, totals_then: list[float]) -> None:
-        """Set `overrun` if the suite has used too much time since its run last made progress."""
+        """Set `overrun` if the suite has used too much time since its run last made progress.
+
+        `totals_then` is a copy of `suite_totals` from that time.
+        """
         if _exceeds(_used_since(totals_then), MAX_STALL):
             problem = f"endless loop: it does not return within {MAX_STALL:.0f} s"
             self._set_overrun(problem, is_stuck=True)
 
     def _set_overrun(self, problem: str, is_stuck: bool) -> None:
-        if self.overrun is None and self._place is not None:
-            self.overrun = SuiteTooSlow(problem, self._place, is_stuck)
+        """Record that the suite has passed a limit, at the line where it was last sampled."""
+        if self.overrun is None and self._location is not None:
+            self.overrun = SuiteTooSlow(problem, self._location, is_stuck)
 
     def _find_suite_call(self, frame: FrameType | None) -> _SuiteCall | None:
-        """Walk the stack from the inside out. Return None if the time is the program's."""
-        suite_frame = declared_frame = callee = None
+        """Return the call of the suite that `frame` works for, or None if it is not the suite's.
+
+        The stack is walked from the inside out, up to the first frame that is known to call a suite
+        or to run a program.
+        """
+        suite_frame = None  # the innermost frame in a file of the suite
+        declared_frame = None  # the innermost frame of a property or a provided device
+        callee = None  # the outermost frame of the program that is inside `suite_frame`
         while frame is not None:
             role = self._role_of(frame)
             if role is _Role.CALLS_SUITE:
                 return _SuiteCall(suite_frame or declared_frame or frame, callee)
             if role is _Role.RUNS_PROGRAM:
                 # A device class of the suite may extend the student's, and call its methods.
-                return _SuiteCall(suite_frame, None) if suite_frame and not callee else None
+                # The time in those methods is the program's.
+                if callee is not None:
+                    return None
+                break
             if suite_frame is None and role is _Role.SUITE:
                 suite_frame = frame
             elif suite_frame is None and role is _Role.PROGRAM:
                 callee = frame
             elif declared_frame is None and role is _Role.DECLARATION:
-                declared_frame = frame  # A property or a provided device: its caller decides.
+                declared_frame = frame
             frame = frame.f_back
         return _SuiteCall(suite_frame, callee) if suite_frame else None
 
     def _role_of(self, frame: FrameType) -> _Role:
+        """Return the role of a frame: by the decorator of its function, or else by its file."""
         code = frame.f_code
         if code in _callers_of_suites:
             return _Role.CALLS_SUITE
@@ -246,6 +273,7 @@ class SuiteTimer:
         return role
 
     def _role_of_file(self, file: str) -> _Role:
+        """Return the role that the functions of a file have, unless they are decorated."""
         if is_engine_file(file):
             part = os.path.relpath(file, PACKAGE_DIR).replace(os.sep, "/")
             if part.startswith(_CHECKING_PARTS):
@@ -259,10 +287,12 @@ class SuiteTimer:
 
 
 def _used_since(totals_then: list[float]) -> list[float]:
+    """Return the CPU time and the real time that suites have used since a copy of the totals."""
     return [now - then for now, then in zip(suite_totals, totals_then, strict=True)]
 
 
 def _exceeds(used: list[float], seconds: float) -> bool:
+    """Return whether a suite has computed for more than `seconds`, or slept for much longer."""
     cpu, real = used
-    has_overslept = real > _SLEEP_FACTOR * seconds and cpu < _ASLEEP * real
+    has_overslept = real > _SLEEP_FACTOR * seconds and cpu < _MAX_ASLEEP_CPU_SHARE * real
     return cpu > seconds or has_overslept

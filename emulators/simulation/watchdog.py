@@ -1,8 +1,18 @@
-"""Watchdog: a real thread beside a run that interrupts endless loops of student code.
+"""The watchdog, which interrupts endless loops in student code from a real thread.
 
-It looks at the progress of the run now and then. While a case is graded, it also takes the samples
-for suite_time.py, and stops a suite that does not end. Where there are no threads (a browser) a
-signal handler calls `check_from_this_thread` instead. Devices that wait for ever are found in deadlock.py.
+The devices of a run take turns in one thread, so a loop that never uses its medium stalls them all.
+A few times a second, the watchdog checks whether the run has made progress. If it has not for too
+long, the watchdog escalates:
+
+1. It raises `Unresponsive` in the thread of the run.
+2. If the code keeps catching that, it calls `on_unresponsive` and ends the process.
+3. If not even the watchdog's thread gets to run, an alarm of `faulthandler` ends the process.
+
+While a test case is graded, the same thread takes the samples for suite_time.py, and stops a suite
+that does not end. A browser has no threads, so a signal handler calls `check_from_this_thread`
+instead. Devices that wait forever are not a stall: deadlock.py finds those.
+
+`rare_garbage_collection` is here too, because a module of its own would slow down every start.
 """
 
 from __future__ import annotations
@@ -34,98 +44,118 @@ from emulators.simulation.suite_time import SuiteTimer, program_real_time, progr
 STALL_TIMEOUT = 7.0 if IN_BROWSER else 3.5
 """Real seconds without progress after which student code is interrupted; a browser is slower."""
 _MIN_CPU_SECONDS = 1.75
-"""Seconds of processor time within them: a machine under load gets more patience …"""
+"""CPU seconds that the code must also have used, so that it gets more time on a busy machine."""
 _MAX_STALL_TIMEOUT = 10.0
-"""… up to this many seconds."""
-_LOOK = 0.25
-_SAMPLES_PER_LOOK = 5
-"""How often the time of a suite is sampled from one look to the next."""
-_NO_LOOK = 15.0
-"""Real seconds after which the process ends, with a trace of where it stands, when not even this
-thread gets to look: a call into C, such as ``sum(range(10**13))``, may hold the interpreter."""
+"""Real seconds without progress after which code is interrupted, however little CPU it has used."""
+_CHECK_INTERVAL = 0.25
+"""Real seconds between two checks of a run's progress."""
+_SAMPLES_PER_CHECK = 5
+"""How often the time of a suite is sampled from one check to the next."""
+_ALARM_TIMEOUT = 15.0
+"""Real seconds without a check after which the process ends with a traceback. A call into C, such
+as ``sum(range(10**13))``, may hold the interpreter, so that the watchdog's thread cannot run."""
 MAX_INTERRUPTS = 4
 """Interrupts that a loop may catch before it counts as one that cannot be interrupted."""
 _MAX_SUITE_INTERRUPTS = 100
 """The same for a suite, which is interrupted at every sample, and in each of its properties."""
-_MOST_IDLE = 4
-"""Looks without a run after which the thread ends."""
-_ASKING = (
-    *("emulators.stand_ins.built_ins", "emulators.stand_ins.loader"),
-    *("pdb", "bdb", "cmd", "code", "pydevd", "_pydevd", "debugpy"),
+_MAX_IDLE_CHECKS = 4
+"""Checks with nothing to watch after which the watchdog's thread ends."""
+_MAX_RECENT_STACKS = 8
+"""How many call stacks from the checks before an interrupt are taken to belong to the loop."""
+_WAITING_MODULES = (
+    "emulators.stand_ins.built_ins",
+    "emulators.stand_ins.loader",
+    "pdb",
+    "bdb",
+    "cmd",
+    "code",
+    "pydevd",
+    "_pydevd",
+    "debugpy",
 )
-"""Modules, by the beginning of their names, that wait for a person or for an import."""
+"""Prefixes of the names of modules that wait for the user or for an import."""
 
 on_unresponsive: Callable[[SourceLocation], object] | None = None
-"""Called, beside the run, before the process ends with status 1 because code at a place cannot be
-interrupted. None: the process does not end. A command line sets it."""
+"""Called in the watchdog's thread with the location of code that cannot be interrupted. Then the
+process ends with status 1. If this is None, the process does not end. A command line sets it."""
 on_suite_time: Callable[[], object] | None = None
-"""Called, beside the run, when time has been added to that of the suites. A sandbox sets it."""
-_SAMPLES = 8
-"""The last so many looks before an interrupt tell which lines belong to the loop."""
-_Calls = tuple[tuple[CodeType, int], ...]
-_endless: set[_Calls] = set()
-_growth: Callable[[], int] | None = None
-_on_look: Callable[[], object] | None = None
+"""Called in the watchdog's thread when time has been charged to a suite. A sandbox sets it."""
+
+_CallStack = tuple[tuple[CodeType, int], ...]
+"""The code and the line number of each of the student's frames, the innermost first."""
+_endless_loops: set[_CallStack] = set()
+# `strict_watchdog` sets these two for the duration of its block.
+_memory_growth: Callable[[], int] | None = None
+_on_progress: Callable[[], object] | None = None
 
 
 @contextmanager
 def strict_watchdog(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[], int]]:
-    """Context manager for many runs of a program: some loops are interrupted without patience.
+    """Context manager for many runs of one program, in which some loops are interrupted early.
 
-    These are loops that fill the memory, and those that were endless before, reached by the same
-    calls. It gives a function that returns by how many bytes the process has grown.
-    `on_look` is called beside a run that goes on, a few times a second.
+    These are loops that fill the memory, and loops that were endless before and are reached through
+    the same calls. `on_look` is called from the watchdog's thread a few times a second, as long as
+    a run makes progress. Yields a function that returns by how many bytes the process has grown.
     """
-    global _growth, _on_look
+    global _memory_growth, _on_progress
     notify_run_started()
-    before = _growth, _on_look
+    previous_growth = _memory_growth
+    previous_callback = _on_progress
     with track_memory_growth() as growth:
-        _growth, _on_look = growth, on_look
+        _memory_growth = growth
+        _on_progress = on_look
         try:
             yield growth
         finally:
-            _growth, _on_look = before
+            _memory_growth = previous_growth
+            _on_progress = previous_callback
 
 
 def notify_run_started() -> None:
     """Tell the watchdog of a suite, if there is one, that a run begins. Raises `SuiteTooSlow`."""
-    if _lookout.suite is not None:
-        _lookout.suite.timer.start_run()
+    if _monitor.suite is not None:
+        _monitor.suite.timer.start_run()
 
 
 def forget_endless_loops() -> None:
     """Forget which loops were endless, because the program may have been edited."""
-    _endless.clear()
+    _endless_loops.clear()
 
 
 def check_from_this_thread() -> float:
-    """Let the watchdogs look from within the thread that they watch; raises `Unresponsive`.
+    """Run the checks from the watched thread itself, where there is no other thread.
 
-    Returns for how many seconds the innermost run has made no progress.
+    Return for how many seconds the innermost run has made no progress, or raise `Unresponsive`.
     """
-    seconds = 0.0
-    _lookout.sample_suite()
-    for watchdog in [*_lookout.watchdogs]:
-        seconds = watchdog.check()
-    return seconds
+    stalled_seconds = 0.0
+    _monitor.sample_suite()
+    for watchdog in list(_monitor.watchdogs):
+        stalled_seconds = watchdog.check()
+    return stalled_seconds
 
 
-def _calls(frame: FrameType | None) -> _Calls:
-    """Return the code and the line of each call of the student's that has led to a frame."""
+def _student_call_stack(frame: FrameType | None) -> _CallStack:
+    """Return the code and the line of each call in the student's code that has led to a frame."""
     calls = []
     while frame is not None:
-        file = frame.f_code.co_filename
-        if not is_framework_file(file) and not is_library_file(file):
+        if _is_student_frame(frame):
             calls.append((frame.f_code, frame.f_lineno))
         frame = frame.f_back
     return tuple(calls)
 
 
+def _is_student_frame(frame: FrameType) -> bool:
+    file = frame.f_code.co_filename
+    return not is_framework_file(file) and not is_library_file(file)
+
+
 def scale_timeouts(part: float) -> None:
-    """Multiply all time limits of the watchdog in this process by a factor below 1."""
-    global STALL_TIMEOUT, _MIN_CPU_SECONDS, _MAX_STALL_TIMEOUT, _NO_LOOK
-    STALL_TIMEOUT, _MIN_CPU_SECONDS = STALL_TIMEOUT * part, _MIN_CPU_SECONDS * part
-    _MAX_STALL_TIMEOUT, _NO_LOOK = _MAX_STALL_TIMEOUT * part, _NO_LOOK * part
+    """Multiply all time limits of the watchdog in this process by `part`, a factor below 1."""
+    global STALL_TIMEOUT, _MIN_CPU_SECONDS, _MAX_STALL_TIMEOUT, _ALARM_TIMEOUT
+    STALL_TIMEOUT *= part
+    _MIN_CPU_SECONDS *= part
+    _MAX_STALL_TIMEOUT *= part
+    _ALARM_TIMEOUT *= part
 
 
 class ProgressSource(Protocol):
@@ -136,80 +166,116 @@ class ProgressSource(Protocol):
 
 
 def suspend_alarm() -> None:
-    """Cancel the timer that ends the process, before Ctrl-Z stops it."""
+    """Cancel the alarm that ends a stuck process. Call this before Ctrl-Z suspends the process."""
     faulthandler.cancel_dump_traceback_later()
 
 
 class Watchdog:
-    """Context manager: interrupts the thread inside it if `run` makes no progress for too long."""
+    """Context manager that interrupts the thread inside it if `run` makes no progress for too long.
+
+    It can be entered repeatedly, and also while it is already active.
+    """
 
     def __init__(self, run: ProgressSource) -> None:
         self._run = run
-        self._inside = self._interrupts = self._watched = 0
-        self._progress: int | None = None
-        self._since = self._cpu = 0.0
-        self._suite_totals = suite_time.suite_totals.tolist()
-        self._seen: deque[_Calls] = deque(maxlen=_SAMPLES)
+        self._depth = 0  # how many `with` blocks are active
+        self._thread_id = 0
+        self._interrupts = 0
+        self._recent_stacks: deque[_CallStack] = deque(maxlen=_MAX_RECENT_STACKS)
+        # The readings from the last check that saw progress.
+        self._last_progress: int | None = None
+        self._last_real_time = 0.0
+        self._last_cpu_time = 0.0
+        self._last_suite_totals = suite_time.suite_totals.tolist()
 
     def __enter__(self) -> None:
-        with _lookout.lock:
-            self._watched, self._progress = threading.get_ident(), None
-            self._inside += 1
-            _lookout.add(self)
+        with _monitor.lock:
+            self._thread_id = threading.get_ident()
+            self._last_progress = None
+            self._depth += 1
+            _monitor.add(self)
 
     def __exit__(self, *error: object) -> None:
-        with _lookout.lock:  # an interrupt is either delivered to student code or never sent
-            self._inside -= 1
-            if not self._inside:
-                _lookout.watchdogs.pop(self, None)
+        with _monitor.lock:  # so an interrupt is either delivered to student code or never sent
+            self._depth -= 1
+            if self._depth == 0:
+                _monitor.watchdogs.pop(self, None)
 
     def stop(self) -> None:
-        """End the thread of the watchdogs now, unless it has a run to watch."""
-        _lookout.stop()
-        _lookout.go_on()
+        """End the watchdogs' thread now. It is started again if it still has something to watch."""
+        _monitor.stop()
+        _monitor.start_if_needed()
 
     def check(self) -> float:
-        """Interrupt the run if it has made no progress for too long; return these seconds."""
-        now = self._run.progress()
-        if now != self._progress or _asks_a_person(frame_of_thread(self._watched)):
-            self._progress, self._interrupts = now, 0
-            self._since = program_real_time()
-            self._cpu = program_time()
-            self._suite_totals = suite_time.suite_totals.tolist()
-            self._seen.clear()
-            if (on_look := _on_look) is not None:
-                on_look()
+        """Interrupt the run if it has stalled for too long, and return for how many seconds it has.
+
+        Time that goes to the user or to a test suite does not count as a stall of the run.
+        """
+        progress = self._run.progress()
+        if progress != self._last_progress or _waits_for_user(frame_of_thread(self._thread_id)):
+            self._record_progress(progress)
             return 0.0
-        suite = _lookout.suite
+        suite = _monitor.suite
         if suite is not None and suite.timer.is_suite_running:
-            suite.timer.check_stall(self._suite_totals)
+            suite.timer.check_stall(self._last_suite_totals)
             return 0.0
-        elapsed = program_real_time() - self._since
-        cpu = program_time() - self._cpu
-        is_late = (
-            elapsed >= STALL_TIMEOUT and cpu >= _MIN_CPU_SECONDS
-        ) or elapsed >= _MAX_STALL_TIMEOUT
-        if (growth := _growth) is not None and (calls := _calls(frame_of_thread(self._watched))):
-            self._seen.append(calls)
-            if is_late := is_late or growth() > MAX_MEMORY_GROWTH:
-                _endless.update(self._seen)
-            is_late = is_late or (calls in _endless and cpu >= _LOOK / 2)
-        if is_late:
+
+        real_seconds = program_real_time() - self._last_real_time
+        cpu_seconds = program_time() - self._last_cpu_time
+        if self._detect_endless_loop(real_seconds, cpu_seconds):
             self._interrupt()
-        return elapsed
+        return real_seconds
+
+    def _record_progress(self, progress: int) -> None:
+        """Measure the next stall from now, and call the callback of `strict_watchdog`."""
+        self._last_progress = progress
+        self._last_real_time = program_real_time()
+        self._last_cpu_time = program_time()
+        self._last_suite_totals = suite_time.suite_totals.tolist()
+        self._interrupts = 0
+        self._recent_stacks.clear()
+        callback = _on_progress  # read once, because the run's thread may reset it
+        if callback is not None:
+            callback()
+
+    def _detect_endless_loop(self, real_seconds: float, cpu_seconds: float) -> bool:
+        """Return whether a stall of this duration is to be treated as an endless loop.
+
+        Inside `strict_watchdog`, the loop is also remembered, to be stopped sooner the next time.
+        """
+        has_computed_too_long = real_seconds >= STALL_TIMEOUT and cpu_seconds >= _MIN_CPU_SECONDS
+        has_timed_out = has_computed_too_long or real_seconds >= _MAX_STALL_TIMEOUT
+
+        memory_growth = _memory_growth  # read once, because the run's thread may reset it
+        if memory_growth is None:  # outside `strict_watchdog`
+            return has_timed_out
+        stack = _student_call_stack(frame_of_thread(self._thread_id))
+        if not stack:
+            return has_timed_out
+
+        self._recent_stacks.append(stack)
+        if has_timed_out or memory_growth() > MAX_MEMORY_GROWTH:
+            _endless_loops.update(self._recent_stacks)
+            return True
+        return stack in _endless_loops and cpu_seconds >= _CHECK_INTERVAL / 2
 
     def _interrupt(self) -> None:
-        place = location_of_frame(frame_of_thread(self._watched))
-        if place is None or not self._inside or (self._interrupts and is_library_file(place.file)):
-            return  # the framework itself is at work, perhaps on the report
+        """Raise `Unresponsive` in the student's code, or give up if that has failed too often."""
+        location = location_of_frame(frame_of_thread(self._thread_id))
+        if location is None or self._depth == 0:
+            return  # no student code is running
+        if self._interrupts > 0 and is_library_file(location.file):
+            return  # the framework itself is at work, perhaps on the report of the last interrupt
+
         self._interrupts += 1
-        if self._watched == threading.get_ident():
+        if self._thread_id == threading.get_ident():  # called by `check_from_this_thread`
             raise Unresponsive
         if self._interrupts > MAX_INTERRUPTS:
-            _give_up(place)
-        with _lookout.lock:
-            if self._inside and self._progress is not None:  # else another step has begun
-                _raise_in_thread(self._watched)
+            _give_up(location)
+        with _monitor.lock:
+            # Since the check, the run may have left the block, or entered it for another step.
+            if self._depth > 0 and self._last_progress is not None:
+                _raise_in_thread(self._thread_id)
 
 
 class SuiteWatchdog:
@@ -221,143 +287,159 @@ class SuiteWatchdog:
 
     def __init__(self, paths: Iterable[str]) -> None:
         self.timer = SuiteTimer(paths)
-        self._watched = threading.get_ident()
+        self._thread_id = threading.get_ident()
         self._outer: SuiteWatchdog | None = None
         self._interrupts = 0
 
     def __enter__(self) -> None:
-        with _lookout.lock:
-            self._outer = _lookout.suite
-            _lookout.suite = self
-        _lookout.go_on()
+        with _monitor.lock:
+            self._outer = _monitor.suite
+            _monitor.suite = self
+        _monitor.start_if_needed()
 
-    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
-        with _lookout.lock:
-            _lookout.suite = self._outer
+    def __exit__(self, error_type: object, error: BaseException | None, traceback: object) -> None:
+        with _monitor.lock:
+            _monitor.suite = self._outer
         if self.timer.overrun is not None and not isinstance(error, KeyboardInterrupt):
             raise self.timer.overrun from None
 
     def sample(self) -> None:
         """Note who is running, and interrupt the suite if it has passed a limit."""
-        frame = frame_of_thread(self._watched)
-        if _asks_a_person(frame):
+        frame = frame_of_thread(self._thread_id)
+        if _waits_for_user(frame):
             self.timer.discard_elapsed_time()
             return
         timer = self.timer
-        timer.sample(frame, is_in_run=bool(_lookout.watchdogs))
+        timer.sample(frame, is_in_run=bool(_monitor.watchdogs))
         if timer.is_suite_running and on_suite_time is not None:
             on_suite_time()
-        if timer.is_callee_stuck or (timer.overrun is not None and timer.is_suite_running):
-            self._interrupt(timer.overrun.location if timer.overrun else location_of_frame(frame))
+        suite_has_overrun = timer.overrun is not None and timer.is_suite_running
+        if timer.is_callee_stuck or suite_has_overrun:
+            location = timer.overrun.location if timer.overrun else location_of_frame(frame)
+            self._interrupt(location)
 
-    def _interrupt(self, place: SourceLocation | None) -> None:
+    def _interrupt(self, location: SourceLocation | None) -> None:
+        """Raise `Unresponsive` in the test case, or give up if that has failed too often."""
         self._interrupts += 1
-        if self._watched == threading.get_ident():
+        if self._thread_id == threading.get_ident():  # called by `check_from_this_thread`
             raise Unresponsive
-        if place is not None and self._interrupts > _MAX_SUITE_INTERRUPTS:
-            _give_up(place)
-        with _lookout.lock:
-            if _lookout.suite is self:
-                _raise_in_thread(self._watched)
+        if location is not None and self._interrupts > _MAX_SUITE_INTERRUPTS:
+            _give_up(location)
+        with _monitor.lock:
+            if _monitor.suite is self:  # the test case may have ended since the sample
+                _raise_in_thread(self._thread_id)
 
 
-def _raise_in_thread(thread: int) -> None:
+def _raise_in_thread(thread_id: int) -> None:
+    """Make another thread raise `Unresponsive` as soon as it runs Python code."""
     ctypes.pythonapi.PyThreadState_SetAsyncExc(
-        ctypes.c_ulong(thread), ctypes.py_object(Unresponsive)
+        ctypes.c_ulong(thread_id), ctypes.py_object(Unresponsive)
     )
 
 
-class _Lookout:
-    """The one thread of a process in which all watchdogs look, with the alarm that backs it up.
+class _WatchdogMonitor:
+    """Owns the one thread in which all watchdogs of a process check, and the alarm behind it.
 
-    To start it takes as long as ten messages, so it waits a while for the next step or run.
+    Starting the thread takes as long as ten messages, so it lingers for the next step or run.
     """
 
     def __init__(self) -> None:
         self.lock = threading.Lock()
-        self.watchdogs: dict[Watchdog, None] = {}
+        self.watchdogs: dict[Watchdog, None] = {}  # an ordered set, with the innermost run last
         self.suite: SuiteWatchdog | None = None
         self._thread: threading.Thread | None = None
-        self._over = threading.Event()
-        self._idle = 0
+        self._stop_event = threading.Event()
+        self._idle_checks = 0
         self._has_alarm = False
 
     def add(self, watchdog: Watchdog) -> None:
-        """Let a watchdog look from now on. The caller has the lock."""
+        """Include a watchdog in the checks from now on. The caller must hold the lock."""
         self.watchdogs[watchdog] = None
         self._start()
 
     def _start(self) -> None:
+        """Start the alarm and the thread, unless they are running. The caller holds the lock."""
         if IN_BROWSER:
             return
-        self._idle = 0
+        self._idle_checks = 0
         if not self._has_alarm and on_unresponsive is not None:
             self._set_alarm()
         if self._thread is None:
-            self._over = over = threading.Event()
-            thread = threading.Thread(target=self._work, args=[over], name="watchdog", daemon=True)
+            # Each thread has its own event, so that starting a new one cannot revive an old one.
+            self._stop_event = threading.Event()
+            thread = threading.Thread(
+                target=self._run_checks, args=[self._stop_event], name="watchdog", daemon=True
+            )
             thread.start()
             self._thread = thread
 
     def stop(self) -> None:
-        """End the thread, if there is one."""
+        """Cancel the alarm, and end the thread if there is one."""
         with self.lock:
-            thread, self._thread = self._thread, None
-            self._over.set()
+            thread = self._thread
+            self._thread = None
+            self._stop_event.set()
             self._cancel_alarm()
         if thread is not None and thread is not threading.current_thread():
             thread.join()
 
-    def go_on(self) -> None:
-        """Start the thread again, if it has something to watch."""
+    def start_if_needed(self) -> None:
+        """Start the thread if there is a run or a suite to watch."""
         with self.lock:
             if self.watchdogs or self.suite:
                 self._start()
 
-    def _work(self, over: threading.Event) -> None:
-        while self._wait_for_next_look(over):
-            for watchdog in self._at_work(over):
+    def _run_checks(self, stop_event: threading.Event) -> None:
+        """Check all watchdogs regularly until `stop_event` is set. This is the thread's target."""
+        while self._wait_for_next_check(stop_event):
+            for watchdog in self._prepare_check(stop_event):
                 watchdog.check()
 
-    def _wait_for_next_look(self, over: threading.Event) -> bool:
+    def _wait_for_next_check(self, stop_event: threading.Event) -> bool:
         """Wait, and sample the suite in the meantime. Return False if the thread has to end."""
-        samples = 1 if self.suite is None else _SAMPLES_PER_LOOK
+        samples = 1 if self.suite is None else _SAMPLES_PER_CHECK
         for _ in range(samples):
-            if over.wait(_LOOK / samples):
+            if stop_event.wait(_CHECK_INTERVAL / samples):
                 return False
             self.sample_suite()
         return True
 
     def sample_suite(self) -> None:
         """Let the watchdog of the current test case take a sample, if there is one."""
-        if (suite := self.suite) is not None:
+        suite = self.suite  # read once, because the test case may end at any time
+        if suite is not None:
             suite.sample()
 
-    def _at_work(self, over: threading.Event) -> list[Watchdog]:
-        """Return the watchdogs that shall look; if there were none for a while, it is `over`."""
+    def _prepare_check(self, stop_event: threading.Event) -> list[Watchdog]:
+        """Postpone the alarm, and return the watchdogs to check.
+
+        If there has been nothing to watch for a while, set `stop_event` to end the thread.
+        """
         with self.lock:
-            if over.is_set():
+            if stop_event.is_set():
                 return []
             if self.watchdogs or self.suite:
                 self._set_alarm()
             else:
                 self._cancel_alarm()
-                self._idle += 1
-                if self._idle > _MOST_IDLE:
+                self._idle_checks += 1
+                if self._idle_checks > _MAX_IDLE_CHECKS:
                     self._thread = None
-                    over.set()
-            return [*self.watchdogs]
+                    stop_event.set()
+            return list(self.watchdogs)
 
     def _set_alarm(self) -> None:
-        """Start the timer that ends an unresponsive process with a traceback.
+        """Start or restart the timer that ends an unresponsive process with a traceback.
 
-        Not beside a debugger, which may hold all threads while somebody thinks.
+        There is no alarm under a debugger, which may hold all threads while its user thinks.
         """
-        debugged = sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
-        if on_unresponsive is None or debugged or sys.__stderr__ is None:
+        has_debugger = (
+            sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
+        )
+        if on_unresponsive is None or has_debugger or sys.__stderr__ is None:
             self._cancel_alarm()
         else:
-            faulthandler.dump_traceback_later(_NO_LOOK, exit=True, file=sys.__stderr__)
+            faulthandler.dump_traceback_later(_ALARM_TIMEOUT, exit=True, file=sys.__stderr__)
             self._has_alarm = True
 
     def _cancel_alarm(self) -> None:
@@ -366,27 +448,30 @@ class _Lookout:
             self._has_alarm = False
 
 
-def _begin_anew() -> None:
-    global _lookout
-    _lookout = _Lookout()
+def _reset_after_fork() -> None:
+    """Give a child process a new monitor, which does not watch the runs of its parent."""
+    global _monitor
+    _monitor = _WatchdogMonitor()
 
 
-_lookout = _Lookout()
-if hasattr(os, "register_at_fork"):  # a process with threads cannot be copied safely
+_monitor = _WatchdogMonitor()
+if hasattr(os, "register_at_fork"):
+    # A process with threads cannot be forked safely, so the thread ends before a fork. The lambdas
+    # look up `_monitor` when they are called, because a child process replaces it.
     os.register_at_fork(
-        before=lambda: _lookout.stop(),  # noqa: PLW0108  (a child has another one)
-        after_in_parent=lambda: _lookout.go_on(),  # noqa: PLW0108
-        after_in_child=_begin_anew,
+        before=lambda: _monitor.stop(),  # noqa: PLW0108
+        after_in_parent=lambda: _monitor.start_if_needed(),  # noqa: PLW0108
+        after_in_child=_reset_after_fork,
     )
 
 
 def frame_of_thread(thread: int) -> FrameType | None:
     """Return the frame that a thread is running, or None if the thread has ended.
 
-    Python 3.11 may collect garbage while it holds the lock of all threads for this, and a finalizer
-    can then block the process for ever. So the collector is off for the moment.
+    Python 3.11 may collect garbage while `sys._current_frames` holds the lock on all threads, and a
+    finalizer can then block the process forever. So the collector is disabled during that call.
     """
-    if thread == threading.get_ident():  # in a browser each stack of it counts as a thread
+    if thread == threading.get_ident():  # in a browser, each of its stacks would count as a thread
         return sys._getframe(1)
     was_enabled = gc.isenabled()
     gc.disable()
@@ -397,43 +482,54 @@ def frame_of_thread(thread: int) -> FrameType | None:
             gc.enable()
 
 
-def _asks_a_person(frame: FrameType | None) -> bool:
-    """Return whether a thread waits for input from the keyboard or is in a debugger."""
-    while frame is not None and (
-        is_framework_file(file := frame.f_code.co_filename) or is_library_file(file)
-    ):
-        if frame.f_globals.get("__name__", "").startswith(_ASKING):
+def _waits_for_user(frame: FrameType | None) -> bool:
+    """Return whether a thread is in a debugger, or waits for keyboard input or for an import.
+
+    `frame` is the thread's innermost frame. Only calls made since the student's last one count.
+    """
+    while frame is not None and not _is_student_frame(frame):
+        if frame.f_globals.get("__name__", "").startswith(_WAITING_MODULES):
             return True
         frame = frame.f_back
     return False
 
 
-def _give_up(place: SourceLocation) -> None:
+def _give_up(location: SourceLocation) -> None:
+    """Report code that cannot be interrupted and end the process, if `on_unresponsive` is set."""
     if on_unresponsive is None:
         return
-    timer = threading.Timer(_MAX_STALL_TIMEOUT, os._exit, (1,))
-    timer.daemon = True
-    timer.start()
+    # The report may get stuck too, and the process has to end even then.
+    exit_timer = threading.Timer(_MAX_STALL_TIMEOUT, os._exit, args=[1])
+    exit_timer.daemon = True
+    exit_timer.start()
     try:
-        on_unresponsive(place)
+        on_unresponsive(location)
     finally:
         sys.stdout.flush()
         sys.stderr.flush()
         os._exit(1)
 
 
+# -- garbage collection
+
 GC_THRESHOLD_ONE_RUN = 50_000
-"""New objects after which a run is interrupted for a look; Python's own number is 700."""
+"""New objects after which garbage is collected during a run. Python's own threshold is 700."""
 GC_THRESHOLD_MANY_RUNS = 1_000_000
-"""Where somebody else looks after each run: more than a usual one makes, some 100 MB at most."""
+"""The threshold for a caller that collects after each run. It is more than a usual run allocates,
+and amounts to some 100 MB at most."""
+_GC_THRESHOLDS_OF_OLDER_GENERATIONS = (20, 10)
 
 
 @contextmanager
 def rare_garbage_collection(objects: int = GC_THRESHOLD_ONE_RUN) -> Iterator[None]:
-    """Context manager: collect garbage only after so many new objects."""
-    before = gc.get_threshold()
-    gc.set_threshold(max(objects, before[0]), 20, 10)
+    """Context manager in which garbage is collected only after `objects` new objects.
+
+    A threshold that is already higher is kept.
+    """
+    previous_thresholds = gc.get_threshold()
+    threshold = max(objects, previous_thresholds[0])
+    gc.set_threshold(threshold, *_GC_THRESHOLDS_OF_OLDER_GENERATIONS)
     try:
         yield
     finally:
-        gc.set_threshold(*before)
+        gc.set_threshold(*previous_thresholds)

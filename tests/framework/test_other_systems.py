@@ -89,7 +89,7 @@ def test_a_closed_pipe_ends_a_run_without_a_word_with_or_without_sigpipe(before)
 
 @pytest.mark.slow
 def test_growth_is_measured_without_the_files_of_linux(monkeypatch, tmp_path):
-    monkeypatch.setattr(memory, "_OF_LINUX", tmp_path / "none")
+    monkeypatch.setattr(memory, "_STATM_PATH", tmp_path / "none")
     with memory.track_memory_growth() as growth:
         kept = b"x" * 100_000_000
         assert growth() > len(kept) / 2
@@ -101,7 +101,7 @@ def test_the_peak_of_memory_is_known_without_psutil():
 
 @pytest.mark.parametrize(("least", "is_short"), [(1, False), (10**18, True)])
 def test_a_search_learns_that_memory_is_short(monkeypatch, least, is_short):
-    monkeypatch.setattr(memory, "_LEAST_AVAILABLE", least)
+    monkeypatch.setattr(memory, "_MIN_AVAILABLE_MEMORY", least)
     assert memory.is_memory_low() == is_short
 
 

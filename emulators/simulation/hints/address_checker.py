@@ -1,4 +1,4 @@
-"""Reports of messages with a wrong address: no such device, no neighbor, or the sender's own."""
+"""Reports of messages whose sender or destination is wrong."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import sys
 from collections.abc import Callable, Mapping
 from itertools import islice
 from traceback import walk_stack
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Failure, make_warning, safe_str
 from emulators.base.phrases import describe_type
@@ -23,9 +23,18 @@ from emulators.inspection.syntax_trees import called_name, definition_of
 from emulators.simulation.diagnostics import Diagnostics, describe_last_message
 from emulators.simulation.port import Port
 
+if TYPE_CHECKING:
+    from emulators.simulation.hints.failing_line import FailingLine, ValueOrigin
+
+_CALL_SITE_DEPTH = 12
+"""How many frames identify the place from which a message is sent, the framework's included."""
+
 
 class AddressChecker:
-    """Reports messages that have no channel to their destination, each wrong address once."""
+    """Reports messages with a wrong sender or destination, without repeating itself.
+
+    The reports go to `findings`. `neighbors(index)` returns the devices that a device can reach.
+    """
 
     def __init__(
         self,
@@ -33,108 +42,129 @@ class AddressChecker:
         ports: Mapping[Any, Port],
         neighbors: Callable[[int], list[int]],
     ) -> None:
-        self._findings = findings
+        self._diagnostics = findings
         self._ports = ports
         self._neighbors = neighbors
-        self._told: set[object] = set()
+        self._reported: set[object] = set()
 
     def report(self, envelope: Envelope, life: int | None = None) -> None:
         """Report a message to a device that does not exist or is no neighbor, once per address.
 
-        `life` counts the restarts of a sender that has a process of its own, and so knows nothing
-        of what others have reported.
+        `life` is the number of restarts of a sender that runs in a process of its own, and None for
+        any other sender. Such a process cannot know what was reported elsewhere or before it.
         """
-        sender, address = envelope.sender, repr(envelope.destination)
-        exists = self._exists(envelope.destination)
-        known = (sender, life, address) if exists or life is not None else address
-        if known in self._told:
+        address = repr(envelope.destination)
+        device_exists = self._is_device(envelope.destination)
+        # Each sender has its own neighbors, but a device that does not exist is missing for all.
+        is_per_sender = device_exists or life is not None
+        key = (envelope.sender, life, address) if is_per_sender else address
+        if key in self._reported:
             return
-        self._told.add(known)
-        if "_destination" not in envelope.fields:
-            self._report_unaddressed(envelope)
-            return
-        problem, hint = self._no_channel(envelope) if exists else self._unknown_device(envelope)
-        text = f"it sent a message to device {address}, which {problem}"
-        came_from = []
+        self._reported.add(key)
+
+        if "_destination" in envelope.fields:
+            self._report_wrong_destination(envelope, address, device_exists)
+        else:
+            self._report_missing_destination(envelope)
+
+    def _report_wrong_destination(
+        self, envelope: Envelope, address: str, device_exists: bool
+    ) -> None:
+        """Report an undeliverable message at the line that sends it. `address` is for display."""
+        if device_exists:
+            reason, hint = self._explain_missing_channel(envelope)
+        else:
+            reason, hint = self._explain_unknown_device(envelope)
+        problem = f"it sent a message to device {address}, which {reason}"
+        details = []
         if envelope.destination is None:
-            text = f"the destination is None: {safe_str(envelope.open())}"
-            hint = (
-                _source_of_none(envelope.cls) or "check where the destination should have been set"
-            )
-            came_from = [f"called at {place}" for place in caller_locations(sys._getframe())]
-        place, sending = self._findings.current_location(), location_of_frame(sys._getframe())
-        if sending is not None and sending != place:
-            came_from = [f"in given code, at {sending}", f"    {sending.source}"]
-        self._findings.report(
+            problem = f"the destination is None: {safe_str(envelope.open())}"
+            general_hint = "check where the destination should have been set"
+            hint = _hint_for_none_destination(envelope.cls) or general_hint
+            details = [f"called at {caller}" for caller in caller_locations(sys._getframe())]
+
+        # These two differ if provided code sends the message on behalf of the student's code.
+        student_line = self._diagnostics.current_location()
+        sending_line = location_of_frame(sys._getframe())
+        if sending_line is not None and sending_line != student_line:
+            details = [f"in given code, at {sending_line}", f"    {sending_line.source}"]
+        self._diagnostics.report(
             Failure(
-                device=sender,
-                when=self._findings.describe_time(),
-                problem=text,
-                place=place,
-                details=came_from,
-                last_message=describe_last_message(self._ports[sender]),
+                device=envelope.sender,
+                when=self._diagnostics.describe_time(),
+                problem=problem,
+                place=student_line,
+                details=details,
+                last_message=describe_last_message(self._ports[envelope.sender]),
                 hint=hint,
                 fatal=False,
             )
         )
 
-    def _report_unaddressed(self, envelope: Envelope) -> None:
+    def _report_missing_destination(self, envelope: Envelope) -> None:
         """Report a message that has no destination at all, at the constructor of its class."""
-        name, sending = envelope.cls.__name__, self._findings.current_location()
+        class_name = envelope.cls.__name__
+        sending_line = self._diagnostics.current_location()
         constructor = location_of_function(get_static_attribute(envelope.cls, "__init__"))
-        is_written = constructor is not None and bool(constructor.source)
-        self._findings.report(
+        # A generated constructor, such as that of a dataclass, has no source to point to.
+        has_source = constructor is not None and bool(constructor.source)
+        self._diagnostics.report(
             Failure(
                 device=envelope.sender,
-                when=self._findings.describe_time(),
-                problem=f"it sent a {name} that has no destination",
-                place=constructor if is_written else sending,
-                details=[f"sent at {sending}"] if is_written and sending else [],
+                when=self._diagnostics.describe_time(),
+                problem=f"it sent a {class_name} that has no destination",
+                place=constructor if has_source else sending_line,
+                details=[f"sent at {sending_line}"] if has_source and sending_line else [],
                 last_message=describe_last_message(self._ports[envelope.sender]),
-                hint=f"call super().__init__(sender, destination) in {name}",
+                hint=f"call super().__init__(sender, destination) in {class_name}",
                 fatal=False,
                 tolerated=False,
             )
         )
 
     def check_sender(self, kind: type, fields: Mapping[str, object]) -> None:
-        """Warn of a message whose sender is no index of a device, once per line that sends one."""
+        """Warn if the sender of a message is not a device index, once per line that sends it.
+
+        `kind` is the class of the message, and `fields` are its attributes.
+        """
         sender = fields.get("_source")
-        is_index = self._exists(sender) and not isinstance(sender, (bool, float))
+        # True and 1.0 are equal to 1, so they would pass for a device.
+        is_index = self._is_device(sender) and not isinstance(sender, (bool, float))
         if is_index or "_source" not in fields:
             return
-        lines = tuple(
-            (id(frame.f_code), line) for frame, line in islice(walk_stack(sys._getframe()), 12)
-        )
-        if lines in self._told:
+
+        innermost_frames = islice(walk_stack(sys._getframe()), _CALL_SITE_DEPTH)
+        call_site = tuple((id(frame.f_code), line) for frame, line in innermost_frames)
+        if call_site in self._reported:
             return
-        self._told.add(lines)
-        is_plain = sender is None or type(sender) in (int, bool, float, str)
-        shown = f"{sender!r:.40}" if is_plain else describe_type(sender)
-        problem = f"the sender of {kind.__name__} is {shown}, which is not a device index"
-        hint = f"pass self.index as the sender{_parameters(kind)}"
-        self._findings.warn(make_warning(problem, self._findings.current_location(), hint))
+        self._reported.add(call_site)
+
+        is_primitive = sender is None or type(sender) in (int, bool, float, str)
+        description = f"{sender!r:.40}" if is_primitive else describe_type(sender)
+        problem = f"the sender of {kind.__name__} is {description}, which is not a device index"
+        self._warn(problem, _hint_for_wrong_sender(kind))
 
     def check_swapped_addresses(self, index: int, message: object) -> None:
-        """Warn if a device sends a message whose sender and destination are swapped."""
+        """Warn if device `index` sends a message whose sender and destination are swapped."""
         source = getattr(message, "_source", index)
-        is_of_other = isinstance(source, int) and source != index and source in self._ports
-        if is_of_other and getattr(message, "_destination", None) == index:
+        is_from_other_device = isinstance(source, int) and source != index and source in self._ports
+        if is_from_other_device and getattr(message, "_destination", None) == index:
             problem = f"device {index} sent a message whose sender is device {source}, to itself"
-            kind = type(message)
-            hint = f"the sender comes first: {kind.__name__}(self.index, destination, …)"
-            if _parameter_names(kind)[:1] not in ([], ["sender"], ["source"]):
-                hint = f"pass self.index as the sender{_parameters(kind)}"
-            self._findings.warn(make_warning(problem, self._findings.current_location(), hint))
+            self._warn(problem, _hint_for_swapped_addresses(type(message)))
 
-    def _exists(self, destination: object) -> bool:
+    def _warn(self, problem: str, hint: str) -> None:
+        """Issue a warning at the current line of the student's code."""
+        self._diagnostics.warn(make_warning(problem, self._diagnostics.current_location(), hint))
+
+    def _is_device(self, address: object) -> bool:
+        """Return whether an address, which may be any value, is the index of a device."""
         try:
-            return destination in self._ports
-        except TypeError:  # not even something that could be an index
+            return address in self._ports
+        except TypeError:  # it is unhashable, like a list of devices
             return False
 
-    def _unknown_device(self, envelope: Envelope) -> tuple[str, str]:
-        """Return the error for a message to a device that does not exist."""
+    def _explain_unknown_device(self, envelope: Envelope) -> tuple[str, str]:
+        """Return the reason and the hint for a message to a device that does not exist."""
         hint = f"the devices are 0 to {len(self._ports) - 1}"
         if isinstance(envelope.destination, str):
             hint += ", and their indices are numbers, not strings"
@@ -142,52 +172,93 @@ class AddressChecker:
             hint = "a destination is one index: send a message to each device, in a loop"
         return f"does not exist: {safe_str(envelope.open())}", hint
 
-    def _no_channel(self, envelope: Envelope) -> tuple[str, str]:
-        """Return the error for a message to a device that is no neighbor."""
-        near = ", ".join(map(str, self._neighbors(envelope.sender))) or "no device"
-        return (
-            f"is not a neighbor: {safe_str(envelope.open())}",
-            f"self.medium.neighbors lists the devices that it can reach: {near}",
-        )
+    def _explain_missing_channel(self, envelope: Envelope) -> tuple[str, str]:
+        """Return the reason and the hint for a message to a device that is not a neighbor."""
+        neighbors = ", ".join(map(str, self._neighbors(envelope.sender))) or "no device"
+        reason = f"is not a neighbor: {safe_str(envelope.open())}"
+        hint = f"self.medium.neighbors lists the devices that it can reach: {neighbors}"
+        return reason, hint
 
 
-def _parameter_names(kind: type) -> list[str]:
-    """Return the parameters of a student's class of messages; none if they are not known."""
-    constructor = definition_of(get_static_attribute(kind, "__init__"))
-    return [argument.arg for argument in constructor.args.args[1:]] if constructor else []
+def _constructor_parameters(message_class: type) -> list[str]:
+    """Return the parameter names of a student's message class, or [] if they are unknown."""
+    constructor = definition_of(get_static_attribute(message_class, "__init__"))
+    if constructor is None:
+        return []
+    return [parameter.arg for parameter in constructor.args.args[1:]]  # without `self`
 
 
-def _parameters(kind: type) -> str:
-    names = _parameter_names(kind)
-    return f": {kind.__name__} takes ({', '.join(names)})" if names else ""
+def _hint_for_wrong_sender(message_class: type) -> str:
+    """Return the advice to pass `self.index`, with the constructor's parameters if known."""
+    hint = "pass self.index as the sender"
+    parameters = _constructor_parameters(message_class)
+    if parameters:
+        hint += f": {message_class.__name__} takes ({', '.join(parameters)})"
+    return hint
 
 
-def _source_of_none(kind: type) -> str:
-    """Return a hint that names the expression which made a message's destination None, or ""."""
-    from emulators.simulation.hints.failing_line import FailingLine, ValueOrigin
+def _hint_for_swapped_addresses(message_class: type) -> str:
+    """Return the advice to put the sender first, unless the class has an order of its own."""
+    parameters = _constructor_parameters(message_class)
+    if parameters and parameters[0] not in ("sender", "source"):
+        return _hint_for_wrong_sender(message_class)
+    return f"the sender comes first: {message_class.__name__}(self.index, destination, …)"
 
-    frames = [
-        line for line in walk_stack(sys._getframe()) if is_program_file(line[0].f_code.co_filename)
+
+def _hint_for_none_destination(message_class: type) -> str:
+    """Return a hint that names the expression which made a destination None, or "".
+
+    Call this while the message is being sent, because it inspects the call stack.
+    """
+    from emulators.simulation.hints.failing_line import FailingLine  # few runs need it
+
+    student_frames = [
+        (frame, line_number)
+        for frame, line_number in walk_stack(sys._getframe())
+        if is_program_file(frame.f_code.co_filename)
     ]
-    names = _parameter_names(kind)
-    position = names.index("destination") if "destination" in names else 1
-    if not frames:
+    if not student_frames:
         return ""
-    line = FailingLine(frames[::-1])
-    sends = (call for call in line.nodes(ast.Call) if line.medium_method_name(call) == "send")
-    sent = [origin for call in sends for first in call.args[:1] for origin in line.origins(first)]
-    made = [origin for origin in sent if called_name(origin.node) == kind.__name__]
-    match made:
-        case [ValueOrigin(line, ast.Call(_, arguments))] if len(arguments) > position:
-            node = arguments[position]
-        case _:
-            return ""
-    match line.origins(node):
-        case [origin] if not isinstance(origin.node, ast.Constant):
-            line, node, _ = origin
-    if isinstance(node, ast.Constant):
+    student_frames.reverse()  # the outermost first, as in a traceback
+    destination = _find_destination_argument(FailingLine(student_frames), message_class)
+    if destination is None or isinstance(destination.node, ast.Constant):
         return ""
-    where = f"the destination comes from {ast.unparse(node)} in line {node.lineno}"
-    if isinstance(node, ast.Call) and (function := definition_of(line.evaluate(node.func))):
-        return f"make {function.name}() in line {function.lineno} return an index: {where}"
-    return f"find out why it is None: {where}"
+
+    # If the argument is a variable, it helps more to name the expression that was assigned to it.
+    origins = destination.line.origins(destination.node)
+    if len(origins) == 1 and not isinstance(origins[0].node, ast.Constant):
+        destination = origins[0]
+
+    node = destination.node
+    evidence = f"the destination comes from {ast.unparse(node)} in line {node.lineno}"
+    if isinstance(node, ast.Call):
+        function = definition_of(destination.line.evaluate(node.func))
+        if function is not None:
+            return f"make {function.name}() in line {function.lineno} return an index: {evidence}"
+    return f"find out why it is None: {evidence}"
+
+
+def _find_destination_argument(line: FailingLine, message_class: type) -> ValueOrigin | None:
+    """Return the expression that was passed as the destination of the message that `line` sends.
+
+    Return None unless exactly one call of the constructor may have created that message.
+    """
+    from emulators.simulation.hints.failing_line import ValueOrigin
+
+    message_origins = []
+    for call in line.nodes(ast.Call):
+        if line.medium_method_name(call) == "send" and call.args:
+            message_origins += line.origins(call.args[0])
+    constructions = [
+        origin for origin in message_origins if called_name(origin.node) == message_class.__name__
+    ]
+    if len(constructions) != 1:
+        return None
+    construction = constructions[0]
+
+    parameters = _constructor_parameters(message_class)
+    # By convention, the destination comes second, after the sender.
+    position = parameters.index("destination") if "destination" in parameters else 1
+    if isinstance(construction.node, ast.Call) and position < len(construction.node.args):
+        return ValueOrigin(construction.line, construction.node.args[position])
+    return None

@@ -1,4 +1,8 @@
-"""The hint for an exception: its own, one about files and packages, or one from the code."""
+"""Picks the hint that is shown with an exception.
+
+A hint that the exception carries comes first, then one about the environment, such as a missing
+package, and last one that is derived from the student's code.
+"""
 
 from __future__ import annotations
 
@@ -11,37 +15,42 @@ from emulators.bootstrap.file_locations import IN_BROWSER, PROJECT_DIR
 
 
 def hint_for_error(error: BaseException) -> str:
-    """Return a hint what to try after an exception, or an empty text."""
+    """Return a hint on what to try after an exception, or an empty string."""
     try:
-        return str(getattr(error, "hint", "")) or _of_surroundings(error) or _of_code(error)
+        attached_hint = str(getattr(error, "hint", ""))
+        return attached_hint or _hint_from_environment(error) or _hint_from_code(error)
     except Exception:  # a value of the student's may raise anything; the report must not be lost
         return ""
 
 
-def _of_code(error: BaseException) -> str:
-    from emulators.simulation.hints.exceptions import hint_from_code  # only a failure pays for it
+def _hint_from_code(error: BaseException) -> str:
+    """Call `hint_from_code`, which is imported late so that only a failing run pays for it."""
+    from emulators.simulation.hints.exceptions import hint_from_code
 
     return hint_from_code(error)
 
 
-def _of_surroundings(error: BaseException) -> str:
-    """Return a hint for a file or a package that is missing or in the way."""
-    if hidden := find_file_shadowing_stdlib(error):
-        return f"rename {hidden}: Python has a module with the same name"
-    if package := explain_missing_package(error):
-        return package.partition("try: ")[2]
-    if IN_BROWSER and (limit := _of_browser(error)):
-        return limit
-    name = error.filename if isinstance(error, FileNotFoundError) else None
-    if isinstance(name, str) and not os.path.isabs(name) and Path(PROJECT_DIR, name).exists():
-        return f"start the run in the project folder, where {name} is"
+def _hint_from_environment(error: BaseException) -> str:
+    """Return a hint for an error that is caused by files, packages or the browser, or ""."""
+    if shadowing_file := find_file_shadowing_stdlib(error):
+        return f"rename {shadowing_file}: Python has a module with the same name"
+    if explanation := explain_missing_package(error):
+        _problem, _, advice = explanation.partition("try: ")
+        return advice
+    if IN_BROWSER and (hint := _hint_for_browser_limit(error)):
+        return hint
+    if isinstance(error, FileNotFoundError):
+        path = error.filename
+        if isinstance(path, str) and not os.path.isabs(path) and Path(PROJECT_DIR, path).exists():
+            return f"start the run in the project folder, where {path} is"
     return ""
 
 
-def _of_browser(error: BaseException) -> str:
-    """Return a hint for a limit that is lower in a browser than elsewhere."""
+def _hint_for_browser_limit(error: BaseException) -> str:
+    """Return a hint for a limit that is lower in a browser than elsewhere, or ""."""
     if isinstance(error, MemoryError):
         return "store less data: in the browser a program has about 1 GB of memory"
+    # Python says "too large to convert to C long", or "cannot fit into an index-sized integer".
     if isinstance(error, OverflowError) and re.search(r"\bC \w|index-sized", str(error)):
         return "stay below 2**31 here: Python in the browser uses 32 bits for lengths and indices"
     return ""

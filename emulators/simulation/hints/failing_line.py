@@ -1,6 +1,6 @@
 """The line in which a student's code has failed: its expressions, their values and their origins.
 
-Values are looked up in the frames of the exception. Nothing of the student's code is executed.
+Values are looked up in the frames of the exception. None of the student's code is executed.
 """
 
 from __future__ import annotations
@@ -18,61 +18,82 @@ from emulators.inspection.syntax_trees import called_name, find_nodes, parse_fil
 from emulators.Medium import Medium
 
 _Node = TypeVar("_Node", bound=ast.AST)
-_BLOCKS = ("body", "orelse", "finalbody", "handlers", "cases")
-_MOST_CALLERS = 6
+_BLOCK_FIELDS = ("body", "orelse", "finalbody", "handlers", "cases")
+"""The fields of a compound statement that hold nested statements."""
+_MAX_FRAMES = 6
+"""How many of the student's frames are kept, to follow a parameter back through its callers."""
 
 
 class ValueOrigin(NamedTuple):
-    """An expression that a value may have come from; `target` is what it was assigned to."""
+    """An expression that a value may have come from."""
 
     line: FailingLine
+    """The line in whose frame the expression can be evaluated."""
     node: ast.expr
+    """The expression."""
     target: str = ""
+    """The variable or attribute that the expression was assigned to, if any."""
 
 
 class FailingLine:
-    """A statement that was being executed, given the frames that led there with their lines."""
+    """A statement of the student's that was being executed when something went wrong.
+
+    `frames` are the calls that led there, each with its line number, and the outermost first.
+    """
 
     def __init__(self, frames: list[tuple[FrameType, int]]) -> None:
         self.frame, self.line_number = frames[-1]
-        around = []
-        while len(frames) > 1 and frames[-1][0].f_code.co_name.endswith(("comp>", "expr>")):
-            frames = frames[:-1]
-            around.append(frames[-1][0])
-        self._scope = EvaluationScope.from_frame(self.frame, *around, is_after=True)
+
+        # A comprehension may have a frame of its own, but it also uses the variables around it.
         self._callers = frames[:-1]
+        enclosing_frames = []
+        frame = self.frame
+        while self._callers and _is_comprehension(frame):
+            frame, _ = self._callers.pop()
+            enclosing_frames.append(frame)
+        self._scope = EvaluationScope.from_frame(self.frame, *enclosing_frames, is_after=True)
+
         self.source = parse_file(self.frame.f_code.co_filename)
-        statements = [
+        statements = [  # the outermost first
             node
             for node in find_nodes(ast.stmt, self.source.tree)
             if node.lineno <= self.line_number <= (node.end_lineno or 0)
         ]
         self.statement: ast.AST = statements[-1] if statements else ast.Pass()
-        self._beside = [node for node in statements[:-1] if node.lineno == self.line_number]
+        # A line such as `if ready: send()` holds more than one statement.
+        self._other_statements = [
+            node for node in statements[:-1] if node.lineno == self.line_number
+        ]
         self.function = self.source.enclosing_function(self.statement)
 
     @classmethod
     def of(cls, error: BaseException) -> FailingLine | None:
-        """Return the last line of the student's code that an exception has passed through."""
-        lines = walk_tb(error.__traceback__)
-        frames = [line for line in lines if is_program_file(line[0].f_code.co_filename)]
-        return cls(frames[-_MOST_CALLERS:]) if frames else None
+        """Return the innermost line of the student's code in the traceback of an exception."""
+        student_frames = [
+            (frame, line_number)
+            for frame, line_number in walk_tb(error.__traceback__)
+            if is_program_file(frame.f_code.co_filename)
+        ]
+        return cls(student_frames[-_MAX_FRAMES:]) if student_frames else None
 
     @property
     def visible_names(self) -> list[str]:
-        """The names that the line can use."""
+        """The local, global and built-in names that the line can use."""
         return list(self._scope.variables)
 
     def nodes(self, kind: type[_Node]) -> list[_Node]:
-        """Return the nodes of a kind in the statements of the line, without their blocks."""
-        parts = (_own_nodes(statement) for statement in (*self._beside, self.statement))
-        return [node for nodes in parts for node in nodes if isinstance(node, kind)]
+        """Return the nodes of the class `kind` in this line, but not in the blocks below it."""
+        nodes: list[_Node] = []
+        for statement in [*self._other_statements, self.statement]:
+            nodes += [node for node in _walk_without_blocks(statement) if isinstance(node, kind)]
+        return nodes
 
     @property
     def loop_iterables(self) -> list[ast.expr]:
-        """The expressions that the loops of the statement go through."""
-        loops = [node.iter for node in self.nodes(ast.For)]
-        return loops + [node.iter for node in self.nodes(ast.comprehension)]
+        """The expressions that the loops and comprehensions of this line iterate over."""
+        in_loops = [loop.iter for loop in self.nodes(ast.For)]
+        in_comprehensions = [clause.iter for clause in self.nodes(ast.comprehension)]
+        return in_loops + in_comprehensions
 
     def variable_value(self, name: str) -> object:
         """Return the value of a variable, or `UNKNOWN`."""
@@ -83,102 +104,144 @@ class FailingLine:
         return self._scope.evaluate(node)
 
     def medium_method_name(self, node: ast.AST) -> str:
-        """Return the name of the medium's method that a node calls, or an empty text."""
-        match node:
-            case ast.Call(ast.Attribute(owner, name)) if isinstance(self.evaluate(owner), Medium):
-                return name
-        return ""
+        """Return the name of the medium's method that a node calls, or "" if it is no such call."""
+        if not (isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute)):
+            return ""
+        owner = self.evaluate(node.func.value)
+        return node.func.attr if isinstance(owner, Medium) else ""
 
     # -- where a value comes from
 
     def origins(self, node: ast.expr) -> list[ValueOrigin]:
-        """Return all expressions from which the value of one in this line may have come.
+        """Return all expressions that may have produced the value of `node`, a part of this line.
 
-        A variable is followed to its assignments, and a parameter to the line that has passed it.
+        A variable is traced to its assignments, and a parameter to the caller's argument. An
+        expression that cannot be traced is its own origin.
         """
         if isinstance(node, ast.NamedExpr):
             return [ValueOrigin(self, node.value)]
         if not isinstance(node, (ast.Name, ast.Attribute)):
             return [ValueOrigin(self, node)]
-        target = ast.unparse(node)
-        values, is_certain = self._assigned_before(target)
-        if not is_certain and isinstance(node, ast.Attribute):
-            values = _assigned(target, ast.walk(self.source.tree)) or [node]
-        found = [ValueOrigin(self, value, target) for value in values]
-        if not is_certain and isinstance(node, ast.Name):
-            found += self._passed(target) or [ValueOrigin(self, node)] * (not found)
-        return found
 
-    def _assigned_before(self, target: str) -> tuple[list[ast.expr], bool]:
-        """Return the values that this function may have assigned last, and whether it has."""
+        target = ast.unparse(node)
+        values, is_always_assigned = self._find_reaching_assignments(target)
+        if not is_always_assigned and isinstance(node, ast.Attribute):
+            # Any other method may have set the attribute.
+            values = _assigned_values(target, ast.walk(self.source.tree)) or [node]
+        origins = [ValueOrigin(self, value, target) for value in values]
+        if not is_always_assigned and isinstance(node, ast.Name):
+            origins += self._argument_origins(target)
+        return origins or [ValueOrigin(self, node)]
+
+    def _find_reaching_assignments(self, target: str) -> tuple[list[ast.expr], bool]:
+        """Return the expressions that the function may have assigned last to `target`.
+
+        The search goes backward from this line, and outward through the blocks around it. The
+        second result is True if it has met an assignment that lies on every path to this line.
+        """
         values: list[ast.expr] = []
-        inner = self.statement
-        for outer in self.source.ancestors(inner):
-            blocks = (getattr(outer, name, ()) for name in _BLOCKS)
-            block = next((block for block in blocks if inner in block), [inner])
-            for statement in reversed(block[: block.index(inner)]):
-                values += (found := _assigned(target, ast.walk(statement)))
-                if found and isinstance(statement, (ast.Assign, ast.AnnAssign)):
+        child = self.statement
+        for parent in self.source.ancestors(self.statement):
+            for statement in reversed(_preceding_statements(parent, child)):
+                assigned = _assigned_values(target, ast.walk(statement))
+                values += assigned
+                if assigned and isinstance(statement, (ast.Assign, ast.AnnAssign)):
                     return values, True
-            if isinstance(outer, ast.FunctionDef):
+            if isinstance(parent, ast.FunctionDef):
                 break
-            if found := _assigned(target, _own_nodes(outer)):
-                return values + found, True
-            if isinstance(outer, (ast.For, ast.While, ast.Try)):
-                values += _assigned(target, ast.walk(outer))
-            inner = outer
-        if isinstance(self.statement, ast.While):
-            values += _assigned(target, ast.walk(self.statement))
+            # The header of the block may assign it, as in `if message := receive():`.
+            assigned = _assigned_values(target, _walk_without_blocks(parent))
+            if assigned:
+                return values + assigned, True
+            # An earlier iteration, or another part of the `try`, may have assigned it too.
+            if isinstance(parent, (ast.For, ast.While, ast.Try)):
+                values += _assigned_values(target, ast.walk(parent))
+            child = parent
+        if isinstance(self.statement, ast.While):  # its condition also runs after its body
+            values += _assigned_values(target, ast.walk(self.statement))
         return values, False
 
-    def _passed(self, parameter: str) -> list[ValueOrigin]:
+    def _argument_origins(self, parameter: str) -> list[ValueOrigin]:
         """Return the origins of the argument that the caller has passed for a parameter."""
-        passed = self.passed_argument(parameter)
-        return [] if passed is None else passed.line.origins(passed.node)
+        argument = self.passed_argument(parameter)
+        if argument is None:
+            return []
+        return argument.line.origins(argument.node)
 
     def passed_argument(self, parameter: str) -> ValueOrigin | None:
-        """Return the expression that the caller has passed for a parameter, if that is certain."""
-        call = self.call_site()
-        if call is None or self.function is None or not isinstance(call.node, ast.Call):
+        """Return the expression that the caller has passed for a parameter, or None if in doubt."""
+        call_site = self.call_site()
+        if call_site is None or self.function is None:
             return None
-        names = [argument.arg for argument in self.function.args.args]
-        is_bound = isinstance(call.line.evaluate(call.node.func), MethodType)
-        passed = dict(zip(names[is_bound:], call.node.args, strict=False))
-        passed |= {keyword.arg: keyword.value for keyword in call.node.keywords if keyword.arg}
-        is_plain = not any(isinstance(argument, ast.Starred) for argument in call.node.args)
-        return (
-            ValueOrigin(call.line, passed[parameter]) if is_plain and parameter in passed else None
-        )
+        caller = call_site.line
+        call = call_site.node
+        if not isinstance(call, ast.Call):
+            return None
+        if any(isinstance(argument, ast.Starred) for argument in call.args):
+            return None  # `*arguments` hides which position an argument has
+
+        names = [declared.arg for declared in self.function.args.args]
+        if isinstance(caller.evaluate(call.func), MethodType):
+            names = names[1:]  # `self` is passed implicitly
+        arguments = dict(zip(names, call.args, strict=False))
+        arguments.update({keyword.arg: keyword.value for keyword in call.keywords if keyword.arg})
+        if parameter not in arguments:
+            return None
+        return ValueOrigin(caller, arguments[parameter])
 
     def call_site(self) -> ValueOrigin | None:
-        """Return the call in the student's code that has led to this function, if it is certain."""
+        """Return the student's call of the function that this line is in, or None if in doubt."""
         if not self._callers or self.function is None:
             return None
         caller = FailingLine(self._callers)
-        calls = [node for node in caller.nodes(ast.Call) if called_name(node) == self.function.name]
+        calls = [call for call in caller.nodes(ast.Call) if called_name(call) == self.function.name]
         return ValueOrigin(caller, calls[0]) if len(calls) == 1 else None
 
 
-def _own_nodes(statement: ast.AST) -> Iterator[ast.AST]:
+def _is_comprehension(frame: FrameType) -> bool:
+    """Return whether a frame has a name such as ``<listcomp>`` or ``<genexpr>``."""
+    return frame.f_code.co_name.endswith(("comp>", "expr>"))
+
+
+def _preceding_statements(parent: ast.AST, child: ast.AST) -> list[ast.AST]:
+    """Return the statements before `child` in whichever block of `parent` contains it."""
+    for field_name in _BLOCK_FIELDS:
+        block: list[ast.AST] = getattr(parent, field_name, [])
+        if child in block:
+            return block[: block.index(child)]
+    return []
+
+
+def _walk_without_blocks(statement: ast.AST) -> Iterator[ast.AST]:
+    """Yield a statement and the nodes in it, but only the header if it has nested blocks."""
     yield statement
-    for name, field in ast.iter_fields(statement):
-        for part in field if isinstance(field, list) else [field]:
-            if name not in _BLOCKS and isinstance(part, ast.AST):
-                yield from ast.walk(part)
+    for field_name, field in ast.iter_fields(statement):
+        if field_name in _BLOCK_FIELDS:
+            continue
+        children = field if isinstance(field, list) else [field]
+        for child in children:
+            if isinstance(child, ast.AST):
+                yield from ast.walk(child)
 
 
-def _assigned(target: str, nodes: Iterator[ast.AST]) -> list[ast.expr]:
-    """Return what some nodes assign to a variable; for a part of a value, the variable itself."""
-    values: dict[ast.AST, ast.expr | None] = {}
-    found = []
-    for node in nodes:  # an assignment comes before its targets
+def _assigned_values(target: str, nodes: Iterator[ast.AST]) -> list[ast.expr]:
+    """Return the expressions that `nodes` assign to `target`, a variable or an attribute.
+
+    If it gets only a part of a value, as in a `for` loop or in ``a, b = pair``, then the target
+    itself stands for the expression. Updates such as ``+=`` are left out.
+    """
+    # `ast.walk` yields an assignment before its targets, so this is filled in time.
+    value_by_target: dict[ast.AST, ast.expr | None] = {}
+    values = []
+    for node in nodes:
         if isinstance(node, ast.Assign):
-            values |= dict.fromkeys(node.targets, node.value)
+            value_by_target.update(dict.fromkeys(node.targets, node.value))
         elif isinstance(node, (ast.AnnAssign, ast.NamedExpr)):
-            values[node.target] = node.value
+            value_by_target[node.target] = node.value
         elif isinstance(node, ast.AugAssign):
-            values[node.target] = None
+            value_by_target[node.target] = None
         elif isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Store):
-            value = values.get(node, node)
-            found += [value] if value is not None and ast.unparse(node) == target else []
-    return found
+            value = value_by_target.get(node, node)
+            if value is not None and ast.unparse(node) == target:
+                values.append(value)
+    return values

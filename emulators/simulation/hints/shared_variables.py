@@ -1,9 +1,14 @@
-"""Warnings of global and class variables, which devices share by mistake."""
+"""Warnings about global and class variables that devices share by mistake.
+
+All devices of a run live in one process, so they can communicate through such a variable, which
+real devices cannot. The variables are copied before the run, and compared after it.
+"""
 
 from __future__ import annotations
 
+import ast
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from copy import copy
 from types import NoneType
 from typing import Any
@@ -12,60 +17,126 @@ from emulators.base.errors import Failure
 from emulators.base.source_locations import SourceLocation, display_path, is_framework_file
 from emulators.inspection.syntax_trees import parse_file
 
-_CONTAINERS = (list, set, dict, deque, bytearray)
-_DATA = (*_CONTAINERS, int, float, str, bytes, tuple, frozenset, NoneType)
+_CONTAINER_TYPES = (list, set, dict, deque, bytearray)
+_DATA_TYPES = (*_CONTAINER_TYPES, int, float, str, bytes, tuple, frozenset, NoneType)
+
+
+class _Variable:
+    """A variable in a `namespace`, with the value that it had before the run.
+
+    `class_name` is the class that the variable belongs to, and is empty for a global variable.
+    """
+
+    def __init__(self, namespace: Mapping[str, Any], name: str, class_name: str) -> None:
+        self.name = name
+        self.class_name = class_name
+        self._namespace = namespace
+        self._initial_value = namespace[name]
+        self._initial_contents = copy(self._initial_value)
+
+    @property
+    def value(self) -> object:
+        """The current value, or None if the variable has been deleted."""
+        return self._namespace.get(self.name)
+
+    def has_changed(self) -> bool:
+        """Return whether the variable has been reassigned, or its container has been modified."""
+        value = self.value
+        if value is not self._initial_value:
+            return True
+        if not isinstance(value, _CONTAINER_TYPES):
+            return False
+        try:
+            is_equal = bool(value == self._initial_contents)
+        except Exception:  # the comparison may run an `__eq__` of the student's
+            return False
+        return not is_equal
 
 
 class SharedVariableDetector:
-    """Variables of a class or its module: all devices of a run share them, real ones do not."""
+    """Finds the class variables and global variables that devices change during a run.
+
+    Create it before the run. `kind` is the class of the devices; any other factory is not watched.
+    """
 
     def __init__(self, kind: Any) -> None:
-        bases = kind.__mro__ if isinstance(kind, type) else ()
-        code = [(base, getattr(vars(base).get("run"), "__code__", None)) for base in bases]
-        own: list[Any] = [
-            base for base, run in code if run and not is_framework_file(run.co_filename)
-        ]
-        homes: dict[str, Any] = {f"{base.__name__}.": vars(base) for base in own}
-        if own:
-            homes[""] = own[0].run.__globals__
-        self._file = own[0].run.__code__.co_filename if own else ""
-        self._variables = [
-            (prefix, name, home, value, copy(value))
-            for prefix, home in homes.items()
-            for name, value in home.items()
-            if isinstance(value, _CONTAINERS if prefix else _DATA) and not name.startswith("__")
-        ]
+        self._file = ""
+        self._variables: list[_Variable] = []
+        classes = _student_classes_with_run(kind)
+        if not classes:
+            return
+
+        # Only containers matter in a class: assigning to `self.count` leaves the class untouched.
+        class_namespaces = {cls.__name__: vars(cls) for cls in classes}
+        for class_name, namespace in class_namespaces.items():
+            self._watch(namespace, _CONTAINER_TYPES, class_name)
+        run_method = classes[0].run
+        self._watch(run_method.__globals__, _DATA_TYPES, class_name="")
+        self._file = run_method.__code__.co_filename
+
+    def _watch(
+        self, namespace: Mapping[str, Any], types: tuple[type, ...], class_name: str
+    ) -> None:
+        """Remember the variables in a namespace whose values have one of the `types`."""
+        for name, value in namespace.items():
+            if isinstance(value, types) and not name.startswith("__"):
+                self._variables.append(_Variable(namespace, name, class_name))
 
     def warnings(self) -> Iterator[Failure]:
-        """Return a warning for each global or class variable that devices have changed and
-        share.
-        """
-        for prefix, name, home, value, before in self._variables:
-            now = home.get(name)
-            try:
-                if now is value and (not isinstance(value, _CONTAINERS) or value == before):
-                    continue
-            except Exception:  # a comparison of the student's own
-                continue
-            what = "variable" if now is None else type(now).__name__
-            yield Failure(
-                device=None,
-                when="",
-                problem=f"all devices share one {what}: {prefix}{name}",
-                place=_place_of_assignment(self._file, prefix.rstrip("."), name),
-                hint=f"real devices share nothing: write self.{name} = … in __init__",
-                fatal=False,
-                summary=f"Warning: all devices share one {what}: {prefix}{name}",
-            )
+        """Yield a warning for each global or class variable that the devices have changed."""
+        for variable in self._variables:
+            if variable.has_changed():
+                yield self._make_warning(variable)
+
+    def _make_warning(self, variable: _Variable) -> Failure:
+        """Return the warning that all devices share a variable, at the line that defines it."""
+        noun = "variable" if variable.value is None else type(variable.value).__name__
+        prefix = f"{variable.class_name}." if variable.class_name else ""
+        problem = f"all devices share one {noun}: {prefix}{variable.name}"
+        return Failure(
+            device=None,
+            when="",
+            problem=problem,
+            place=_locate_assignment(self._file, variable.class_name, variable.name),
+            hint=f"real devices share nothing: write self.{variable.name} = … in __init__",
+            fatal=False,
+            summary=f"Warning: {problem}",
+        )
 
 
-def _place_of_assignment(file: str, holder: str, name: str) -> SourceLocation | None:
-    """Return the line of code that assigns a class variable or global variable."""
-    tree: Any = parse_file(file).tree
-    if holder:
-        tree = next((node for node in tree.body if getattr(node, "name", "") == holder), tree)
-    for node in tree.body:
-        targets = getattr(node, "targets", None) or [getattr(node, "target", None)]
-        if any(getattr(target, "id", None) == name for target in targets):
-            return SourceLocation(display_path(file), node.lineno, holder or "the file")
+def _student_classes_with_run(factory: object) -> list[Any]:
+    """Return those of a device class and its bases in which the student has defined `run`."""
+    if not isinstance(factory, type):
+        return []
+    classes = []
+    for cls in factory.__mro__:
+        code = getattr(vars(cls).get("run"), "__code__", None)
+        if code is not None and not is_framework_file(code.co_filename):
+            classes.append(cls)
+    return classes
+
+
+def _locate_assignment(file: str, class_name: str, name: str) -> SourceLocation | None:
+    """Return the line that assigns a class variable, or a global one if `class_name` is empty."""
+    module: Any = parse_file(file).tree
+    statements = module.body
+    if class_name:
+        for statement in module.body:
+            if getattr(statement, "name", "") == class_name:
+                statements = statement.body
+                break
+    for statement in statements:
+        if _assigns_name(statement, name):
+            return SourceLocation(display_path(file), statement.lineno, class_name or "the file")
     return None
+
+
+def _assigns_name(statement: ast.stmt, name: str) -> bool:
+    """Return whether a statement has the variable `name` as a target."""
+    if isinstance(statement, (ast.Assign, ast.Delete)):
+        targets = statement.targets
+    elif isinstance(statement, (ast.AnnAssign, ast.AugAssign, ast.For, ast.AsyncFor)):
+        targets = [statement.target]
+    else:
+        return False
+    return any(isinstance(target, ast.Name) and target.id == name for target in targets)

@@ -1,11 +1,16 @@
-"""Warnings of lines in a student's file that do not do what they seem to do."""
+"""Warnings about lines in a student's file that do not do what they seem to do.
+
+These checks follow an ordinary run, so they have to be cheap. Each one searches the text with a
+regular expression first, and parses the file only to confirm a match.
+"""
 
 from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Collection, Iterable, Iterator
-from functools import lru_cache, reduce
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from functools import lru_cache
+from typing import Any
 
 from emulators.base.errors import Failure, make_warning
 from emulators.base.source_locations import SourceLocation, display_path, is_framework_file
@@ -13,183 +18,286 @@ from emulators.inspection.attributes import UNKNOWN, get_static_attribute, has_s
 from emulators.inspection.source import current_source_text, syntax_tree_or_empty
 from emulators.inspection.syntax_trees import find_nodes, student_method_definitions
 
-_NOT_CALLED = re.compile(r"^\s*((?:self\.)?medium\.(?:wait_for_next_round|receive|send))\s*$")
-_TYPE_AND_TEXT = re.compile(r"\btype\(([\w.]+)\)\s*(?:==|!=|is)\s*['\"](\w+)['\"]")
-_WITH_CLASS = re.compile(r"\b(\w+)\s*(?:==|!=|is)\s*(?:not\s+)?([A-Z]\w*)\b")
+_UNCALLED_METHOD = re.compile(r"^\s*((?:self\.)?medium\.(?:wait_for_next_round|receive|send))\s*$")
+"""Matches a line such as ``self.medium.wait_for_next_round``, without parentheses."""
+_TYPE_EQUALS_STRING = re.compile(r"\btype\(([\w.]+)\)\s*(?:==|!=|is)\s*['\"](\w+)['\"]")
+"""Matches ``type(message) == "Ping"``. The groups are the variable and the class name."""
+_VALUE_EQUALS_CLASS = re.compile(r"\b(\w+)\s*(?:==|!=|is)\s*(?:not\s+)?([A-Z]\w*)\b")
+"""Matches ``message == Ping``. The groups are the variable and the class name."""
 
-
-def find_suspicious_lines(kinds: Collection[type], messages: type) -> Iterator[Failure]:
-    """Return a warning for each line of the devices' files that forgets the ``()`` of a method,
-    throws a result away, defines a name again, or compares a message with a class or its type with
-    a text.
-    """
-    files = {
-        run.__code__.co_filename: run.__globals__
-        for kind in kinds
-        if (run := getattr(kind, "run", None)) and hasattr(run, "__code__")
-    }
-    for file, names in files.items():
-        if is_framework_file(file):
-            continue
-        text = current_source_text(file)
-        for holder, number, problem, hint in _lost_results(text):
-            if any(base.__name__ == holder for kind in kinds for base in kind.__mro__):
-                yield _slip(file, number, problem, hint)
-        yield from (_slip(file, *words) for words in _defined_twice(text))
-        for number, code in _doubtful_lines(text):
-            if (method := _NOT_CALLED.match(code)) is not None and _stands_alone(text, number):
-                yield _slip(file, number, f"{method[1]} does nothing", f"{method[1]}()")
-                continue
-            found = _TYPE_AND_TEXT.search(code)
-            if found is None:
-                found = _WITH_CLASS.search(code)
-                other = names.get(found[2]) if found else None
-                is_message = isinstance(other, type) and issubclass(other, messages)
-                if not found or not is_message or not _is_received(found[1], text):
-                    continue
-            if _is_code(text, number, ast.Compare):
-                meant = f"isinstance({found[1]}, {found[2]})"
-                yield _slip(file, number, f"{found[0]}: they are never equal", meant)
-
-
-@lru_cache(maxsize=8)
-def _doubtful_lines(text: str) -> list[tuple[int, str]]:
-    """Return the lines of a file that may lack a call or compare in vain, with their numbers."""
-    lines = enumerate((line.partition("#")[0] for line in text.split("\n")), start=1)
-    patterns = (_NOT_CALLED, _TYPE_AND_TEXT, _WITH_CLASS)
-    return [line for line in lines if any(pattern.search(line[1]) for pattern in patterns)]
-
-
-_IN_PLACE = {
+_IN_PLACE_METHODS = {
     "union": "update",
     "intersection": "intersection_update",
     "difference": "difference_update",
     "sorted": "sort",
 }
-"""Functions that return a new collection, and the methods that change the old one."""
+"""For each function that returns a new collection, the method that changes the old one."""
+
+
+class _Mistake:
+    """A line that does not do what it seems to do: what is wrong with it, and how to fix it."""
+
+    def __init__(self, line_number: int, problem: str, hint: str) -> None:
+        self.line_number = line_number
+        self.problem = problem
+        self.hint = hint
+
+    def as_warning(self, file: str) -> Failure:
+        """Return the warning about this mistake, given the file that contains it."""
+        location = SourceLocation(display_path(file), self.line_number, "the file")
+        return make_warning(self.problem, location, self.hint)
+
+
+def find_suspicious_lines(kinds: Collection[type], messages: type) -> Iterator[Failure]:
+    """Yield a warning for each suspicious line in the files of the device classes `kinds`.
+
+    A line is suspicious if it discards a result, defines a name for the second time, lacks the
+    ``()`` of a call, or compares a message with a class or a type with a string. `messages` is the
+    base class of all messages.
+    """
+    globals_by_file = {}
+    for device_class in kinds:
+        run_method: Any = getattr(device_class, "run", None)
+        if hasattr(run_method, "__code__"):
+            globals_by_file[run_method.__code__.co_filename] = run_method.__globals__
+
+    for file, file_globals in globals_by_file.items():
+        if is_framework_file(file):
+            continue
+        source = current_source_text(file)
+        for class_name, mistake in _find_discarded_results(source):
+            if _is_class_in_use(class_name, kinds):
+                yield mistake.as_warning(file)
+        for mistake in _find_redefinitions(source):
+            yield mistake.as_warning(file)
+        for mistake in _find_ineffective_lines(source, file_globals, messages):
+            yield mistake.as_warning(file)
+
+
+def _is_class_in_use(class_name: str, device_classes: Collection[type]) -> bool:
+    """Return whether one of the device classes, or one of their bases, has this name."""
+    return any(base.__name__ == class_name for cls in device_classes for base in cls.__mro__)
+
+
+# -- missing calls, and comparisons that are never true
+
+
+def _find_ineffective_lines(
+    source: str, file_globals: Mapping[str, object], message_base: type
+) -> Iterator[_Mistake]:
+    """Yield the lines that name a method without calling it, or compare what is never equal."""
+    for line_number, code in _candidate_lines(source):
+        uncalled = _UNCALLED_METHOD.match(code)
+        if uncalled and _is_bare_attribute(source, line_number):
+            method = uncalled[1]
+            yield _Mistake(line_number, f"{method} does nothing", hint=f"{method}()")
+            continue
+
+        comparison = _TYPE_EQUALS_STRING.search(code)
+        if comparison is None:
+            comparison = _match_message_equals_class(code, source, file_globals, message_base)
+        if comparison and _has_comparison(source, line_number):
+            variable, class_name = comparison.groups()
+            problem = f"{comparison[0]}: they are never equal"
+            yield _Mistake(line_number, problem, hint=f"isinstance({variable}, {class_name})")
 
 
 @lru_cache(maxsize=8)
-def _lost_results(text: str) -> list[tuple[str, int, str, str]]:
-    """Return the calls in a file whose result is lost by mistake: class, line, problem and hint."""
-    if not re.search(rf"(?m)^[ \t]+(\S+\.)?({'|'.join(_IN_PLACE)}|wait_for_message)\(", text):
-        return []  # most files need not be parsed
-    classes = [node for node in syntax_tree_or_empty(text).body if isinstance(node, ast.ClassDef)]
-    return [
-        (holder.name, statement.lineno, *words)
-        for holder in classes
-        for node in ast.walk(holder)
-        for block in (getattr(node, "body", None), getattr(node, "orelse", None))
-        if isinstance(block, list)
-        for at, statement in enumerate(block)
-        if (words := _lost_result(statement, block[at + 1 : at + 2], text))
-    ]
+def _candidate_lines(source: str) -> list[tuple[int, str]]:
+    """Return the number and the code of each line that may lack a call or compare in vain."""
+    patterns = (_UNCALLED_METHOD, _TYPE_EQUALS_STRING, _VALUE_EQUALS_CLASS)
+    candidates = []
+    for line_number, line in enumerate(source.split("\n"), start=1):
+        code, _, _comment = line.partition("#")
+        if any(pattern.search(code) for pattern in patterns):
+            candidates.append((line_number, code))
+    return candidates
 
 
-def _lost_result(
-    statement: ast.stmt, following: list[ast.stmt], text: str
-) -> tuple[str, str] | None:
-    """Return problem and hint for a statement that loses the result of its call, or None.
-
-    A device may wait for a message that says nothing; it errs if it then looks for that message.
-    """
-    if not (isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Call)):
+def _match_message_equals_class(
+    code: str, source: str, file_globals: Mapping[str, object], message_base: type
+) -> re.Match[str] | None:
+    """Return the match if a line of `code` compares a received message with a message class."""
+    comparison = _VALUE_EQUALS_CLASS.search(code)
+    if comparison is None:
         return None
-    name = ast.unparse(statement.value.func).rpartition(".")[2]
-    if f"def {name}(" in text:
-        return None
-    if name in _IN_PLACE:
-        right = f"assign it, or change the collection itself with .{_IN_PLACE[name]}(…)"
-        return f"{name}(…) changes nothing, and its result is thrown away", right
-    then = "".join(map(ast.unparse, following)) if name == "wait_for_message" else ""
-    if re.match(r".*\.receive(_all)?\(", then):
-        problem = "wait_for_message() takes a message out of the inbox, and it is thrown away"
-        return problem, "keep it, as in message = self.medium.wait_for_message()"
+    variable, class_name = comparison.groups()
+    cls = file_globals.get(class_name)
+    is_message_class = isinstance(cls, type) and issubclass(cls, message_base)
+    if is_message_class and _holds_messages(variable, source):
+        return comparison
     return None
 
 
+def _has_comparison(source: str, line_number: int) -> bool:
+    """Return whether a line really has a comparison, and is not just the text of a docstring."""
+    comparisons = find_nodes(ast.Compare, syntax_tree_or_empty(source))
+    return any(comparison.lineno == line_number for comparison in comparisons)
+
+
+def _is_bare_attribute(source: str, line_number: int) -> bool:
+    """Return whether a line is a statement that consists of nothing but an attribute."""
+    return any(
+        statement.lineno == line_number and isinstance(statement.value, ast.Attribute)
+        for statement in find_nodes(ast.Expr, syntax_tree_or_empty(source))
+    )
+
+
+def _holds_messages(variable: str, source: str) -> bool:
+    """Return whether a variable is assigned a message, or used as one, anywhere in a file."""
+    patterns = (
+        rf"\b{variable}\s*:?=.*\b(receive|wait_for_message)\w*\(",
+        rf"\bfor {variable} in .*\breceive_all\(",
+        rf"\b{variable}\.(source|destination)\b",
+    )
+    return any(re.search(pattern, source) for pattern in patterns)
+
+
+# -- discarded results
+
+
 @lru_cache(maxsize=8)
-def _defined_twice(text: str) -> list[tuple[int, str, str]]:
-    """Return the classes and functions that replace an earlier one: line, problem, hint."""
-    found = [re.findall(r"(?m)^(?:class|def) (\w+)", text)]
-    found += (re.findall(r"\n[ \t]+def (\w+)", body) for body in text.split("\nclass "))
-    if all(len(names) == len(set(names)) for names in found):
+def _find_discarded_results(source: str) -> list[tuple[str, _Mistake]]:
+    """Return the calls whose result is discarded by mistake, each with the name of its class."""
+    function_names = "|".join([*_IN_PLACE_METHODS, "wait_for_message"])
+    line_starting_with_call = rf"(?m)^[ \t]+(\S+\.)?({function_names})\("
+    if not re.search(line_starting_with_call, source):
         return []  # most files need not be parsed
-    tree, twice = syntax_tree_or_empty(text), []
-    for block in (tree.body, *(holder.body for holder in find_nodes(ast.ClassDef, tree))):
-        last: dict[str, ast.stmt] = {}
-        for node in block:
-            for name in _names_used_at_once(node):
-                last.pop(name, None)
-            if not isinstance(node, (ast.ClassDef, ast.FunctionDef)):
-                continue
-            if node.name in last:
-                lost = f"the one in line {last[node.name].lineno} is ignored"
-                problem = f"{node.name} is defined twice, and {lost}"
-                twice.append((node.lineno, problem, "rename or remove one of them"))
-            if isinstance(node, ast.ClassDef) or not node.decorator_list:
-                last[node.name] = node
-    return twice
+
+    mistakes = []
+    for definition in syntax_tree_or_empty(source).body:
+        if not isinstance(definition, ast.ClassDef):
+            continue
+        for statement, next_statement in _statements_with_successors(definition):
+            mistake = _check_discarded_result(statement, next_statement, source)
+            if mistake is not None:
+                mistakes.append((definition.name, mistake))
+    return mistakes
 
 
-def _names_used_at_once(statement: ast.stmt) -> list[str]:
-    """Return the names that a statement reads when the file is loaded."""
-    parts: list[ast.AST] = [statement]
-    if isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
-        parts = [*statement.decorator_list, *getattr(statement, "bases", ())]
-    return [name.id for name in find_nodes(ast.Name, *parts)]
+def _statements_with_successors(root: ast.AST) -> Iterator[tuple[ast.stmt, ast.stmt | None]]:
+    """Yield each statement of a body or an ``else`` with the next one in its block, or None."""
+    for node in ast.walk(root):
+        for field_name in ("body", "orelse"):
+            block = getattr(node, field_name, None)
+            if isinstance(block, list):  # the body of a lambda is a single expression
+                yield from zip(block, [*block[1:], None], strict=False)
+
+
+def _check_discarded_result(
+    statement: ast.stmt, next_statement: ast.stmt | None, source: str
+) -> _Mistake | None:
+    """Return the mistake if a statement is a call whose result should have been kept."""
+    if not (isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Call)):
+        return None
+    name = ast.unparse(statement.value.func).split(".")[-1]
+    if f"def {name}(" in source:
+        return None  # the student's function of that name may well have an effect
+
+    if name in _IN_PLACE_METHODS:
+        problem = f"{name}(…) changes nothing, and its result is thrown away"
+        hint = f"assign it, or change the collection itself with .{_IN_PLACE_METHODS[name]}(…)"
+        return _Mistake(statement.lineno, problem, hint)
+
+    # It is fine to wait for a mere signal, but not to look for that message in the inbox afterward.
+    if name == "wait_for_message" and next_statement is not None:
+        receives_next = re.match(r".*\.receive(_all)?\(", ast.unparse(next_statement))
+        if receives_next:
+            problem = "wait_for_message() takes a message out of the inbox, and it is thrown away"
+            hint = "keep it, as in message = self.medium.wait_for_message()"
+            return _Mistake(statement.lineno, problem, hint)
+    return None
+
+
+# -- names that are defined twice
+
+
+@lru_cache(maxsize=8)
+def _find_redefinitions(source: str) -> list[_Mistake]:
+    """Return the classes, functions and methods that replace an earlier one of the same name."""
+    if not _may_have_redefinition(source):
+        return []  # most files need not be parsed
+    module = syntax_tree_or_empty(source)
+    mistakes = list(_redefinitions_in_block(module.body))
+    for class_definition in find_nodes(ast.ClassDef, module):
+        mistakes.extend(_redefinitions_in_block(class_definition.body))
+    return mistakes
+
+
+def _may_have_redefinition(source: str) -> bool:
+    """Return whether the text seems to define a name twice, at the top level or in one class."""
+    top_level_names = re.findall(r"(?m)^(?:class|def) (\w+)", source)
+    class_texts = source.split("\nclass ")
+    method_names = [re.findall(r"\n[ \t]+def (\w+)", text) for text in class_texts]
+    names_by_scope = [top_level_names, *method_names]
+    return any(len(set(names)) < len(names) for names in names_by_scope)
+
+
+def _redefinitions_in_block(block: list[ast.stmt]) -> Iterator[_Mistake]:
+    """Yield the definitions in a block that replace an earlier one before anything has used it."""
+    unused_definitions: dict[str, int] = {}  # the line number for each name
+    for statement in block:
+        for name in _names_used_on_load(statement):
+            unused_definitions.pop(name, None)
+        if not isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
+            continue
+        name = statement.name
+        if name in unused_definitions:
+            earlier_line = unused_definitions[name]
+            problem = f"{name} is defined twice, and the one in line {earlier_line} is ignored"
+            yield _Mistake(statement.lineno, problem, hint="rename or remove one of them")
+        # A decorator counts as a use of its function: think of `@overload`.
+        if isinstance(statement, ast.ClassDef) or not statement.decorator_list:
+            unused_definitions[name] = statement.lineno
+
+
+def _names_used_on_load(statement: ast.stmt) -> list[str]:
+    """Return the names in a statement; for a definition, only those in decorators and bases."""
+    if isinstance(statement, ast.ClassDef):
+        names = find_nodes(ast.Name, *statement.decorator_list, *statement.bases)
+    elif isinstance(statement, ast.FunctionDef):
+        names = find_nodes(ast.Name, *statement.decorator_list)
+    else:
+        names = find_nodes(ast.Name, statement)
+    return [name.id for name in names]
+
+
+# -- swallowed errors
 
 
 def hint_for_swallowed_error(devices: Iterable[object]) -> str:
     """Return a hint for an ``except`` that hides a missing attribute of a device, or ""."""
-    for device in {type(device): device for device in devices}.values():
-        for attempt in find_nodes(ast.Try, *student_method_definitions(type(device))):
-            handler = next(filter(_hides_everything, attempt.handlers), None)
-            uses = find_nodes(ast.Attribute, *attempt.body) if handler else []
-            missing = [ast.unparse(node) for node in uses if _is_missing(device, node)]
-            if handler and missing:
+    device_by_class = {type(device): device for device in devices}  # one of each is enough
+    for device_class, device in device_by_class.items():
+        for try_statement in find_nodes(ast.Try, *student_method_definitions(device_class)):
+            handlers = [handler for handler in try_statement.handlers if _swallows_all(handler)]
+            if not handlers:
+                continue
+            attributes = find_nodes(ast.Attribute, *try_statement.body)
+            missing = [node for node in attributes if _reads_missing_attribute(device, node)]
+            if missing:
                 return (
-                    f"leave out the except in line {handler.lineno}: it hides every error in its "
-                    f"try block, such as the missing {missing[0]}"
+                    f"leave out the except in line {handlers[0].lineno}: it hides every error in "
+                    f"its try block, such as the missing {ast.unparse(missing[0])}"
                 )
     return ""
 
 
-def _hides_everything(handler: ast.ExceptHandler) -> bool:
-    catches = handler.type is None or ast.unparse(handler.type) in ("Exception", "BaseException")
-    return catches and all(
-        isinstance(line, (ast.Pass, ast.Continue, ast.Break)) for line in handler.body
-    )
+def _swallows_all(handler: ast.ExceptHandler) -> bool:
+    """Return whether an ``except`` catches every error, and does nothing about it."""
+    if handler.type is not None and ast.unparse(handler.type) not in ("Exception", "BaseException"):
+        return False
+    return all(isinstance(node, (ast.Pass, ast.Continue, ast.Break)) for node in handler.body)
 
 
-def _is_missing(device: object, node: ast.Attribute) -> bool:
+def _reads_missing_attribute(device: object, node: ast.Attribute) -> bool:
     """Return whether an expression such as ``self.medium.sent`` reads what does not exist."""
-    first, *path, last = ast.unparse(node).split(".")
-    owner = reduce(get_static_attribute, path, device if first == "self" else UNKNOWN)
-    is_known = owner is not UNKNOWN and owner is not None
-    return is_known and isinstance(node.ctx, ast.Load) and not has_static_attribute(owner, last)
-
-
-def _slip(file: str, line: int, problem: str, hint: str) -> Failure:
-    """Return a warning for a line of code that does not do what it seems to do."""
-    return make_warning(problem, SourceLocation(display_path(file), line, "the file"), hint)
-
-
-def _is_code(text: str, line: int, kind: type[ast.expr]) -> bool:
-    """Return whether a line has an expression of a kind, and is not the text of a docstring."""
-    return any(node.lineno == line for node in find_nodes(kind, syntax_tree_or_empty(text)))
-
-
-def _stands_alone(text: str, line: int) -> bool:
-    """Return whether a line is an attribute as a statement of its own."""
-    statements = find_nodes(ast.Expr, syntax_tree_or_empty(text))
-    return any(node.lineno == line and isinstance(node.value, ast.Attribute) for node in statements)
-
-
-def _is_received(name: str, text: str) -> bool:
-    """Return whether a variable gets messages somewhere in a source text."""
-    return bool(
-        re.search(rf"\b{name}\s*:?=.*\b(receive|wait_for_message)\w*\(", text)
-        or re.search(rf"\bfor {name} in .*\breceive_all\(", text)
-        or re.search(rf"\b{name}\.(source|destination)\b", text)
-    )
+    root, *path, attribute = ast.unparse(node).split(".")
+    if root != "self" or not isinstance(node.ctx, ast.Load):
+        return False
+    owner = device
+    for name in path:
+        owner = get_static_attribute(owner, name)
+    if owner is UNKNOWN or owner is None:
+        return False
+    return not has_static_attribute(owner, attribute)

@@ -1,4 +1,7 @@
-"""Hints for a name or an attribute that does not exist, taken from those that do."""
+"""Hints for a name or an attribute that does not exist, based on those that do.
+
+Each `hint` function returns an empty string when it does not recognize the mistake.
+"""
 
 from __future__ import annotations
 
@@ -22,132 +25,186 @@ from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.hints.failing_line import FailingLine
 
-_OTHER_CONTAINER = {
+_CONTAINER_METHOD_HINTS = {
     ("set", "append"): "add(…) adds one value to a set, and |= adds all values of another set",
     ("set", "extend"): "|= adds all values of another set",
     ("list", "add"): "append(…) adds a value to a list",
     ("dict", "append"): "write dictionary[key] = value",
     ("dict", "add"): "write dictionary[key] = value",
 }
-_ADDRESSES = ("source", "destination")
+"""Hints for a method that belongs to another type of container, by type name and method name."""
+_ADDRESS_ATTRIBUTES = ("source", "destination")
+
+# How similar two names must be, from 0 to 1, for one to count as a misspelling of the other.
+_MIN_SIMILARITY = 0.8
+_MIN_ANAGRAM_SIMILARITY = 0.7
+_MIN_SIMILARITY_TO_INIT = 0.75
+_MIN_ANAGRAM_LENGTH = 4
 
 
 def hint_for_name(line: FailingLine, name: str) -> str:
-    """Return a hint for a variable that does not exist, or an empty text."""
-    own = line.variable_value("self")
+    """Return a hint for a variable that does not exist, or an empty string."""
     if name == "self" and line.function is not None:
         return f"write self as the first parameter of {line.function.name}, if that is a method"
-    if own is not UNKNOWN and has_static_attribute(own, name):
+    instance = line.variable_value("self")
+    if instance is not UNKNOWN and has_static_attribute(instance, name):
         return f"write self.{name}"
-    if isinstance(own, Device) and has_static_attribute(Medium, name):
+    if isinstance(instance, Device) and has_static_attribute(Medium, name):
         return f"write self.medium.{name}"
-    if name in sys.stdlib_module_names and any(
-        ast.unparse(node.value) == name for node in line.nodes(ast.Attribute)
-    ):
+    if name in sys.stdlib_module_names and _is_used_like_module(line, name):
         return f"write at the top of the file: import {name}"
+    return _hint_for_local_of_constructor(line, name) or _hint_for_misspelt_variable(line, name)
+
+
+def _is_used_like_module(line: FailingLine, name: str) -> bool:
+    """Return whether the line puts a dot after `name`, as in ``random.choice``."""
+    return any(ast.unparse(attribute.value) == name for attribute in line.nodes(ast.Attribute))
+
+
+def _hint_for_local_of_constructor(line: FailingLine, name: str) -> str:
+    """Return a hint if an `__init__` assigns `name` as a local variable, without ``self.``."""
     for node in find_nodes(ast.Name, line.source.tree):
-        holder = line.source.enclosing_function(node) if node.id == name else None
-        if holder and holder.name == "__init__" and isinstance(node.ctx, ast.Store):
+        if node.id != name or not isinstance(node.ctx, ast.Store):
+            continue
+        function = line.source.enclosing_function(node)
+        if function is not None and function.name == "__init__":
             return (
                 f"write self.{name}, here and in line {node.lineno}: a local variable disappears "
                 "when __init__ returns"
             )
-    is_variable = name.islower() and name not in map(called_name, line.nodes(ast.Call))
-    classes = {
-        known for known in line.visible_names if isinstance(line.variable_value(known), type)
-    }
-    return _misspelt(
-        name, (known for known in line.visible_names if not is_variable or known not in classes)
-    )
-
-
-def hint_for_attribute(line: FailingLine, error: AttributeError) -> str:
-    """Return a hint for an attribute that does not exist, or an empty text."""
-    found = re.search(r"has no attribute '(\w+)'", str(error))
-    if found is None:
-        return ""
-    name, owner = found[1], error.obj
-    uses = [node for node in line.nodes(ast.Attribute) if node.attr == name]
-    if isinstance(owner, MessageStub):
-        return _of_message(line, owner, name)
-    if not uses:
-        return ""
-    if name in _ADDRESSES and isinstance(uses[0].ctx, ast.Store):
-        return _no_message(line, uses[0].value)
-    if owner is None:  # Python does not say whose attribute could not be assigned
-        return ""
-    if isinstance(owner, (MethodType, FunctionType, BuiltinFunctionType)):
-        return f"call the method {owner.__name__} with () to get its value"
-    if isinstance(owner, Medium):
-        return _of_medium(name)
-    if isinstance(owner, list) and _are_messages(line, owner, uses[0].value):
-        return f"{ast.unparse(uses[0].value)} is a list of messages: loop over it with for"
-    is_called = any(call.func is uses[0] for call in line.nodes(ast.Call))
-    return (
-        _OTHER_CONTAINER.get((type(owner).__name__, name))
-        or _defined_elsewhere(owner, name)
-        or _misspelt(name, _attributes(owner))
-        or (_of_device(line, name, is_called) if isinstance(owner, Device) else "")
-    )
-
-
-def _misspelt(name: str, known: Iterable[str]) -> str:
-    """Return a question for the known name that differs from `name` by a slip of the hand."""
-    names = [other for other in known if other != name and not other.startswith("__")]
-    shuffled = (other for other in names if len(name) > 3 and sorted(other) == sorted(name))
-    close = closest_match(name, names, 0.8) or closest_match(name, shuffled, 0.7)
-    return f"did you mean {close}?" if close else ""
-
-
-def _attributes(owner: object) -> list[str]:
-    """Return the names of an object's attributes, without the private ones of the framework."""
-    if isinstance(owner, (Device, MessageStub)):
-        ours = {*dir(Device), "_has_work", "_source", "_destination"}
-        return [name for name in dir(owner) if name[0] != "_" or name not in ours]
-    return [
-        name for name in dir(owner) if name[0] != "_" or student_method_definitions(type(owner))
-    ]
-
-
-def _defined_elsewhere(owner: object, name: str) -> str:
-    """Return a hint if the class of an object defines a missing attribute, but not in time."""
-    methods = student_method_definitions(type(owner))
-    for method in sorted(methods, key=lambda method: method.name != "__init__"):
-        if any(inner.name == name for inner in find_nodes(ast.FunctionDef, *method.body)):
-            return f"indent def {name} less: it is inside {method.name}"
-        changed = [node.target for node in find_nodes(ast.AugAssign, method)]
-        for node in find_nodes(ast.Attribute, method):
-            is_assigned = isinstance(node.ctx, ast.Store) and node not in changed
-            if not is_assigned or ast.unparse(node) != f"self.{name}":
-                continue
-            if method.name == "__init__":
-                return f"self.{name} is assigned in line {node.lineno}, which has not run"
-            if is_misspelt_constructor(method.name):
-                return f"{method.name} in line {method.lineno}: did you mean __init__?"
-            return (
-                f"assign it in __init__: self.{name} = …; line {node.lineno}, "
-                "which assigns it, has not run"
-            )
     return ""
 
 
+def _hint_for_misspelt_variable(line: FailingLine, name: str) -> str:
+    """Return a hint with the visible name that is closest to `name`."""
+    candidates = line.visible_names
+    is_called = any(called_name(call) == name for call in line.nodes(ast.Call))
+    if name.islower() and not is_called:
+        # This is meant as a variable, so do not suggest the class `Token` for `token`.
+        candidates = [
+            other for other in candidates if not isinstance(line.variable_value(other), type)
+        ]
+    return _suggest_spelling(name, candidates)
+
+
+def hint_for_attribute(line: FailingLine, error: AttributeError) -> str:
+    """Return a hint for an attribute that does not exist, or an empty string."""
+    match = re.search(r"has no attribute '(\w+)'", str(error))
+    if match is None:
+        return ""
+    name = match[1]
+    owner = error.obj
+    if isinstance(owner, MessageStub):
+        return _hint_for_message_attribute(line, owner, name)
+
+    accesses = [node for node in line.nodes(ast.Attribute) if node.attr == name]
+    if not accesses:
+        return ""
+    access = accesses[0]
+    if name in _ADDRESS_ATTRIBUTES and isinstance(access.ctx, ast.Store):
+        return _hint_for_value_sent_as_message(line, access.value)
+    if owner is None:  # Python does not say whose attribute could not be assigned
+        return ""
+    return _hint_for_access(line, owner, access)
+
+
+def _hint_for_access(line: FailingLine, owner: object, access: ast.Attribute) -> str:
+    """Return a hint for the expression `access`, which names an attribute that `owner` lacks."""
+    name = access.attr
+    if isinstance(owner, (MethodType, FunctionType, BuiltinFunctionType)):
+        return f"call the method {owner.__name__} with () to get its value"
+    if isinstance(owner, Medium):
+        return _hint_for_medium_attribute(name)
+    if isinstance(owner, list) and _is_list_of_messages(line, owner, access.value):
+        return f"{ast.unparse(access.value)} is a list of messages: loop over it with for"
+
+    hint = (
+        _CONTAINER_METHOD_HINTS.get((type(owner).__name__, name), "")
+        or _hint_for_misplaced_definition(owner, name)
+        or _suggest_spelling(name, _suggestible_attributes(owner))
+    )
+    if not hint and isinstance(owner, Device):
+        is_called = any(call.func is access for call in line.nodes(ast.Call))
+        return _hint_for_device_attribute(line, name, is_called)
+    return hint
+
+
+def _suggest_spelling(name: str, known_names: Iterable[str]) -> str:
+    """Return "did you mean …?" if `name` looks like a typo of a known name, or else ""."""
+    candidates = [other for other in known_names if other != name and not other.startswith("__")]
+    suggestion = closest_match(name, candidates, _MIN_SIMILARITY)
+    if not suggestion and len(name) >= _MIN_ANAGRAM_LENGTH:
+        # Swapped letters lower the similarity of a short name a lot, so be more lenient with them.
+        anagrams = [other for other in candidates if sorted(other) == sorted(name)]
+        suggestion = closest_match(name, anagrams, _MIN_ANAGRAM_SIMILARITY)
+    return f"did you mean {suggestion}?" if suggestion else ""
+
+
+def _suggestible_attributes(owner: object) -> list[str]:
+    """Return the attribute names of an object, without private ones that are not the student's."""
+    names = dir(owner)
+    if isinstance(owner, (Device, MessageStub)):
+        internal = {name for name in dir(Device) if name.startswith("_")}
+        internal.update(["_has_work", "_source", "_destination"])
+        return [name for name in names if name not in internal]
+    if student_method_definitions(type(owner)):
+        return names
+    return [name for name in names if not name.startswith("_")]
+
+
+def _hint_for_misplaced_definition(owner: object, name: str) -> str:
+    """Return a hint if the class of `owner` defines a missing attribute, but in the wrong place."""
+    methods = student_method_definitions(type(owner))
+    constructors_first = sorted(methods, key=lambda method: method.name != "__init__")
+    for method in constructors_first:
+        if any(nested.name == name for nested in find_nodes(ast.FunctionDef, *method.body)):
+            return f"indent def {name} less: it is inside {method.name}"
+        line_number = _line_assigning_attribute(method, name)
+        if line_number is None:
+            continue
+        if method.name == "__init__":
+            return f"self.{name} is assigned in line {line_number}, which has not run"
+        if is_misspelt_constructor(method.name):
+            return f"{method.name} in line {method.lineno}: did you mean __init__?"
+        return (
+            f"assign it in __init__: self.{name} = …; line {line_number}, "
+            "which assigns it, has not run"
+        )
+    return ""
+
+
+def _line_assigning_attribute(method: ast.FunctionDef, name: str) -> int | None:
+    """Return the number of a line in which a method creates the attribute `name` of `self`."""
+    # An update such as `+=` stores too, but cannot create the attribute.
+    updated = [update.target for update in find_nodes(ast.AugAssign, method)]
+    for node in find_nodes(ast.Attribute, method):
+        is_assigned = isinstance(node.ctx, ast.Store) and node not in updated
+        if is_assigned and ast.unparse(node) == f"self.{name}":
+            return node.lineno
+    return None
+
+
 def is_misspelt_constructor(name: str) -> bool:
-    """Return whether a method is called like ``__init__``, but not quite."""
-    is_special = name != "__init__" and name.startswith("_") and name.endswith("_")
-    return is_special and bool(closest_match(name.strip("_"), ["init"], 0.75))
+    """Return whether a method name is a near miss of ``__init__``, such as ``_init_``."""
+    has_underscores = name.startswith("_") and name.endswith("_")
+    if name == "__init__" or not has_underscores:
+        return False
+    return bool(closest_match(name.strip("_"), ["init"], _MIN_SIMILARITY_TO_INIT))
 
 
-def _of_medium(name: str) -> str:
+def _hint_for_medium_attribute(name: str) -> str:
     """Return a hint for an attribute that a medium does not have."""
     if has_static_attribute(Device, name):
         return f"write self.{name}"
-    known = [other for other in vars(Medium) if other[0] != "_"]
-    alike = [other for other in known if other[:3] == name[:3]]
-    return _misspelt(name, known) or (f"the medium has {listed(alike)}" if alike else "")
+    public_names = [other for other in vars(Medium) if not other.startswith("_")]
+    if hint := _suggest_spelling(name, public_names):
+        return hint
+    same_prefix = [other for other in public_names if other[:3] == name[:3]]
+    return f"the medium has {listed(same_prefix)}" if same_prefix else ""
 
 
-def _of_device(line: FailingLine, name: str, is_called: bool) -> str:
-    """Return a hint for an attribute that a device has never had."""
+def _hint_for_device_attribute(line: FailingLine, name: str, is_called: bool) -> str:
+    """Return a hint for an attribute that a device lacks, and that its class defines nowhere."""
     if has_static_attribute(Medium, name):
         return f"write self.medium.{name}"
     if name == "id":
@@ -156,85 +213,105 @@ def _of_device(line: FailingLine, name: str, is_called: bool) -> str:
         return f"extend WorkerDevice, which has {name}"
     if not is_called:
         return f"assign it in __init__: self.{name} = …"
+
+    # The missing method may have been defined as a function outside the class.
     function = definition_of(line.variable_value(name))
     if function is None:
         return ""
-    if [argument.arg for argument in function.args.args[:1]] == ["self"]:
+    parameters = function.args.args
+    if parameters and parameters[0].arg == "self":
         return f"indent def {name} in line {function.lineno}: it is outside the class"
     return f"write {name}(…) without self: it is a function, not a method"
 
 
-def _of_message(line: FailingLine, message: MessageStub, name: str) -> str:
+def _hint_for_message_attribute(line: FailingLine, message: MessageStub, name: str) -> str:
     """Return a hint for an attribute that a message does not have."""
-    kind = type(message)
-    if name.lstrip("_") in _ADDRESSES:
-        return f"call super().__init__(sender, destination) in {kind.__name__}"
+    message_class = type(message)
+    class_name = message_class.__name__
+    if name.lstrip("_") in _ADDRESS_ATTRIBUTES:
+        return f"call super().__init__(sender, destination) in {class_name}"
     if name == "type":
-        return f"isinstance(message, {kind.__name__}) tests the class of a message"
-    if hint := _defined_elsewhere(message, name):
+        return f"isinstance(message, {class_name}) tests the class of a message"
+    if hint := _hint_for_misplaced_definition(message, name):
         return hint
     if name == "sender":
         return "the sender of a message is message.source"
-    constructor = definition_of(kind.__init__)
-    if constructor and name in (argument.arg for argument in constructor.args.args):
-        same = (other for other in vars(message) if other.strip("_") == name)
-        return _misspelt(name, same) or (
-            f"{kind.__name__}.__init__ takes {name}, but has no line self.{name} = {name}"
-        )
-    for other in _message_classes(line):
-        assigned = (
-            node
-            for node in find_nodes(ast.Attribute, *student_method_definitions(other))
-            if node.attr == name
-        )
-        if other is not kind and (
-            has_static_attribute(other, name)
-            or name in getattr(other, "__dataclass_fields__", ())
-            or any(isinstance(node.ctx, ast.Store) for node in assigned)
-        ):
+
+    constructor = definition_of(message_class.__init__)
+    if constructor and any(parameter.arg == name for parameter in constructor.args.args):
+        # The constructor may have stored the parameter under a private name.
+        private_names = [field for field in vars(message) if field.strip("_") == name]
+        not_stored = f"{class_name}.__init__ takes {name}, but has no line self.{name} = {name}"
+        return _suggest_spelling(name, private_names) or not_stored
+
+    for other_class in _message_classes(line):
+        if other_class is not message_class and _defines_attribute(other_class, name):
             return (
-                f"test its class with isinstance first: {other.__name__} has {name}, but this "
-                f"message has the class {kind.__name__}"
+                f"test its class with isinstance first: {other_class.__name__} has {name}, but "
+                f"this message has the class {class_name}"
             )
-    return _misspelt(name, _attributes(message))
+    return _suggest_spelling(name, _suggestible_attributes(message))
+
+
+def _defines_attribute(cls: type, name: str) -> bool:
+    """Return whether a class has an attribute or a dataclass field, or a method that assigns it."""
+    if has_static_attribute(cls, name) or name in getattr(cls, "__dataclass_fields__", ()):
+        return True
+    attributes = find_nodes(ast.Attribute, *student_method_definitions(cls))
+    return any(node.attr == name and isinstance(node.ctx, ast.Store) for node in attributes)
 
 
 def _message_classes(line: FailingLine) -> list[type]:
-    values = map(line.variable_value, line.frame.f_globals)
-    return [kind for kind in values if isinstance(kind, type) and issubclass(kind, MessageStub)]
+    """Return the message classes that the file of a line defines or imports."""
+    values = [line.variable_value(name) for name in line.frame.f_globals]
+    return [value for value in values if isinstance(value, type) and issubclass(value, MessageStub)]
 
 
-def _are_messages(line: FailingLine, values: list[object], node: ast.expr) -> bool:
-    """Return whether a list holds messages, or is what `receive_all` has returned."""
+def _is_list_of_messages(line: FailingLine, items: list[object], node: ast.expr) -> bool:
+    """Return whether `items`, the value of `node`, holds messages or came from `receive_all`."""
+    if items and isinstance(items[0], MessageStub):
+        return True
     methods = {origin.line.medium_method_name(origin.node) for origin in line.origins(node)}
-    return methods == {"receive_all"} or (bool(values) and isinstance(values[0], MessageStub))
+    return methods == {"receive_all"}
 
 
-def _no_message(line: FailingLine, node: ast.expr) -> str:
-    """Return a hint for a value that was passed to a function which addresses it as a message.
+def _hint_for_value_sent_as_message(line: FailingLine, node: ast.expr) -> str:
+    """Return a hint for a built-in value that was passed to a function which expects a message.
 
-    It names the class of message that the file passes to that function elsewhere.
+    `node` is the expression whose `source` or `destination` the line has tried to set.
     """
-    value, function = line.evaluate(node), ""
+    value = line.evaluate(node)
     if value is UNKNOWN or value is None or type(value).__module__ != "builtins":
         return ""
-    while (
-        isinstance(node, ast.Name) and line.function and (passed := line.passed_argument(node.id))
-    ):
-        function, line, node = line.function.name, passed.line, passed.node
-    if not function:
+
+    # Follow the value back through the callers, to the first function that it was passed to.
+    function_name = ""
+    while isinstance(node, ast.Name) and line.function is not None:
+        argument = line.passed_argument(node.id)
+        if argument is None:
+            break
+        function_name = line.function.name
+        line = argument.line
+        node = argument.node
+    if not function_name:
         return ""
-    classes = {kind.__name__ for kind in _message_classes(line)}
-    calls = [
-        call for call in find_nodes(ast.Call, line.source.tree) if called_name(call) == function
+    example = _example_message(line, function_name)
+    return f"send a message: {example}; {function_name} was given {describe_type(value)}"
+
+
+def _example_message(line: FailingLine, function_name: str) -> str:
+    """Describe the message that a function expects, going by its other calls in the same file."""
+    arguments = []
+    for call in find_nodes(ast.Call, line.source.tree):
+        if called_name(call) == function_name:
+            arguments += call.args
+
+    class_names = {cls.__name__ for cls in _message_classes(line)}
+    constructions = [
+        call for call in find_nodes(ast.Call, *arguments) if called_name(call) in class_names
     ]
-    usual = [
-        made
-        for made in find_nodes(ast.Call, *(argument for call in calls for argument in call.args))
-        if called_name(made) in classes
-    ]
-    names = {called_name(made) for made in usual}
-    example = "an object of a class that extends MessageStub"
-    if len(names) == 1:
-        example = f"{names.pop()}({'value' if len(usual[0].args) == 1 else '…'})"
-    return f"send a message: {example}; {function} was given {describe_type(value)}"
+    passed_classes = {called_name(call) for call in constructions}
+    if len(passed_classes) != 1:
+        return "an object of a class that extends MessageStub"
+    placeholder = "value" if len(constructions[0].args) == 1 else "…"
+    return f"{passed_classes.pop()}({placeholder})"

@@ -1,1 +1,9 @@
-"""What a person does to a run besides faults: requests, early timeouts, and live runs."""
+"""What a user can do to a run besides causing faults: requests, early timeouts, and live runs.
+
+In a live run, the automatic clients are switched off and all work comes from the user. Such a run
+has no limit, and waits for the user when nothing happens.
+
+Start with `user_actions`, which has a method for each action. It hands requests to `clients`, and
+keeps the run open with `live_run`. `requests` looks up a request and checks its values, `timeouts`
+lists the running timers, and `program_access` has helpers for the requests that lectures declare.
+"""

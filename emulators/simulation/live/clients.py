@@ -1,6 +1,10 @@
-"""Clients of a run in steps: switches off the automatic ones, and carries out a person's requests.
+"""The clients of a run in steps: switches off the automatic ones, and runs the user's requests.
 
-A device changes its task only while it waits, so all of this is queued behind what is ready to run.
+A client is a device whose `run` only generates work. In a live run, its main task is replaced by
+one that serves the user's requests. Any other device carries out a request in a thread of its own.
+
+The main task of a device can only be replaced while the device waits. So the replacement is queued
+in the scheduler, behind whatever is ready to run.
 """
 
 from __future__ import annotations
@@ -30,26 +34,31 @@ class NeedsLiveRun(UsageError):
 
 
 class _Job:
-    """A request that has been made and is not done. It has its `step` once it has begun.
-
-    At that step it has done nothing yet, so the device takes one more, as its `follow_up`.
-    """
+    """A request that the user has made, and that its device has not finished yet."""
 
     def __init__(self, name: str, request: ClientRequest, values: tuple[RequestValue, ...]) -> None:
-        self.name, self.request, self.values = name, request, values
+        self.name = name
+        self.request = request
+        self.values = values
         self.description = describe_request(name, request, values)
         self.step: int | None = None
+        """The step at which the device has started the job, or None while it is queued."""
         self.follow_up: _Job | None = None
+        """The next job. A device accepts one at `step`, because it has done nothing by then."""
 
     def execute(self, device: object) -> object:
-        """Carry it out, unless the device has changed since it was made, and refuses by now.
+        """Carry out the request, and return its result or the reason why the device refuses it.
 
-        An error in the request's own file is returned in words: the program is not to blame.
+        The device may have changed since it accepted the request, so it is asked again. An error in
+        the file that declares the request is returned as text, since the program is not to blame.
         """
         request = self.request
         try:
-            refusal = request.refuses and request.refuses(device, *self.values)
-            return refusal or request.do(device, *self.values)
+            if request.refuses is not None:
+                refusal = request.refuses(device, *self.values)
+                if refusal:
+                    return refusal
+            return request.do(device, *self.values)
         except Exception as error:
             if mistake := describe_declaration_error(request, error):
                 return f"cannot {self.description}: {mistake}"
@@ -57,35 +66,40 @@ class _Job:
 
 
 class ClientController(Observer):
-    """The work that the devices of a run get from outside.
+    """Controls the work that devices get from outside, be it automatic or requested by the user.
 
-    `steps` returns the number of steps so far.
-    `open_operations` are the devices that have invoked an operation, and have no response yet.
+    `steps` returns the number of steps so far. `open_operations` is the run's set of the devices
+    that have invoked an operation and have no response yet.
     """
 
     def __init__(
         self, run: Simulation, steps: Callable[[], int], open_operations: set[int]
     ) -> None:
         self.is_manual = False
-        run.warns_about_code = (
-            False  # of slips in the program, whose constants a workload may change
-        )
-        self._run, self._workload = run, run.workload()
-        self._steps, self._open_operations = steps, open_operations
-        self._jobs: dict[int, _Job] = {}
-        self._to_stop: set[int] = set()
+        """Whether the automatic clients have been switched off."""
+        # A workload may change the program's constants, which would look like shared variables.
+        run.warns_about_code = False
+        self._run = run
+        self._workload = run.workload()
+        self._steps = steps
+        self._open_operations = open_operations
+        self._jobs: dict[int, _Job] = {}  # by device index
+        self._clients_to_stop: set[int] = set()  # switched off, but still in their own `run`
         self._may_end = False
         run.observe(self)
 
     @property
     def has_queued_request(self) -> bool:
-        """Whether a request is about to begin, and waits for nothing but its turn."""
-        waiting = (index for index, job in self._jobs.items() if job.step is None)
-        has_sequel = any(job.follow_up and job.step == self._steps() for job in self._jobs.values())
-        return has_sequel or not (self._to_stop & self._open_operations).issuperset(waiting)
+        """Whether a request is about to start, and waits for nothing but its turn."""
+        for index, job in self._jobs.items():
+            if job.step is None and not self._is_finishing_automatic_operation(index):
+                return True
+            if job.follow_up is not None and job.step == self._steps():
+                return True
+        return False
 
     def open_requests(self) -> list[tuple[int, str]]:
-        """Return each device that has not finished a request, with its words."""
+        """Return the unfinished requests, each as its device and its description."""
         return sorted((index, job.description) for index, job in self._jobs.items())
 
     # -- requests
@@ -93,74 +107,101 @@ class ClientController(Observer):
     def resolve_request(
         self, port: Port, action: Action
     ) -> tuple[ClientRequest, tuple[RequestValue, ...]]:
-        """Return the request of an action, with all its values. Raises `UsageError`."""
-        name, device = action.method, port.device
+        """Return the request that an action names, and all its values.
+
+        Raises `UsageError` if the device cannot accept the request now.
+        """
+        name = action.method
+        device = port.device
         request = find_request(name, device, port.index, self._workload)
+        self._check_run_allows(name, request, port)
+        self._check_device_is_up(port)
+        self._check_device_is_free(port, request)
+        times_requested = self._run.requested_names.count(name)
+        return request, complete_values(name, request, device, action.arguments, times_requested)
+
+    def _check_run_allows(self, name: str, request: ClientRequest, port: Port) -> None:
+        """Raise `UsageError` if a request needs a live run, or one that has not started yet."""
         only_live = request.only_live or (request.must_precede_run and self._workload.needs_restart)
         if not self.is_manual and (only_live or self._is_client(port)):
             raise NeedsLiveRun(f"{name} needs the automatic clients switched off: type live")
         if request.must_precede_run and not self._run.awaits_start_request:
             advice = "go back to its beginning" if only_live else "start again with --live"
             raise UsageError(f"{name} is for a live run that has not started; {advice}")
-        if (
-            port.main_task is None
-            or (port.ended and not self._is_client(port))
-            or self._has_failed(port)
-        ):
-            state = "is down" if port.main_task is None else "has ended"
-            raise UsageError(f"device {port.index} {state}; restart it first")
+
+    def _check_device_is_up(self, port: Port) -> None:
+        """Raise `UsageError` if a device has crashed, failed or ended."""
+        if port.main_task is None:
+            raise UsageError(f"device {port.index} is down; restart it first")
+        # A client that has ended normally gets a new main task for the request.
+        if port.ended and (not self._is_client(port) or self._has_failed(port)):
+            raise UsageError(f"device {port.index} has ended; restart it first")
+
+    def _check_device_is_free(self, port: Port, request: ClientRequest) -> None:
+        """Raise `UsageError` if a device has a job, unless `request` can be its follow-up."""
         job = self._jobs.get(port.index)
-        if job and (
-            job.step != self._steps() or job.follow_up or ENTER_REQUEST in (request, job.request)
-        ):
+        if job is None:
+            return
+        has_just_started = job.step == self._steps()
+        involves_entering = ENTER_REQUEST in (request, job.request)
+        if not has_just_started or job.follow_up is not None or involves_entering:
             raise UsageError(f"device {port.index} is busy with your request to {job.description}")
-        turn = self._run.requested_names.count(name)
-        return request, complete_values(name, request, device, action.arguments, turn)
 
     def submit_request(self, port: Port, action: Action) -> None:
-        """Let a device carry out a request, as soon as it waits."""
+        """Queue a request, which the device carries out as soon as it can. Raises `UsageError`."""
         request, values = self.resolve_request(port, action)
         self._run.requested_names += (action.method,)
         job = _Job(action.method, request, values)
-        if (first := self._jobs.setdefault(port.index, job)) is not job:
-            first.follow_up = job
-        elif request is ENTER_REQUEST:
-            self._run.critical_section.manual_work[port.index] = partial(self._do, port, job)
+        if port.index in self._jobs:
+            self._jobs[port.index].follow_up = job
+            return
+
+        self._jobs[port.index] = job
+        run_job = partial(self._run_job, port, job)
+        if request is ENTER_REQUEST:  # it runs when the device next looks for work
+            self._run.critical_section.manual_work[port.index] = run_job
         elif not self._is_client(port):
-            self._run.scheduler.spawn(partial(self._do, port, job), job.name, port)
-        elif port.index not in self._to_stop:
-            self._run.scheduler.call_soon(partial(self._take_over, port))
+            self._run.scheduler.spawn(run_job, job.name, port)
+        elif port.index not in self._clients_to_stop:  # for those, a takeover is coming anyway
+            self._schedule_takeover(port)
 
     @calls_program
-    def _do(self, port: Port, job: _Job) -> None:
+    def _run_job(self, port: Port, job: _Job) -> None:
+        """Carry out a job and then its follow-up. This runs in a task of the device."""
         run = self._run
         try:
-            job.step = self._steps() + 1
-            run.awaits_start_request &= not job.request.begins_run
+            job.step = self._steps() + 1  # the step that is counted below
+            if job.request.begins_run:
+                run.awaits_start_request = False
             run.requests += (StartedRequest(port.index, job.name, job.values),)
             run.observers.emit("request", port.index, job.description)
             run.count_step(None)
-            if isinstance(answer := job.execute(port.device), str) and answer:
-                run.log(port.index, answer)
+            result = job.execute(port.device)
+            if isinstance(result, str) and result:
+                run.log(port.index, result)
         finally:
+            # A crash may have dropped the job. One that the end of the run cuts short stays open.
             if self._jobs.get(port.index) is job and not run.closed:
                 del self._jobs[port.index]
+
         if job.follow_up is not None:
             self._jobs[port.index] = job.follow_up
-            self._do(port, job.follow_up)
+            self._run_job(port, job.follow_up)
         elif self._may_end and not self._is_client(port):
-            self._finish_soon(port)
+            self._spawn_finish(port)
 
     # -- automatic clients
 
     def stop_automatic_clients(self) -> None:
-        """Stop the automatic work. A client finishes the operation that it has begun."""
-        self.is_manual = self._run.critical_section.is_manual = True
+        """Stop the automatic work. A client first finishes the operation that it has begun."""
+        self.is_manual = True
+        self._run.critical_section.is_manual = True
         for port in self._run.ports.values():
             if port.main_task is not None:
                 self._switch_off(port)
 
     def _switch_off(self, port: Port) -> None:
+        """Stop the automatic work of one device, and take it over if it is a client."""
         run = self._run
         if self._workload.stop is not None:
             with run.scheduler.on_behalf_of(port):
@@ -170,95 +211,121 @@ class ClientController(Observer):
                     run.diagnostics.report_error(port, error, "as its clients are switched off")
         if not self._is_client(port):
             return
-        self._to_stop.add(port.index)
+
+        self._clients_to_stop.add(port.index)
         if port.main_task is not None and not port.main_task.started:
             self._open_operations.discard(port.index)
             self._take_over(port)
-        elif port.index not in self._open_operations:
-            run.scheduler.call_soon(partial(self._take_over, port))
+        elif port.index not in self._open_operations:  # otherwise `on_respond` takes it over
+            self._schedule_takeover(port)
 
     def begins_operation(self, port: Port) -> bool:
-        """Return whether the operation that a device invokes belongs to the step of a request.
+        """Return whether the operation that a device is invoking belongs to the step of a request.
 
-        An automatic client that is switched off does not return.
+        If the caller is an automatic client that has been switched off, this call never returns:
+        the client is suspended here, and its main task is replaced.
         """
         scheduler = self._run.scheduler
-        if port.index in self._to_stop and scheduler.current_task() is port.main_task is not None:
+        is_main_task = port.main_task is not None and scheduler.current_task() is port.main_task
+        if is_main_task and port.index in self._clients_to_stop:
             self._open_operations.discard(port.index)
-            scheduler.call_soon(partial(self._take_over, port))
+            self._schedule_takeover(port)
             scheduler.suspend()
         job = self._jobs.get(port.index)
         return job is not None and job.step == self._steps()
 
     def allow_ending(self) -> None:
-        """Let the clients end when their requests are done."""
-        self._may_end, self._run.awaits_start_request = True, False
+        """Let the devices finish once their requests are done."""
+        self._may_end = True
+        self._run.awaits_start_request = False
         for port in self._run.running_ports():
-            if port.index in self._jobs.keys() | self._to_stop:
-                continue
+            if port.index in self._jobs or port.index in self._clients_to_stop:
+                continue  # it sees `_may_end` after its current work
             if self._is_client(port):
-                self._run.scheduler.call_soon(partial(self._take_over, port))
+                self._schedule_takeover(port)
             else:
-                self._finish_soon(port)
+                self._spawn_finish(port)
 
-    def _finish_soon(self, port: Port) -> None:
+    def _spawn_finish(self, port: Port) -> None:
+        """Start a thread of the device for the workload's `finish` function, if there is one."""
         if self._workload.finish is not None:
             self._run.scheduler.spawn(partial(self._finish, port), "finish", port)
 
     @calls_program
     def _finish(self, port: Port) -> None:
+        """Call the workload's `finish` function for a device, if there is one."""
         if self._workload.finish is not None:
             self._workload.finish(port.device)
 
     def prevent_ending(self) -> None:
-        """Take back `allow_ending`."""
+        """Undo `allow_ending`, and revive the clients that have ended since."""
         self._may_end = False
         for port in self._run.ports.values():
             if self._is_client(port) and port.ended:
-                self._run.scheduler.call_soon(partial(self._take_over, port))
+                self._schedule_takeover(port)
+
+    def _schedule_takeover(self, port: Port) -> None:
+        """Call `_take_over` after the tasks that are ready, when the client is waiting."""
+        self._run.scheduler.call_soon(partial(self._take_over, port))
 
     def _take_over(self, port: Port) -> None:
-        """Replace the main task of a client, unless it is down or at work for the person."""
+        """Replace the main task of a client with `_serve`, unless it is down, failed or busy."""
         job = self._jobs.get(port.index)
-        is_busy = port.index in self._to_stop & self._open_operations or (job and job.step)
-        if port.main_task is not None and not is_busy and not self._has_failed(port):
-            self._to_stop.discard(port.index)
-            self._run.lifecycle.replace_main_task(port, partial(self._serve, port))
+        is_running_job = job is not None and job.step is not None
+        if is_running_job or self._is_finishing_automatic_operation(port.index):
+            return
+        if port.main_task is None or self._has_failed(port):
+            return
+        self._clients_to_stop.discard(port.index)
+        self._run.lifecycle.replace_main_task(port, partial(self._serve, port))
 
     @calls_program
     def _serve(self, port: Port) -> None:
+        """Run as the main task of a client: do its job, if any, and idle until the run may end.
+
+        The next request replaces this task with a new one.
+        """
         port.has_started = True
         if job := self._jobs.get(port.index):
-            self._do(port, job)
+            self._run_job(port, job)
         while not self._may_end:
             if self._workload.idle is None:
-                self._run.await_message(port.index, None)  # a late answer, which nobody needs
+                self._run.await_message(port.index, None)  # drops late answers, which nobody needs
             else:
                 self._workload.idle(port.device)
         self._finish(port)
 
+    def _is_finishing_automatic_operation(self, index: int) -> bool:
+        """Return whether a client is switched off, but still awaits its last response."""
+        return index in self._clients_to_stop and index in self._open_operations
+
     def _has_failed(self, port: Port) -> bool:
+        """Return whether a device has ended, and a failure has been reported for it."""
         return port.ended and any(failure.device == port.index for failure in self._run.failures)
 
     def _is_client(self, port: Port) -> bool:
+        """Return whether the workload lists a device among those that only generate work."""
         return matches_selector(port.device, self._workload.clients)
 
     # -- events
 
     def on_respond(self, event: RawEvent) -> None:
-        """Stop an automatic client whose last operation is done."""
-        if event[2] in self._to_stop:
-            self._run.scheduler.call_soon(partial(self._take_over, self._run.ports[event[2]]))
+        """Take over an automatic client whose last operation is done."""
+        _kind, _time, index, _subject = event
+        if index in self._clients_to_stop:
+            self._schedule_takeover(self._run.ports[index])
 
     on_refuse = on_respond
 
     def on_crash(self, event: RawEvent) -> None:
         """Forget the request of a device that crashes."""
-        self._jobs.pop(event[2], None)
-        self._run.critical_section.manual_work.pop(event[2], None)
-        self._to_stop.discard(event[2])
+        _kind, _time, index, _subject = event
+        self._jobs.pop(index, None)
+        self._run.critical_section.manual_work.pop(index, None)
+        self._clients_to_stop.discard(index)
 
     def on_restart(self, event: RawEvent) -> None:
-        """Switch off the automatic work of a new life, before it begins."""
+        """Switch off the automatic work of a restarted device before it runs."""
+        _kind, _time, index, _subject = event
         if self.is_manual:
-            self._run.scheduler.call_soon(partial(self._switch_off, self._run.ports[event[2]]))
+            self._run.scheduler.call_soon(partial(self._switch_off, self._run.ports[index]))

@@ -1,12 +1,13 @@
-"""Live run: it has no limit and does not end, but waits for the person when nothing happens.
+"""A live run, which has no limit and does not end, but waits for the user when nothing happens.
 
-Waiting is a step, ``idle``. So what the person does then has a place in the run, and is repeated at
-the same virtual time.
+Waiting is a step, ``idle``. So whatever the user does next has a fixed position in the run, and a
+replay repeats it at the same virtual time.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from typing import NamedTuple
 
 from emulators.base.phrases import devices, wait_or_waits
 from emulators.kernel.time_units import NEVER, ROUND, Limits, seconds, ticks
@@ -14,32 +15,51 @@ from emulators.simulation.simulation import Simulation
 
 MAX_UNATTENDED_TIME = ticks(20)
 """Ticks after which a run that keeps itself busy pauses, so that no search in it is endless."""
-_BETWEEN_LOOKS = 2 * ROUND
-_LAST = (1 << 40) + 2
-"""Rank of a look at the run: after all else of the same moment."""
+_CHECK_INTERVAL = 2 * ROUND
+"""Ticks between two checks of whether the run has come to a standstill."""
+_CHECK_RANK = (1 << 40) + 2
+"""Puts a check after the other ranked calls of the same time: see `Scheduler.call_first_at`."""
+
+
+class _Snapshot(NamedTuple):
+    """The state of a run at one check, to be compared with its state at a later check."""
+
+    input_count: int
+    """The scheduler's count of inputs, such as random draws, that may change what a device does."""
+    serial: int
+    """Whatever has been scheduled since the snapshot has a higher serial number."""
+    state: bytes
 
 
 class LiveRun:
-    """Keeps a run open while it `is_active`. It `is_waiting` if only the person can make it go on.
+    """Keeps a run open, and checks it regularly to see whether it has to wait for the user.
 
     `steps` returns the number of steps so far.
     """
 
     def __init__(self, run: Simulation, steps: Callable[[], int]) -> None:
-        self.is_active = self.is_waiting = False
+        self.is_active = False
+        """Whether the run is being kept open, which it is from `activate` until `end`."""
+        self.is_waiting = False
+        """Whether only the user can make the run go on."""
         self.last_idle_step = -1
-        """The last step at which it has waited or paused."""
-        self._run, self._steps, self._limits = run, steps, run.limits
-        self._seen, self._pause_at = -1, NEVER
-        self._quiet_after, self._last_change = run.workload().quiet_after, 0
-        self._before: tuple[int, tuple[int, bytes]] | None = None
+        """The last step at which the run has waited or paused."""
+        self._run = run
+        self._steps = steps
+        self._original_limits = run.limits
+        self._quiet_after = run.workload().quiet_after
+        self._pause_at = NEVER
+        self._steps_at_last_check = -1
+        self._last_activity_time = 0
+        self._snapshot: _Snapshot | None = None
         self.activate()
-        self._look_again()
+        self._schedule_check()
 
     def activate(self) -> None:
-        """Lift the limits of the run. One in which a device has failed still ends."""
+        """Lift the run's limits on rounds and time. A run in which a device failed still ends."""
         run = self._run
-        self.is_active = run.lifecycle.stays_open = True
+        self.is_active = True
+        run.lifecycle.stays_open = True
         run.detects_deadlock = False
         run.limits = Limits(messages=run.limits.messages)
         if not any(failure.fatal for failure in run.failures):
@@ -47,114 +67,158 @@ class LiveRun:
         self.reset_idle_timer()
 
     def reset_idle_timer(self) -> None:
-        """Note that the person has acted, or has been asked to."""
+        """Renew the allowance of time and messages, because the user has acted or been asked to."""
         run = self._run
-        self.is_waiting, self._before, self._seen = False, None, -1
+        self.is_waiting = False
+        self._snapshot = None
+        self._steps_at_last_check = -1
         self._pause_at = run.scheduler.now + MAX_UNATTENDED_TIME
-        if self._limits.messages is not None:
-            run.max_messages = run.sent + self._limits.messages
+        if self._original_limits.messages is not None:
+            run.max_messages = run.sent + self._original_limits.messages
 
     def end(self) -> None:
-        """Let the run come to its end. Its limits count from now."""
-        run, (rounds, time, messages) = self._run, self._limits
-        self.is_active = run.lifecycle.stays_open = False
+        """Let the run come to its end. Its original limits apply again, counted from now."""
+        run = self._run
+        self.is_active = False
+        run.lifecycle.stays_open = False
+
+        rounds, time, messages = self._original_limits
         if time is None and rounds is not None and not run.in_rounds:
-            time = seconds(rounds * ROUND)
+            time = seconds(rounds * ROUND)  # there are no rounds to count any more
         if time is not None:
             time = round(seconds(run.scheduler.now) + time, 1)
             run.scheduler.deadline = min(run.scheduler.deadline, ticks(time))
-        run.limits = Limits(rounds and run.number_of_rounds + rounds, time, messages)
+        if rounds:
+            rounds += run.number_of_rounds
+        run.limits = Limits(rounds, time, messages)
         run.lifecycle.stop_if_all_ended()
 
     def wait_for_user(self) -> None:
-        """Wait for the person, as a step."""
-        self._idle(self._what_waits(), is_waiting=True)
+        """Take an ``idle`` step that tells the user that the run is waiting for them."""
+        self._take_idle_step(self._describe_wait(), is_waiting=True)
 
-    def _look_again(self) -> None:
+    def _schedule_check(self) -> None:
         scheduler = self._run.scheduler
-        scheduler.call_first_at(scheduler.now + _BETWEEN_LOOKS, _LAST, self._look)
+        scheduler.call_first_at(scheduler.now + _CHECK_INTERVAL, _CHECK_RANK, self._check)
 
-    def _look(self) -> None:
-        run = self._run
-        stands_still = self._stands_still()
-        self._look_again()
+    def _check(self) -> None:
+        """Wait for the user if nothing happens, and pause if the run has long been unattended.
+
+        After `end`, a standstill stops the run instead.
+        """
+        is_standstill = self._detect_standstill()
+        self._schedule_check()
         if not self.is_active:
-            if stands_still:
-                self._stop()
-        elif stands_still or self._has_been_quiet():
+            if is_standstill:
+                self._stop_at_standstill()
+        elif is_standstill or self._has_been_quiet():
             self.wait_for_user()
-        elif run.scheduler.now >= self._pause_at:
-            self._idle(
-                f"{seconds(MAX_UNATTENDED_TIME):g} virtual seconds have passed", is_waiting=False
-            )
+        elif self._run.scheduler.now >= self._pause_at:
+            reason = f"{seconds(MAX_UNATTENDED_TIME):g} virtual seconds have passed"
+            self._take_idle_step(reason, is_waiting=False)
 
-    def _idle(self, text: str, is_waiting: bool) -> None:
+    def _take_idle_step(self, reason: str, is_waiting: bool) -> None:
+        """Hand control to the user. `is_waiting` is False if the run could also go on by itself."""
         self.reset_idle_timer()
-        self.is_waiting, self.last_idle_step = is_waiting, self._steps() + 1
-        self._run.observers.emit("idle", None, text)
+        self.is_waiting = is_waiting
+        self.last_idle_step = self._steps() + 1  # the step that is counted below
+        self._run.observers.emit("idle", None, reason)
         self._run.count_step(None)
         self._run.scheduler.interrupt()
 
-    def _stop(self) -> None:
+    def _stop_at_standstill(self) -> None:
+        """Stop the run, as a deadlock if devices wait for a critical section that is free."""
         run = self._run
-        is_deadlock = self._wanting() and not run.critical_section.inside and not run.todos
-        if is_deadlock:
+        if self._devices_waiting_to_enter() and not run.critical_section.inside and not run.todos:
             run.deadlock_detector.report()
-        run.scheduler.stop("deadlock" if is_deadlock else "ended")
+            run.scheduler.stop("deadlock")
+        else:
+            run.scheduler.stop("ended")
 
-    def _wanting(self) -> list[int]:
+    def _devices_waiting_to_enter(self) -> list[int]:
+        """Return the devices that have asked for the critical section and are not inside yet."""
         requests = self._run.critical_section.requests
         return [] if requests is None else requests.waiting_devices
 
-    def _what_waits(self) -> str:
+    def _describe_wait(self) -> str:
+        """Return the text that tells the user why the run is waiting."""
         # Recordings store these words, and a replay compares them.
         if self._run.awaits_start_request:
             requests = self._run.workload().requests.items()
             names = " or ".join(name for name, request in requests if request.begins_run)
             return f"the run begins with your request: {names}"
-        if wanting := self._wanting():
-            return f"{devices(wanting)} {wait_or_waits(wanting)} to enter, and nothing happens until you act"
-        return (
-            "nothing happens until you act" if self._run.running_ports() else "no device is running"
-        )
+        if waiting := self._devices_waiting_to_enter():
+            who_waits = f"{devices(waiting)} {wait_or_waits(waiting)}"
+            return f"{who_waits} to enter, and nothing happens until you act"
+        if self._run.running_ports():
+            return "nothing happens until you act"
+        return "no device is running"
 
     def _has_been_quiet(self) -> bool:
-        """Return whether there was no step for as long as the lecture says, and none is due."""
-        run, injector = self._run, self._run.fault_injector
-        in_transit = any(port.inbox or port.arriving for port in run.running_ports())
-        is_planned = run.lifecycle.pending_restarts or (injector and injector.has_pending_faults)
-        if self._quiet_after is None or in_transit or is_planned or run.critical_section.inside:
+        """Return whether `Workload.quiet_after` has passed without a step, and none is due."""
+        run = self._run
+        if self._quiet_after is None:
             return False
-        return run.scheduler.now - self._last_change >= ticks(self._quiet_after)
+        has_messages = any(port.inbox or port.arriving for port in run.running_ports())
+        if has_messages or self._expects_restart_or_fault() or run.critical_section.inside:
+            return False
+        return run.scheduler.now - self._last_activity_time >= ticks(self._quiet_after)
 
-    def _stands_still(self) -> bool:
-        """Return whether no device can make another step by itself."""
-        run, scheduler = self._run, self._run.scheduler
-        before, self._before = self._before, None
-        seen, self._seen = self._seen, self._steps()
-        if seen != self._seen:
-            self._last_change = scheduler.now
-        injector = run.fault_injector
-        if (
-            seen != self._seen
-            or run.lifecycle.pending_restarts
-            or (injector and injector.has_pending_faults)
-        ):
-            return False
-        in_transit = (
-            sent for port in run.running_ports() for sent in (*port.inbox, *port.arriving)
-        )
-        if any(arrives > scheduler.now - ROUND for arrives, *_ in in_transit):
-            return False
-        planned = [(serial, item) for _, serial, item in scheduler.timers if not item.is_done]
-        if not planned and all(task.wait_reason for task in scheduler.tasks):
+    def _expects_restart_or_fault(self) -> bool:
+        """Return whether a restart or a fault is still scheduled to happen."""
+        if self._run.lifecycle.pending_restarts:
             return True
-        # Devices that poll stand still if they are as they were, and all have had their turn.
-        serial = None if before is None else before[1][0]
-        if (state := run.deadlock_detector.snapshot_state(serial, is_live=True)) is None:
+        injector = self._run.fault_injector
+        return injector is not None and injector.has_pending_faults
+
+    def _detect_standstill(self) -> bool:
+        """Return whether no device can take another step by itself.
+
+        Call this once per check: it compares the run with what the previous call has seen.
+        """
+        scheduler = self._run.scheduler
+        previous_snapshot = self._snapshot
+        self._snapshot = None  # any sign of activity makes it useless
+
+        steps = self._steps()
+        if steps != self._steps_at_last_check:
+            self._steps_at_last_check = steps
+            self._last_activity_time = scheduler.now
             return False
-        if before == (scheduler.input_count, state):
-            self._before = before
-            return all(number > state[0] for number, _ in planned)
-        self._before = None if before else (scheduler.input_count, state)
+        if self._expects_restart_or_fault() or self._has_recent_message():
+            return False
+
+        scheduled_serials = [serial for _, serial, item in scheduler.timers if not item.is_done]
+        if not scheduled_serials and all(task.wait_reason for task in scheduler.tasks):
+            return True
+        return self._detect_futile_polling(previous_snapshot, scheduled_serials)
+
+    def _has_recent_message(self) -> bool:
+        """Return whether a message is on its way, or has been in an inbox for less than a round."""
+        one_round_ago = self._run.scheduler.now - ROUND
+        for port in self._run.running_ports():
+            for arrival_time, *_ in [*port.inbox, *port.arriving]:
+                if arrival_time > one_round_ago:
+                    return True
         return False
+
+    def _detect_futile_polling(
+        self, previous: _Snapshot | None, scheduled_serials: list[int]
+    ) -> bool:
+        """Return whether all devices have had a turn since `previous`, and nothing has changed.
+
+        `scheduled_serials` are the serial numbers of the items that wait in the scheduler. This
+        also stores the snapshot that the next check will compare with.
+        """
+        previous_serial = None if previous is None else previous.serial
+        serial_and_state = self._run.deadlock_detector.snapshot_state(previous_serial, is_live=True)
+        if serial_and_state is None:
+            return False
+        current = _Snapshot(self._run.scheduler.input_count, *serial_and_state)
+        if previous is None:
+            self._snapshot = current
+            return False
+        if current != previous:
+            return False  # the next check starts over, with a new serial number
+        self._snapshot = previous
+        return all(serial > previous.serial for serial in scheduled_serials)

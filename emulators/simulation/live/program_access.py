@@ -1,4 +1,7 @@
-"""Access to a running program, for the requests of its lecture: its names, methods and threads."""
+"""Helpers with which the requests of a lecture reach into a running program.
+
+They read and change its names, methods and threads. Lectures use them as the `live` namespace.
+"""
 
 from __future__ import annotations
 
@@ -13,34 +16,40 @@ from emulators.kernel.time_units import ROUND, seconds
 from emulators.stand_ins.threads import tasks_running_methods_of
 
 
-def _files_with(device: object, name: str) -> Iterator[dict[str, Any]]:
-    """Return the variables of those files of a device's classes that define a name."""
-    own = (kind for kind in type(device).__mro__ if author_of(kind) == PROGRAM)
-    members = (member for kind in own for member in vars(kind).values())
-    files = (member.__globals__ for member in members if isinstance(member, FunctionType))
-    return (file for file in files if name in file)
+def _namespaces_defining(device: object, name: str) -> Iterator[dict[str, Any]]:
+    """Yield the globals of the program's files that define `name`, maybe more than once.
+
+    The files are found through the methods of the device's classes.
+    """
+    for cls in type(device).__mro__:
+        if author_of(cls) != PROGRAM:
+            continue
+        for member in vars(cls).values():
+            if isinstance(member, FunctionType) and name in member.__globals__:
+                yield member.__globals__
 
 
 def defines(device: object, name: str) -> bool:
     """Return whether the program of a device has a class or a constant with this name."""
-    return any(_files_with(device, name))
+    return any(_namespaces_defining(device, name))
 
 
 def defined(device: object, name: str) -> Any:
     """Return a class or a constant from the program of a device, or raise `Missing`."""
-    for file in _files_with(device, name):
-        return file[name]
-    raise Missing("the program", name)
+    namespace = next(_namespaces_defining(device, name), None)
+    if namespace is None:
+        raise Missing("the program", name)
+    return namespace[name]
 
 
 def set_constant(device: object, name: str, value: object) -> None:
     """Change a constant in the program of a device, if it has that constant."""
-    for file in _files_with(device, name):
-        file[name] = value
+    for namespace in _namespaces_defining(device, name):
+        namespace[name] = value
 
 
-def _nothing(*arguments: object, **named: object) -> None:
-    """Stand for a method that is switched off."""
+def _do_nothing(*args: object, **kwargs: object) -> None:
+    """Replaces a method that `mute` has switched off."""
 
 
 def mute(owner: object, *methods: str) -> None:
@@ -49,7 +58,7 @@ def mute(owner: object, *methods: str) -> None:
     """
     for name in methods:
         if hasattr(owner, name):
-            setattr(owner, name, _nothing)
+            setattr(owner, name, _do_nothing)
 
 
 def end_threads(device: Any, owner: object) -> None:
@@ -67,9 +76,11 @@ def await_answer(device: Any, fits: Callable[[Any], bool], rounds: int) -> Any:
     arrives within `rounds` rounds. Other messages are dropped.
     """
     run = device._medium._emulator
-    end = run.scheduler.now + rounds * ROUND
-    while (left := end - run.scheduler.now) > 0:
-        message = run.await_message(device._id, left / ROUND if run.in_rounds else seconds(left))
+    deadline = run.scheduler.now + rounds * ROUND
+    while run.scheduler.now < deadline:
+        ticks_left = deadline - run.scheduler.now
+        timeout = ticks_left / ROUND if run.in_rounds else seconds(ticks_left)
+        message = run.await_message(device._id, timeout)
         if message is None or fits(message):
             return message
     return None
@@ -79,9 +90,10 @@ def others(device: Any) -> list[int]:
     """Return the indices of the other devices, the most distant first, as suggestions for a
     request.
     """
-    own, size = device._id, device._number_of_devices
-    steps = sorted(range(1, size), key=lambda step: -min(step, size - step))
-    return [(own + step) % size for step in steps]
+    size = device._number_of_devices
+    # Distance is measured around a ring, in whichever direction is shorter.
+    offsets = sorted(range(1, size), key=lambda offset: min(offset, size - offset), reverse=True)
+    return [(device._id + offset) % size for offset in offsets]
 
 
 def not_another(device: Any, index: int) -> str:
@@ -91,4 +103,6 @@ def not_another(device: Any, index: int) -> str:
     if index == device._id:
         return f"that is device {index} itself; name another one"
     size = device._number_of_devices
-    return "" if index in range(size) else f"there is no device {index}, only 0 to {size - 1}"
+    if index not in range(size):
+        return f"there is no device {index}, only 0 to {size - 1}"
+    return ""

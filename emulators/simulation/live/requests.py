@@ -1,4 +1,4 @@
-"""Requests of a person: which ones a device takes, and with which values."""
+"""The user's requests: which ones a device accepts, with which values, and how to describe them."""
 
 from __future__ import annotations
 
@@ -16,121 +16,149 @@ from emulators.Device import WorkerDevice
 from emulators.scenarios.workload import ClientRequest, Workload, matches_selector
 
 RequestValue = int | float | str
-_KINDS = {int: "a whole number", float: "a number"}
+_NUMBER_DESCRIPTIONS = {int: "a whole number", float: "a number"}
 
 
-def _wants_already(device: Any) -> str:
-    return f"device {device._id} has asked to enter, and has not left yet" * bool(device._has_work)
+def _refuse_second_entry(device: Any) -> str:
+    """Return why a `WorkerDevice` cannot be asked to enter the critical section now, or ""."""
+    if device._has_work:
+        return f"device {device._id} has asked to enter, and has not left yet"
+    return ""
 
 
 ENTER_REQUEST = ClientRequest(
-    lambda device: None, words="enter the critical section", refuses=_wants_already
+    lambda device: None, words="enter the critical section", refuses=_refuse_second_entry
 )
-"""The request that every `WorkerDevice` takes, when it next looks whether it has work."""
+"""The request that every `WorkerDevice` accepts. It takes effect when that next checks for work."""
 
 
 def accepted_requests(device: object, workload: Workload) -> dict[str, ClientRequest]:
-    """Return the requests that a device takes, by their names."""
-    looks_for_work = isinstance(device, WorkerDevice) and not matches_selector(
-        device, workload.clients
-    )
-    found = {"enter": ENTER_REQUEST} if looks_for_work else {}
-    for name, request in workload.requests.items() if device is not None else ():
-        with contextlib.suppress(Exception):  # the program lacks what the lecture looks at
+    """Return the requests that a device accepts, by name. A `device` of None accepts none."""
+    if device is None:
+        return {}
+    accepted = {}
+    if isinstance(device, WorkerDevice) and not matches_selector(device, workload.clients):
+        accepted["enter"] = ENTER_REQUEST
+    for name, request in workload.requests.items():
+        with contextlib.suppress(Exception):  # the program may lack what the selector reads
             if request.to is None or matches_selector(device, request.to):
-                found[name] = request
-    return found
+                accepted[name] = request
+    return accepted
 
 
 def find_request(name: str, device: object, index: int, workload: Workload) -> ClientRequest:
-    """Return a request that the device with an index takes. Raises `UsageError`."""
-    known = accepted_requests(device, workload)
-    if name in known:
-        return known[name]
+    """Return the request with this name, or raise `UsageError` if the device does not accept it."""
+    accepted = accepted_requests(device, workload)
+    if name in accepted:
+        return accepted[name]
     if name in workload.requests:
-        raise UsageError(_not_for(name, workload.requests[name], device, index, known))
-    if not known:
+        request = workload.requests[name]
+        raise UsageError(_explain_wrong_device(name, request, device, index, accepted))
+    if not accepted:
         raise UsageError(f"device {index} accepts no requests")
-    hint = closest_match(name, known)
-    meant = f"did you mean {hint}?" if hint else f"it accepts {listed(known)}"
-    raise UsageError(f"device {index} does not accept the request {name!r}; {meant}")
+    suggestion = closest_match(name, accepted)
+    hint = f"did you mean {suggestion}?" if suggestion else f"it accepts {listed(accepted)}"
+    raise UsageError(f"device {index} does not accept the request {name!r}; {hint}")
 
 
-def _not_for(
-    name: str, request: ClientRequest, device: object, index: int, known: Collection[str]
+def _explain_wrong_device(
+    name: str, request: ClientRequest, device: object, index: int, accepted_names: Collection[str]
 ) -> str:
-    """Return why a device does not take a request that is declared."""
-    reason = f"device {index} does not accept the request {name!r}"
-    if not callable(request.to):
-        reason += f", which is for the class {' or '.join(request.to or ())}"
-    else:
+    """Return the error message for a request that is declared, but not for this device."""
+    message = f"device {index} does not accept the request {name!r}"
+    if callable(request.to):
         try:
-            request.to(device)
+            request.to(device)  # repeated to show an error that `accepted_requests` has suppressed
         except Exception as error:
-            reason += f": {describe_declaration_error(request, error) or describe(error)}"
-    return f"{reason}; it accepts {listed(known)}" if known else reason
+            message += f": {describe_declaration_error(request, error) or describe(error)}"
+    else:
+        class_names = request.to or ()
+        message += f", which is for the class {' or '.join(class_names)}"
+    if accepted_names:
+        message += f"; it accepts {listed(accepted_names)}"
+    return message
 
 
 def describe_declaration_error(request: ClientRequest, error: Exception) -> str:
-    """Return an error with its line, if the file that declares a request has raised it."""
-    *_, (frame, line) = walk_tb(error.__traceback__)
-    functions = (
-        getattr(function, "func", function)
-        for function in (request.do, request.refuses, request.to)
-    )
-    files = (
-        function.__code__.co_filename
-        for function in functions
-        if isinstance(function, FunctionType)
-    )
-    if isinstance(error, StudentError) or (file := frame.f_code.co_filename) not in files:
+    """Describe an error with its line if the file that declares `request` raised it, or else ""."""
+    frame, line_number = list(walk_tb(error.__traceback__))[-1]
+    file = frame.f_code.co_filename
+    if isinstance(error, StudentError) or file not in _declaring_files(request):
         return ""
-    return f"{describe(error)}, in line {line} of {display_path(file)}"
+    return f"{describe(error)}, in line {line_number} of {display_path(file)}"
+
+
+def _declaring_files(request: ClientRequest) -> set[str]:
+    """Return the files in which the functions of a request are defined."""
+    files = set()
+    for callback in (request.do, request.refuses, request.to):
+        function = getattr(callback, "func", callback)  # unwraps a `partial`
+        if isinstance(function, FunctionType):
+            files.add(function.__code__.co_filename)
+    return files
 
 
 def suggest_values(request: ClientRequest, device: object, turn: int) -> tuple[RequestValue, ...]:
-    """Return the values to offer for a request that has been made `turn` times."""
-    rows = (row(device) if callable(row) else row for row in request.values.values())
-    return tuple(row[turn % len(row)] for row in rows)
+    """Return the values to offer for a request that has already been made `turn` times."""
+    values = []
+    for declared in request.values.values():
+        suggestions = declared(device) if callable(declared) else declared
+        values.append(suggestions[turn % len(suggestions)])
+    return tuple(values)
 
 
 def complete_values(
     name: str, request: ClientRequest, device: object, given: Sequence[object], turn: int
 ) -> tuple[RequestValue, ...]:
-    """Return the `given` values, followed by suggestions for the others. Raises `UsageError`."""
+    """Return all values for a request: the `given` ones, converted, and suggestions for the rest.
+
+    `turn` is how often the request has been made. Raises `UsageError` if a value does not fit, or
+    if the device refuses the request.
+    """
     if len(given) > len(request.values):
         raise UsageError(f"{name} takes {listed(request.values) or 'no values'}")
     try:
-        usual = suggest_values(request, device, turn)
-        typed = (*map(_converted, request.values, given, usual), *usual[len(given) :])
-        refusal = request.refuses(device, *typed) if request.refuses else ""
+        values = list(suggest_values(request, device, turn))
+        value_names = list(request.values)
+        for position, value in enumerate(given):
+            values[position] = _convert(value_names[position], value, example=values[position])
+        refusal = request.refuses(device, *values) if request.refuses else ""
     except UsageError:
         raise
     except Exception as error:
         raise UsageError(f"this program cannot take {name}: {describe(error)}") from None
     if refusal:
         raise UsageError(refusal)
-    return typed
+    return tuple(values)
 
 
-def _converted(name: str, given: object, usual: RequestValue) -> RequestValue:
-    """Return a value with the type of the usual one."""
-    if isinstance(usual, str):
-        if not str(given).strip():
-            raise UsageError(f"{name} is a string, such as {usual}, and cannot be empty")
-        return str(given)
-    kind = type(usual)
+def _convert(name: str, value: object, example: RequestValue) -> RequestValue:
+    """Convert the user's value for `name` to the type of `example`, or raise `UsageError`."""
+    text = str(value)
+    if isinstance(example, str):
+        if not text.strip():
+            raise UsageError(f"{name} is a string, such as {example}, and cannot be empty")
+        return text
+
+    number_type = type(example)
     with contextlib.suppress(ValueError):
-        if (value := kind(str(given))) - value == 0:  # neither infinite nor NaN
-            return value
-    raise UsageError(f"{name} is {_KINDS[kind]}, such as {usual}, not {given!r}")
+        number = number_type(text)
+        is_finite = number - number == 0  # `math.isfinite` would overflow on a huge integer
+        if is_finite:
+            return number
+    expected = _NUMBER_DESCRIPTIONS[number_type]
+    raise UsageError(f"{name} is {expected}, such as {example}, not {value!r}")
 
 
 def request_template(name: str, request: ClientRequest) -> str:
-    """Return what a device is asked to do, with the name of each value in braces."""
-    return request.words or " ".join([name, *(f"{{{value}}}" for value in request.values)])
+    """Return the format string that describes a request, such as ``submit {command}``."""
+    if request.words:
+        return request.words
+    placeholders = ["{" + value_name + "}" for value_name in request.values]
+    return " ".join([name, *placeholders])
 
 
 def describe_request(name: str, request: ClientRequest, values: Sequence[RequestValue]) -> str:
     """Return what a device is asked to do, such as ``submit X``."""
-    return request_template(name, request).format(**dict(zip(request.values, values, strict=True)))
+    values_by_name = dict(zip(request.values, values, strict=True))
+    return request_template(name, request).format(**values_by_name)

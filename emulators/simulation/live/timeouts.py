@@ -1,4 +1,4 @@
-"""Timeouts of devices that are running."""
+"""Lists the timers and timeouts that are running, so that they can be shown to the user."""
 
 from __future__ import annotations
 
@@ -14,43 +14,68 @@ from emulators.simulation.simulation import Simulation
 
 
 class RunningTimeout(NamedTuple):
-    """A timer or a timeout that is running, with its times in ticks.
-
-    `code_objects` are of the function that a timer calls, or of those that wait with a timeout.
-    """
+    """A timer or a timeout that has not expired yet."""
 
     device: int
     began: int
+    """When it was set, in ticks."""
     due: int
+    """When it will expire, in ticks."""
     code_objects: tuple[CodeType | None, ...] = ()
+    """The code of the function that a timer calls, or of the functions that wait with a timeout."""
 
 
 def running_timeouts(run: Simulation) -> Iterator[RunningTimeout]:
-    """Return the timers and timeouts of all devices. A clock that a program polls is none."""
-    functions = run.lifecycle.timer_callbacks()
-    for due, _, item in run.scheduler.timers:
-        port = None if isinstance(item, Task) or item.is_done else getattr(item, "owner", None)
-        duration = getattr(item, "duration", 0)
-        if port is not None and port.main_task is not None and duration:
-            codes = (_code_of(functions[item]),) if item in functions else _waiting(port)
-            yield RunningTimeout(port.index, due - duration, due, codes)
+    """Yield the timers and timeouts of all devices. Polling a clock does not count as one."""
+    yield from _scheduled_timers(run)
+    yield from _message_timeouts(run)
+
+
+def _scheduled_timers(run: Simulation) -> Iterator[RunningTimeout]:
+    """Yield the timers in the scheduler that have a duration and belong to a device that is up."""
+    callbacks = run.lifecycle.timer_callbacks()
+    for due, _, timer in run.scheduler.timers:
+        if isinstance(timer, Task) or timer.is_done:
+            continue
+        port = getattr(timer, "owner", None)
+        duration = getattr(timer, "duration", 0)
+        if port is None or port.main_task is None or not duration:
+            continue
+        code_objects = (_code_of(callbacks[timer]),) if timer in callbacks else _call_stack(port)
+        yield RunningTimeout(port.index, due - duration, due, code_objects)
+
+
+def _message_timeouts(run: Simulation) -> Iterator[RunningTimeout]:
+    """Yield the timeouts of the devices that are in `wait_for_message`."""
     for port in run.ports.values():
-        if port.timeout is not None and port.timeout[1] and not port.ended:
-            began = port.timeout[0] - port.ticks_ahead
-            yield RunningTimeout(port.index, began, began + port.timeout[1], _waiting(port))
+        if port.timeout is None or port.ended:
+            continue
+        local_start, duration = port.timeout
+        if duration:
+            began = local_start - port.ticks_ahead  # early timeouts put a device's time ahead
+            yield RunningTimeout(port.index, began, began + duration, _call_stack(port))
 
 
-def _waiting(port: Port) -> tuple[CodeType | None, ...]:
-    """Return the code of the functions in which a device's `run` stands."""
-    coroutine = port.main_task and port.main_task.coroutine
-    return tuple(frame.f_code for frame in coroutine.frames()) if coroutine else ()
+def _call_stack(port: Port) -> tuple[CodeType | None, ...]:
+    """Return the code of the functions in which the main task of a device is suspended."""
+    if port.main_task is None:
+        return ()
+    coroutine = port.main_task.coroutine
+    if not coroutine:  # a greenlet is also false before it starts and after it ends
+        return ()
+    return tuple(frame.f_code for frame in coroutine.frames())
 
 
-def _code_of(function: object) -> CodeType | None:
-    """Return the code that a timer runs. No code of the program runs to find it."""
-    if type(function) is MethodType:
-        owner = function.__self__
-        return _code_of(owner._function if type(owner) is Timer else function.__func__)
-    if type(function) is partial:
-        return _code_of(function.func)
-    return function.__code__ if type(function) is FunctionType else None
+def _code_of(callback: object) -> CodeType | None:
+    """Return the code that the callback of a timer runs, or None if it is unknown."""
+    # Exact types are compared, because `isinstance` could run code of the program.
+    if type(callback) is MethodType:
+        owner = callback.__self__
+        if type(owner) is Timer:
+            return _code_of(owner._function)
+        return _code_of(callback.__func__)
+    if type(callback) is partial:
+        return _code_of(callback.func)
+    if type(callback) is FunctionType:
+        return callback.__code__
+    return None

@@ -1,4 +1,4 @@
-"""Actions of a user other than faults: a request, an early timeout, and going live."""
+"""The user's actions other than faults: a request, an early timeout, and going live."""
 
 from __future__ import annotations
 
@@ -7,18 +7,19 @@ from dataclasses import replace
 from functools import cached_property, partial
 
 from emulators.base.usage_error import UsageError
+from emulators.kernel.scheduler import TimerHandle
 from emulators.scenarios.actions import Action
 from emulators.simulation.faults.early_timeouts import EarlyTimeouts
-from emulators.simulation.live.beginning import StartBarrier
 from emulators.simulation.live.clients import ClientController
 from emulators.simulation.live.live_run import LiveRun
 from emulators.simulation.simulation import Simulation
 
 
 class UserActions:
-    """Has a method for each such action. One that raises `UsageError` has changed nothing.
+    """Carries out the actions `request`, `timeout`, `live` and `end`, with a method for each.
 
-    `steps` and `open_operations` are those of `ClientController`.
+    The methods are looked up by the kind of the action. One that raises `UsageError` has changed
+    nothing. `steps` and `open_operations` are described in `ClientController`.
     """
 
     def __init__(
@@ -26,8 +27,9 @@ class UserActions:
     ) -> None:
         self.clients = ClientController(run, steps, open_operations)
         self.live_run: LiveRun | None = None
-        self._beginning: StartBarrier | None = None
-        self._run, self._steps = run, steps
+        self._start_barrier: StartBarrier | None = None
+        self._run = run
+        self._steps = steps
 
     @cached_property
     def _timeouts(self) -> EarlyTimeouts:
@@ -35,55 +37,98 @@ class UserActions:
 
     @property
     def awaits_effect(self) -> bool:
-        """Whether a request or a timeout has yet to show."""
+        """Whether a request or an early timeout has been accepted, but has not taken effect yet."""
         return self.clients.has_queued_request or bool(self._timeouts.pending_devices)
 
     def complete_request(self, action: Action) -> Action:
-        """Return a request with all its values. Raises `UsageError`."""
-        _, values = self.clients.resolve_request(self._run.port_at(action.subject), action)
+        """Return a request action with its omitted values filled in. Raises `UsageError`."""
+        port = self._run.port_at(action.subject)
+        _, values = self.clients.resolve_request(port, action)
         return replace(action, arguments=values)
 
     def request(self, action: Action) -> None:
         """Let a device carry out a request that its lecture declares."""
-        request = partial(self.clients.submit_request, self._run.port_at(action.subject), action)
-        if self._beginning is None:
-            request()
+        port = self._run.port_at(action.subject)
+        if self._start_barrier is None:
+            self.clients.submit_request(port, action)
         else:
-            self._beginning.submit_ahead(request)
+            self._start_barrier.submit_ahead(partial(self.clients.submit_request, port, action))
 
     def timeout(self, action: Action) -> None:
-        """Let the time of a device pass until it does something."""
-        self._need_clock("no timeouts")
+        """Advance the time of one device until it does something."""
+        self._require_clock("no timeouts")
         if self._run.awaits_start_request:
             raise UsageError("no timer is running, since the run has not started")
         self._timeouts.time_out(self._run.port_at(action.subject))
 
     def live(self, action: Action) -> None:
-        """Switch the automatic clients off, and keep the run open."""
+        """Make the run live: switch the automatic clients off, and keep the run open."""
         run = self._run
-        self._need_clock("cannot be live")
+        self._require_clock("cannot be live")
         if self.live_run is not None and self.live_run.is_active:
             raise UsageError("the run is already live")
         if action.step and run.workload().needs_restart and not self.clients.is_manual:
             raise UsageError("this run can only be live from its beginning")
+
         run.timing.handle_user_action(action.step)
         run.observers.emit("live", None, True)
         if self.live_run is None:
             self.live_run = LiveRun(run, self._steps)
-            self._beginning = StartBarrier(run, self.live_run.wait_for_user)
+            self._start_barrier = StartBarrier(run, self.live_run.wait_for_user)
             self.clients.stop_automatic_clients()
-        else:
+        else:  # the user takes back `end`; the automatic clients are still off
             self.live_run.activate()
             self.clients.prevent_ending()
 
     def end(self, action: Action) -> None:
-        """Let a live run come to its end."""
+        """Stop keeping a live run open, so that it can come to its end."""
         if self.live_run is None or not self.live_run.is_active:
             raise UsageError("the run is not live, and ends by itself")
         self._run.observers.emit("live", None, False)
         self.clients.allow_ending()
         self.live_run.end()
 
-    def _need_clock(self, consequence: str) -> None:
+    def _require_clock(self, consequence: str) -> None:
+        """Raise `UsageError` if the run has no clock. `consequence` completes the message."""
         if self._run.timing.is_scheduled:
             raise UsageError(f"a run found by explore has no clock, and {consequence}")
+
+
+class StartBarrier:
+    """Holds back the devices of a live run until the user makes the request that starts it.
+
+    The barrier is an item at the front of the scheduler's ready queue. It puts itself back whenever
+    its turn comes, so no device runs and no time passes. `wait` hands control to the user.
+
+    There is no barrier if the lecture declares no such request, or if the run has already started.
+    """
+
+    def __init__(self, run: Simulation, wait: Callable[[], object]) -> None:
+        self._run = run
+        self._wait_for_user = wait
+        self._ready_queue = run.scheduler.ready
+        self._barrier = TimerHandle(self._hold_back)
+
+        has_start_request = any(request.begins_run for request in run.workload().requests.values())
+        has_started = run.scheduler.now > 0 or any(
+            port.main_task is not None and port.main_task.started for port in run.ports.values()
+        )
+        run.awaits_start_request = has_start_request and not has_started
+        if run.awaits_start_request:
+            self._ready_queue.appendleft(self._barrier)
+
+    def submit_ahead(self, request: Callable[[], object]) -> None:
+        """Call `request`, and move the task that it queues, if any, in front of the barrier."""
+        queue = self._ready_queue
+        length_before = len(queue)
+        request()
+        if self._run.awaits_start_request and len(queue) > length_before:
+            barrier_position = queue.index(self._barrier)
+            queue.insert(barrier_position, queue.pop())
+
+    def _hold_back(self) -> None:
+        """Put the barrier back and wait for the user, unless the run may start now."""
+        if self._run.awaits_start_request:
+            self._barrier = TimerHandle(self._hold_back)
+            self._ready_queue.appendleft(self._barrier)
+            self._wait_for_user()

@@ -41,7 +41,7 @@ ONE_RUN = {"types": ("async",), "devices": (2,), "seeds": 1}
 
 @pytest.fixture(autouse=True)
 def short_limits(monkeypatch):
-    monkeypatch.setattr(watchdog, "_LOOK", 0.025)
+    monkeypatch.setattr(watchdog, "_CHECK_INTERVAL", 0.025)
     monkeypatch.setattr(watchdog, "STALL_TIMEOUT", 0.3)
     monkeypatch.setattr(watchdog, "_MIN_CPU_SECONDS", 0.3)
     monkeypatch.setattr(resource_limits, "MOST_CPU", 0.4)
@@ -203,7 +203,8 @@ def test_a_suite_that_is_slow_only_with_this_program_is_not_blamed(tmp_path):
 
 def test_a_suite_that_sleeps_forever_is_a_suite_error(tmp_path, monkeypatch):
     monkeypatch.setattr(suite_time, "MAX_STALL", 0.2)
-    monkeypatch.setattr(suite_time, "_ASLEEP", 0.5)  # the sampling itself is ten times as busy here
+    # The sampling itself is ten times as busy here.
+    monkeypatch.setattr(suite_time, "_MAX_ASLEEP_CPU_SHARE", 0.5)
 
     def sleep_forever():
         while True:

@@ -28,7 +28,11 @@ def impatience():
     began = time.perf_counter()
     run("Greeter")
     seconds = max(0.05, 3 * (time.perf_counter() - began))
-    return {"STALL_TIMEOUT": seconds, "_MIN_CPU_SECONDS": 0.4 * seconds, "_LOOK": 0.2 * seconds}
+    return {
+        "STALL_TIMEOUT": seconds,
+        "_MIN_CPU_SECONDS": 0.4 * seconds,
+        "_CHECK_INTERVAL": 0.2 * seconds,
+    }
 
 
 @pytest.fixture
@@ -112,13 +116,13 @@ def as_library(source, name=""):
 
 def test_a_person_at_a_debugger_may_take_his_time():
     debugger = as_library("import sys\ndef stop(): return sys._getframe()", "bdb")
-    assert watchdog._asks_a_person(debugger["stop"]())
-    assert not watchdog._asks_a_person(sys._getframe())
+    assert watchdog._waits_for_user(debugger["stop"]())
+    assert not watchdog._waits_for_user(sys._getframe())
 
 
 def test_a_loop_is_named_within_5_seconds_and_no_student_code_catches_that():
-    until_named = watchdog.STALL_TIMEOUT + watchdog._LOOK
-    assert until_named + watchdog.MAX_INTERRUPTS * watchdog._LOOK < 5
+    until_named = watchdog.STALL_TIMEOUT + watchdog._CHECK_INTERVAL
+    assert until_named + watchdog.MAX_INTERRUPTS * watchdog._CHECK_INTERVAL < 5
     assert not issubclass(Unresponsive, Exception)
 
 
@@ -191,7 +195,7 @@ def test_a_stream_that_stuck_code_may_be_printing_to_is_never_freed():
 
 @pytest.mark.slow
 def test_a_call_that_never_lets_python_go_on_ends_with_a_trace_of_its_line():
-    done = hopeless("LoopsInC", _NO_LOOK=0.5)
+    done = hopeless("LoopsInC", _ALARM_TIMEOUT=0.5)
     assert done.returncode == 1
     line = line_of("LoopsInC", "sum(range")
     assert re.search(rf'File ".*demo\.py", line {line} in go_wrong', done.stderr)
