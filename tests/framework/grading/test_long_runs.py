@@ -21,7 +21,7 @@ BUDGETS = {
     "long_runs.LEAST": 20,
     "runs._OF_FAILED": 500,
     "short_runs.LONGEST": 300,
-    "effort.LONG_RUN": 200,
+    "resource_limits.LONG_RUN": 200,
 }
 CUT_SHORT = "some runs with lower limits, after others were very long"
 
