@@ -13,7 +13,9 @@ from emulators.base.former_names import FORMER, MOVED, RENAMED
 TYPE_CHECKING = False  # `typing` takes a while to import
 if TYPE_CHECKING:
     from collections.abc import Iterator, Sequence
+    from importlib.abc import Loader
     from types import ModuleType
+    from typing import Any
 else:
     ModuleType = type(sys)  # a student's file types.py may still hide Python's own module
 
@@ -47,44 +49,52 @@ class FormerNames:
             # The package is gone, but Python imports it on the way to one of its former modules.
             return ModuleSpec(name, None, is_package=True) if is_package else None
         if has_former_names:
-            self._extend_loader(spec)
+            _extend_loader(spec.loader)
         return spec
 
-    def create_module(self, spec: ModuleSpec) -> ModuleType:
-        """Return an empty module that looks up the names it lacks in the tables."""
-        module = ModuleType(spec.name)
-        vars(module)["__getattr__"] = _NameLookup(vars(module), spec).find
-        return module
+    def create_module(self, spec: ModuleSpec) -> None:
+        """Let Python create an ordinary empty module."""
 
     def exec_module(self, module: ModuleType) -> None:
-        """Replace a former module by its only successor, so that assignments reach that too."""
+        """Make a former module stand for its successors."""
         short_name = module.__name__.removeprefix(_PREFIX)
         successors = FORMER[short_name].split()
         # A package keeps its name, under which Python looks for its former modules.
         if len(successors) == 1 and short_name not in _PACKAGES:
+            # The successor itself takes its place, so that assignments reach it too.
             sys.modules[module.__name__] = _import(successors[0])
+        else:
+            _add_former_names(module)
 
-    def _extend_loader(self, spec: ModuleSpec) -> None:
-        """Make the loader of an existing module add former names to the module and its classes."""
-        loader = spec.loader
-        assert loader is not None
-        execute = loader.exec_module
 
-        def execute_and_add_members(module: ModuleType) -> None:
-            execute(module)
-            _add_former_members(module)
+def _extend_loader(loader: "Loader") -> None:
+    """Make the loader of an existing module add the former names once it has run the module."""
+    execute = loader.exec_module
 
-        loader.create_module = self.create_module  # type: ignore[method-assign]
-        loader.exec_module = execute_and_add_members  # type: ignore[method-assign]
+    def execute_and_add_names(module: ModuleType) -> None:
+        execute(module)
+        _add_former_names(module)
+
+    loader.exec_module = execute_and_add_names  # type: ignore[method-assign]
+
+
+def _add_former_names(module: ModuleType) -> None:
+    """Let a module look up the names that it lacks, and give its classes their former members."""
+    namespace = vars(module)
+    short_name = module.__name__.removeprefix(_PREFIX)
+    namespace.setdefault("__getattr__", _NameLookup(short_name, namespace).find)
+    for former_name, current_name in RENAMED.get(short_name, {}).items():
+        if "." in former_name:
+            class_name, member = former_name.split(".")
+            setattr(namespace[class_name], member, _FormerMember(current_name))
 
 
 class _NameLookup:
     """Provides the `__getattr__` of one module, which searches the module and its successors."""
 
-    def __init__(self, namespace: "dict[str, object]", spec: ModuleSpec) -> None:
+    def __init__(self, short_name: str, namespace: "dict[str, Any]") -> None:
+        self._short_name = short_name
         self._namespace = namespace
-        self._short_name = spec.name.removeprefix(_PREFIX)
-        self._folders = spec.submodule_search_locations or []
 
     def find(self, name: str) -> object:
         """Return the object that has this name today, or that used to have it.
@@ -92,6 +102,8 @@ class _NameLookup:
         The name may have changed again in each module that it moved to. It may also have become a
         member of a class, which the table writes as ``Class.member``.
         """
+        if name == "__path__":  # every `from … import` asks for it, so answer at once
+            raise AttributeError(name)
         if name == "__all__":  # for `import *`
             return self._public_names()
         if not self._is_found_by_python(name):
@@ -106,7 +118,8 @@ class _NameLookup:
 
     def _is_found_by_python(self, name: str) -> bool:
         """Return whether the name is a special one, or a submodule that is yet to be imported."""
-        return name.startswith("__") or PathFinder.find_spec(name, self._folders) is not None
+        folders = self._namespace.get("__path__", [])
+        return name.startswith("__") or PathFinder.find_spec(name, folders) is not None
 
     def _public_names(self) -> list[str]:
         """Return the current and former public names of the module and its successors."""
@@ -141,15 +154,6 @@ class _FormerMember:
 
     def __get__(self, instance: object, owner: type) -> object:
         return getattr(owner if instance is None else instance, self._current_name)
-
-
-def _add_former_members(module: ModuleType) -> None:
-    """Give the classes of a module the former names of their renamed methods and properties."""
-    renames = RENAMED.get(module.__name__.removeprefix(_PREFIX), {})
-    for former_name, current_name in renames.items():
-        class_name, _, member = former_name.partition(".")
-        if member:  # the other rows are names of the module itself
-            setattr(vars(module)[class_name], member, _FormerMember(current_name))
 
 
 def _import(name: str) -> ModuleType:
