@@ -161,11 +161,11 @@ class SharedVariableStore:
                 raise UnsupportedSharing(f"{qualified_name}, which devices change")
         values = [vars(owner)[name] for owner, name in self._variables]
         # Most steps assign nothing, and comparing identities is the fastest way to see that.
-        is_unchanged = bool(self._values_by_number) and all(
-            map(operator.is_, values, self._values_by_number[self.current_number])
-        )
-        if not is_unchanged:
-            self.current_number = self._number_of(values)
+        if self._values_by_number:
+            previous_values = self._values_by_number[self.current_number]
+            if all(map(operator.is_, values, previous_values)):
+                return self.current_number
+        self.current_number = self._number_of(values)
         return self.current_number
 
     def _number_of(self, values: list[Any]) -> int:

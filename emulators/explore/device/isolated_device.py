@@ -38,7 +38,6 @@ from emulators.events.copies import copy_message_fields
 from emulators.events.envelopes import Envelope, open_envelope
 from emulators.events.log_files import make_log_line
 from emulators.events.model import CALL
-from emulators.explore.device.batch_medium import LazyInbox
 from emulators.explore.device.code_analysis import analysis_of
 from emulators.explore.device.fingerprint import (
     Fingerprint,
@@ -60,6 +59,7 @@ from emulators.explore.device.requests import (
     PARKED,
     RECEIVE,
     RECEIVE_ALL,
+    RECEIVE_FIRST,
     RECEIVE_FROM,
     RECEIVE_NEXT,
     SWITCH,
@@ -339,7 +339,7 @@ class IsolatedDevice(EmulatorStub):
         self._wait_durations[task] = duration
         response = self.await_response(request)
         del self._wait_durations[task]
-        is_message = isinstance(response, tuple)
+        is_message = isinstance(response, tuple)  # an envelope; None means that the time is up
         if not is_message:
             self.scheduler.time += duration
         return response
@@ -372,6 +372,7 @@ class IsolatedDevice(EmulatorStub):
         """Record an event of the device, such as a send, unless it is stopped or replaying."""
         if self.calls_since_stop or self.past_responses:
             return
+        # Properties that inspect devices get a snapshot of the device as it is before the event.
         if self.reporter is not None and self.device is not None and kind != "todo":
             self.outputs += self.reporter.outputs_before_event(self.device)
         self.outputs.append(DeviceOutput(kind, subject))
@@ -487,7 +488,7 @@ class IsolatedDevice(EmulatorStub):
         self.scheduler.time += ROUND
 
     def now(self) -> float:
-        """Return the local time, which is the sum of the device's waits: a round, or seconds."""
+        """Return the sum of the device's waits: as a round number if synchronous, else seconds."""
         now = self.scheduler.now
         if self.program.synchronous:
             return now // ROUND + 1  # rounds are numbered from 1
@@ -545,7 +546,7 @@ class IsolatedDevice(EmulatorStub):
 
     def todo(self, text: str, file: str, line: int) -> None:
         """Record that the device reached a part of the exercise that is not implemented yet."""
-        self.program.reached_todos[text] = None
+        self.program.reached_todos[text] = None  # the dictionary serves as an ordered set
         self.record_output("todo", (text, file, line))
 
     def is_byzantine(self) -> bool:
@@ -563,8 +564,9 @@ class IsolatedDevice(EmulatorStub):
             return self.decide(count)
         bounds = self.program.bounds
         outcome = bounds.draw_work(self.work_count, self.decide)
+        has_work = outcome == 1
         # Without a limit on work, counting it would only make equal states differ.
-        if outcome == 1 and bounds.work is not None:
+        if has_work and bounds.work is not None:
             self.work_count += 1
         return outcome
 
@@ -681,6 +683,31 @@ class IsolatedDevice(EmulatorStub):
         if coroutine is None:
             return None
         return location_of_frames(coroutine.frames())
+
+
+class LazyInbox:
+    """Iterator over the arrived messages; the search chooses each one when the loop asks for it.
+
+    Receiving all messages at once has an outcome for every order of the messages. This avoids most
+    of them: the unhandled messages are not part of the device's state, so more states are equal.
+    """
+
+    def __init__(self, isolated: IsolatedDevice) -> None:
+        self._isolated = isolated
+        self._request = RECEIVE_FIRST
+
+    def __iter__(self) -> LazyInbox:
+        return self
+
+    def __next__(self) -> MessageStub:
+        """Ask the search for a message. It responds with an envelope, or None to end the loop."""
+        envelope = self._isolated.await_response(self._request)
+        self._request = RECEIVE_NEXT
+        has_message = isinstance(envelope, tuple)
+        self._isolated.in_lazy_loop = has_message
+        if not has_message:
+            raise StopIteration
+        return open_envelope(envelope)
 
 
 def _open_response(response: Any) -> MessageStub | None:

@@ -4,14 +4,25 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from operator import attrgetter
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple, Protocol
 
-from emulators.explore.device.requests import WAIT
+from emulators.explore.device.program_model import ProgramModel
+from emulators.explore.device.requests import WAIT, DeviceRequest
 from emulators.explore.transition import BoundedDecisions
 from emulators.kernel.scheduler import Scheduler, TimerHandle
 
-if TYPE_CHECKING:
-    from emulators.explore.device.isolated_device import IsolatedDevice
+
+class _SchedulerOwner(Protocol):
+    """What the scheduler needs from the `IsolatedDevice` that owns it."""
+
+    program: ProgramModel
+    has_read_clock: bool
+
+    def decide(self, count: int) -> int:
+        """Return an integer from 0 to `count` - 1, chosen by the search."""
+
+    def await_timed_response(self, duration: int, request: DeviceRequest) -> Any:
+        """Suspend the running task for up to `duration` ticks, until the search responds."""
 
 
 class _PendingTimer(NamedTuple):
@@ -25,13 +36,14 @@ class _PendingTimer(NamedTuple):
 class IsolatedScheduler(Scheduler):
     """Scheduler of a single device, in which waits and random draws are requests to the search."""
 
-    def __init__(self, isolated: IsolatedDevice) -> None:
+    def __init__(self, isolated: _SchedulerOwner) -> None:
         self._isolated = isolated
         self.time = 0
         """The local time of the device in ticks: the sum of its waits."""
         self.alarms: list[_PendingTimer] = []
         """The pending timers, in the order in which they will fire."""
-        super().__init__(BoundedDecisions(isolated.decide, isolated.program.bounds.most))
+        max_outcomes = isolated.program.bounds.most
+        super().__init__(BoundedDecisions(isolated.decide, max_outcomes))
 
     @property
     def now(self) -> int:

@@ -52,7 +52,9 @@ class MessageTable:
             self.origins.append(origin)
             self.senders.append(sender)
             self.destinations.append(sent.destination)
-            self.envelopes.append(_make_envelope(sender, sent, serial or number + 1))
+            # An envelope always needs a serial number, and those start at 1.
+            envelope_serial = serial if serial != 0 else number + 1
+            self.envelopes.append(_make_envelope(sender, sent, envelope_serial))
         return number
 
 

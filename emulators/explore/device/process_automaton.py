@@ -447,6 +447,7 @@ class ProcessAutomaton:
 
     def construction_transitions(self, shared: int, life: int = 0) -> list[Transition]:
         """Return the transitions that construct incarnation `life`, up to the start of `run`."""
+        # A construction step has no task, so that field carries the number of the incarnation.
         return self.joined_transitions(ABSENT, _CONSTRUCT._replace(task=life), shared)
 
     def _continuations(
@@ -536,10 +537,10 @@ class ProcessAutomaton:
         while True:
             origin = self.states[state].origin
             history.append(origin)
-            state, _, _ = origin
-            if state == ABSENT:
-                history.reverse()
-                return history
+            previous_state, _, _ = origin
+            if previous_state == ABSENT:
+                return list(reversed(history))
+            state = previous_state
 
     def _can_replay_at_once(self, history: list[Stimulus]) -> bool:
         """Return whether this replay may take the fast way, which checks only where it ends."""
@@ -555,7 +556,7 @@ class ProcessAutomaton:
         )
 
     def _replay_at_once(self, history: list[Stimulus], expected: AutomatonState) -> IsolatedDevice:
-        """Give a new device all responses of a history in advance, so that it never suspends."""
+        """Give a new device all responses of a history in advance, and check where it stops."""
         construction, *later_stimuli = history
         responses = [self._response_to_give(step) for _, step, _ in later_stimuli]
         isolated = self._execute(None, construction, responses)

@@ -194,8 +194,10 @@ class RandomPolicy(SchedulingPolicy):
             "channel": rng.choice((0.0, 0.0, 0.3)),
             "message": rng.choice((0.0, 0.1, 0.3)),
         }
+        # How likely other actions are, relative to the delivery of a message.
         self._non_delivery_weight = rng.choice((1.0, 0.3, 0.05))
         self._slow_speed = rng.choice((0.03, 0.003))
+        # The chance per move that all speeds are drawn anew.
         self._redraw_probability = rng.choice((0.0, 0.02, 0.05))
         self._max_moves = rng.choice(RANDOM_RUN_LENGTHS)
         fault_rate = rng.choice((0.3, 0.1, 0.03))

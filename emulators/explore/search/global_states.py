@@ -166,6 +166,7 @@ class TransitionSystem:
         return edges
 
     def _transitions_of_all_devices(self, kind: int, state: GlobalState) -> list[Transition]:
+        """Return the transitions of one kind, such as `IMMEDIATE`, that any device can take."""
         context = state[CONTEXT_FIELD]
         transitions = []
         for device in range(self.devices):
@@ -175,7 +176,11 @@ class TransitionSystem:
     def _transitions_of_device(
         self, kind: int, device: int, local: int, context: int
     ) -> list[Transition]:
-        """Return a device's transitions from a local state for one kind of table entry."""
+        """Return a device's transitions from a local state for one kind of table entry.
+
+        `IMMEDIATE` and `TIMEOUT` select ordinary transitions. `FAULT` and `TIMEOUT_FAULT` select
+        the faults that can happen instead of those, or in the middle of them.
+        """
         local_states = self.local_states[device]
         faults_left, shared = self.contexts.by_number[context]
         if kind in (IMMEDIATE, FAULT):
@@ -222,7 +227,12 @@ class TransitionSystem:
         return list(map(self.unpack, successors)), self.table.was_quiescent
 
     def compute_entry(self, entry: TableKey) -> TableValue:
-        """Compute one entry of the transition table, running devices or monitors if necessary."""
+        """Compute one entry of the transition table, running devices or monitors if necessary.
+
+        For `INBOX` and `MONITOR`, `argument` is the number of a list of messages or events, and
+        the result is what they add to a packed state. For the other kinds it is the context, and
+        the result holds the device's transitions from the local state `field_value`.
+        """
         kind, device, field_value, argument = entry
         if kind == INBOX:
             local = field_value
@@ -238,7 +248,11 @@ class TransitionSystem:
         return tuple(self._pack(transition, field_value, argument) for transition in transitions)
 
     def _pack(self, transition: Transition, local: int, context: int) -> PackedTransition:
-        """Convert a transition from the given local state and context to the table's form."""
+        """Convert a transition from the given local state and context to the table's form.
+
+        That is what to add to a packed state, the numbered list of messages for each receiver,
+        and the number of the list of observed events.
+        """
         context_index = self.devices + 1
         difference = _difference(transition.device, local, transition.target)
         difference += _difference(context_index, context, self._context_after(context, transition))

@@ -18,8 +18,8 @@ reductions remove them:
 
 A global state thus stands for every state that its devices can reach by internal steps. Whatever
 depends on those steps, such as a timeout, a restart or the end of a run, has to look at that
-*internal closure*. The reductions are off if devices share variables, so the code for them passes 0
-as the number of the shared values.
+*internal closure*. The reductions are off if devices share variables, so the code for them passes
+`_INITIAL_SHARED` as the number of the shared values.
 
 Throughout, `local` is the number of a local state, `state` that of an automaton state, and `shared`
 that of the values of the shared variables.
@@ -83,6 +83,9 @@ _POLLING_KINDS = frozenset({RECEIVE.kind, RECEIVE_FIRST.kind, RECEIVE_NEXT.kind,
 _SINGLE_MESSAGE_KINDS = _POLLING_KINDS | {LISTEN.kind, LISTEN_WITH_TIMEOUT.kind, LISTEN_FROM}
 """Requests that may be answered with one message."""
 
+_INITIAL_SHARED = 0
+"""The number of the shared variables' initial values, which never change in a search with
+reductions or restarts."""
 _CRASH_OUTPUT = DeviceOutput("crash")
 _GONE_OUTPUT = DeviceOutput(OBSERVE, UNOBSERVED)
 """Tells the conditions that a device has crashed for good."""
@@ -211,7 +214,7 @@ class LocalStates:
     # -- transitions without reduction
 
     def _unreduced_transitions(self, local: int, shared: int) -> list[Transition]:
-        """Return all transitions from a local state that need no timeout, even internal ones."""
+        """Return all transitions that the device can take at once, even internal ones."""
         return self._transitions_starting_with(self._immediate_steps(local), local, shared)
 
     def _immediate_steps(self, local: int) -> list[_EnabledStep]:
@@ -333,7 +336,7 @@ class LocalStates:
         visible: dict[Any, Transition] = {}
         sources = set()  # the states of the closure that have a visible transition
         for source, internal_path in closure.items():
-            for transition in self.unreduced_transitions(source, 0):
+            for transition in self.unreduced_transitions(source, _INITIAL_SHARED):
                 if transition.messages or transition.observed:
                     sources.add(source)
                     effect = _effect_of(transition)
@@ -403,7 +406,7 @@ class LocalStates:
         paths = {local: Transition(local)}
         queue = [local]
         for source in queue:  # the list grows during the loop
-            for transition in self.unreduced_transitions(source, 0):
+            for transition in self.unreduced_transitions(source, _INITIAL_SHARED):
                 if transition.messages or transition.observed or transition.target in paths:
                     continue
                 paths[transition.target] = paths[source].then(transition)
@@ -429,7 +432,8 @@ class LocalStates:
         """Return, for each of the given local states, its successors that are also among them."""
         graph = {}
         for local in local_states:
-            targets = [transition.target for transition in self.unreduced_transitions(local, 0)]
+            transitions = self.unreduced_transitions(local, _INITIAL_SHARED)
+            targets = [transition.target for transition in transitions]
             graph[local] = [target for target in targets if target in local_states]
         return graph
 
@@ -474,7 +478,7 @@ class LocalStates:
         while self._counting_steps < MAX_COUNTING_STEPS or len(path.steps) < _MIN_STEPS_PER_COUNT:
             self.automaton.check_deadline()
             executed_before = self.automaton.executed_steps
-            options = self.unreduced_transitions(path.target, 0)
+            options = self.unreduced_transitions(path.target, _INITIAL_SHARED)
             self._counting_steps += self.automaton.executed_steps - executed_before
 
             visible = [option for option in options if option.messages or option.observed]
@@ -576,31 +580,38 @@ class LocalStates:
         by_effect: dict[Any, Transition] = {}
         for source, internal_path in self._implied_states(local).items():
             for crash, incarnation, inbox in self._crashes_before_restart(source, with_timeouts):
-                for construction in self.automaton.construction_transitions(0, incarnation):
+                starts = self.automaton.construction_transitions(_INITIAL_SHARED, incarnation)
+                for construction in starts:
                     restart = self.with_inbox(crash.then(construction), inbox)
                     by_effect.setdefault(_effect_of(restart), internal_path.then(restart))
         return list(by_effect.values())
 
     def _crashes_before_restart(self, local: int, with_timeouts: bool) -> Iterator[_Crash]:
-        """Yield the crashes that can begin a restart: right now, or at a send of the next step."""
+        """Yield the crashes that can begin a restart: right now, or at a send of the next step.
+
+        Each comes with the number of the next incarnation, and the inbox that this inherits. At a
+        send there are two crashes: just before the message leaves, and just after.
+        """
         automaton = self.automaton
         state, inbox = self.contents[local]
         incarnation = automaton.states[state].next_incarnation
         if not incarnation:  # the device cannot restart
             return
         restart_step = ScheduleStep("restart", self.index)
-        crash_now = automaton.build_transition(ABSENT, 0, [restart_step], [_CRASH_OUTPUT])
+        crash_now = automaton.build_transition(
+            ABSENT, _INITIAL_SHARED, [restart_step], [_CRASH_OUTPUT]
+        )
         yield crash_now, incarnation, inbox
 
         steps = self._immediate_steps(local)
         if with_timeouts:
-            steps += self._deferred_timeout_steps(local, 0)
+            steps += self._deferred_timeout_steps(local, _INITIAL_SHARED)
         for step, rest in steps:
-            for transition in automaton.joined_transitions(state, step, 0):
+            for transition in automaton.joined_transitions(state, step, _INITIAL_SHARED):
                 for index, (kind, subject) in enumerate(transition.outputs):
                     if kind == RESTART_POINT:  # it precedes each send
                         incarnation = subject
                     elif kind == "send":
                         for stop_kind in ("restart", RESTART_AFTER):
-                            crash = self._cut_at_send(transition, index, stop_kind, 0)
+                            crash = self._cut_at_send(transition, index, stop_kind, _INITIAL_SHARED)
                             yield crash, incarnation, rest

@@ -370,6 +370,7 @@ class SearchWorker:
         return len(self.frontier), len(parents), self._violating_frontier_states()
 
     def _violating_frontier_states(self) -> list[int]:
+        """Return the states of the frontier whose monitor field says that a property failed."""
         if not self.violating:
             return []
         shift = self.table.monitor_shift

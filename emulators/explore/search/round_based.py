@@ -154,7 +154,8 @@ class RoundBasedSystem(TransitionSystem):
             self._check_deadline()
             path = self.construction_paths.pop(constructed)
             state = self._begin_round(constructed)
-            self.construction_paths[state] = [*path, Transition(-1, steps=(_ROUND_STEP,))]
+            first_round = Transition(target=-1, steps=(_ROUND_STEP,))  # no device moves in it
+            self.construction_paths[state] = [*path, first_round]
             for construction in path:
                 self._reject_round_hooks(construction)
             yield state

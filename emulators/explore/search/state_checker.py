@@ -58,6 +58,7 @@ class StateChecker:
         name = self._property_violated_at_end(state, final_paths)
         if not name or not counting_devices:
             return name
+        # This starts the search anew, unless it already follows counts as far as it can.
         self.system.program.abstraction.require(follows_counting_loops=True)
         # As in an ordinary run, a long silence while a worker waits to enter is a deadlock.
         if name == "deadlock" and self._has_waiting_worker(state, final_paths):
@@ -175,6 +176,8 @@ class StateChecker:
             if local_states.truncated_states
         ]
         if counting_devices:
+            # The way to finish may lie beyond a long count. Start the search anew to follow such
+            # counts, or report a doubt if it follows them already.
             system.program.abstraction.require(follows_counting_loops=True)
             self._note_endless_count(CAN_FINISH, counting_devices)
             return None
@@ -232,6 +235,7 @@ class StateChecker:
 
     def _hint_for_stuck_devices(self) -> str:
         """Return the most specific advice on why devices may be stuck."""
+        # State 0 is the first state that the search has seen of each device.
         sample_devices = (automaton.inspect(0).device for automaton in self.system.automata)
         if hint := hint_for_swallowed_error(sample_devices):
             return hint
