@@ -61,17 +61,18 @@ def prepare_for_generated_init(cls: Any, stub: type) -> None:
     cls.__new__ = _complete_and_create
 
 
-def _complete_and_create(kind: Any, *args: Any, **kwargs: Any) -> Any:
+def _complete_and_create(cls: Any, /, *args: Any, **kwargs: Any) -> Any:
     """The temporary ``__new__`` of a message class: complete it and its bases, then instantiate."""
-    for base in kind.__mro__:
+    # `cls` is positional-only, because a keyword argument may be a field of any name.
+    for base in cls.__mro__:
         if base in _incomplete_classes:
             _complete(base)
-    return object.__new__(kind)
+    return object.__new__(cls)
 
 
-def _create_instance(kind: Any, *args: Any, **kwargs: Any) -> Any:
+def _create_instance(cls: Any, /, *args: Any, **kwargs: Any) -> Any:
     """The ``__new__`` of a completed message class, which ignores the arguments."""
-    return object.__new__(kind)
+    return object.__new__(cls)
 
 
 def complete_message_classes() -> None:
@@ -148,7 +149,7 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callab
         cls, "__pydantic_config__"
     )
 
-    def init(self: Any, *args: Any, **kwargs: Any) -> None:  # noqa: C901
+    def init(self: Any, /, *args: Any, **kwargs: Any) -> None:  # noqa: C901
         """Take the addresses out of the arguments, and pass the rest on."""
         # This is the hot path of each such message, so it is not split into helpers.
         stored = self.__dict__

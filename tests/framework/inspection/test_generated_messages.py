@@ -160,3 +160,11 @@ def test_a_run_with_such_messages_is_recorded_and_replayed(file, kind):
         assert command(*what, "--record", recording).status == 0
     answer = command("--replay", recording, "--file", file)
     assert (answer.status, answer.err) == (0, "")
+
+
+@pytest.mark.parametrize("field", ["kind", "cls", "self", "args", "kwargs"])
+@pytest.mark.parametrize("head", ["@dataclass", "@dataclass(frozen=True, slots=True)"])
+def test_a_field_of_any_name_can_be_passed_by_keyword(tmp_path, head, field):
+    module = loaded(tmp_path, exercise1=source_with(decorated(head, f"{field}: str")))
+    for _ in range(2):  # the first message of a class is built by a different `__new__`
+        assert str(module.Note(0, 1, **{field: "x"})) == f"Note 0 -> 1: {field}='x'"
