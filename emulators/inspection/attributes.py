@@ -65,7 +65,8 @@ def is_written_in_python(kind: type) -> bool:
 def has_hidden_c_state(kind: type) -> bool:
     """Return whether a class is written in C and may add state that no attribute shows."""
     if not kind.__flags__ & _HEAP_TYPE_FLAG:
-        return True
+        return True  # a static type, which only C can define
+    # An immutable heap type is written in C too. It adds state if its instances are larger.
     is_larger = kind.__basicsize__ > (kind.__base__ or object).__basicsize__
     return is_larger and bool(kind.__flags__ & _IMMUTABLE_TYPE_FLAG)
 

@@ -78,7 +78,8 @@ def find_copy_differences(own: type, copy: object, script: str) -> Iterator[Copy
         copied_children = _children(duplicate)
         is_complete = all(key in copied_children for key in children)
         if not _is_shallowly_equal(original, duplicate, script) or not is_complete:
-            yield CopyDifference(name, is_imported and not isinstance(original, FunctionType))
+            is_imported_data = is_imported and not isinstance(original, FunctionType)
+            yield CopyDifference(name, is_imported_data)
             continue
         for key, child in children.items():
             child_name = _child_name(pair, key)
@@ -100,7 +101,8 @@ def _belongs_to_library(value: object) -> bool:
         return False
     if isinstance(value, FunctionType):
         is_generated = value.__code__.co_filename == "<string>"  # as by `dataclass`
-        return is_generated or not (is_user_function(value) or value.__closure__)
+        may_hold_user_data = is_user_function(value) or bool(value.__closure__)
+        return is_generated or not may_hold_user_data
     if isinstance(value, (partial, SimpleNamespace)) or "__wrapped__" in variables_of(value):
         return False
     if isinstance(value, ModuleType):

@@ -42,6 +42,7 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     """Return the names of the device classes that an exercise file defines or imports.
 
     These are the classes whose ``__new__`` makes devices, and all that extend these or Device.
+    They are in the order of the file, with the imported ones last.
     Classes imported from a lecture's folder are only there to be extended, and are left out.
     `importers` are the absolute paths of the files whose imports have led here, to break cycles.
     Raises SyntaxError and OSError.
@@ -93,7 +94,9 @@ def _parse_outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> a
     for number, line in enumerate(lines, start=1):
         if number in class_lines and line.startswith(b"class"):
             header = _statement_at(lines, number)
-            outline.append(header + b"\n pass" if _OPENS_BODY.search(header) else header)
+            if _OPENS_BODY.search(header):
+                header += b"\n pass"  # stands in for the body, which we skip
+            outline.append(header)
         elif _IMPORT_LINE.match(line):
             outline.append(_statement_at(lines, number))
     try:
@@ -224,14 +227,14 @@ def find_bases(path: Path | str) -> dict[str, list[str]]:
 
 
 def docstring_title(path: Path | str) -> str:
-    """Return the first line of a file's docstring, without a prefix such as "Lecture 3:"; or ""."""
+    """Return the first line of a file's docstring, without a prefix such as "Lecture N:"; or ""."""
     skipped = (tokenize.ENCODING, tokenize.COMMENT, tokenize.NL)
     try:  # tokenize instead of parsing, since the rest of the file may have a syntax error
         tokens = tokenize.tokenize(BytesIO(read_source(path)).readline)
         first_token = next(token for token in tokens if token.type not in skipped)
-        docstring = (
-            ast.literal_eval(first_token.string) if first_token.type == tokenize.STRING else ""
-        )
+        if first_token.type != tokenize.STRING:
+            return ""
+        docstring = ast.literal_eval(first_token.string)
     except (OSError, SyntaxError, ValueError, tokenize.TokenError):
         return ""
     if not isinstance(docstring, str):  # a bytes literal

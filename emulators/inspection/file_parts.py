@@ -130,6 +130,7 @@ class FileParts:
         for member in self.members(name):  # those of an earlier class with this name are gone
             del self.bindings[member]
         is_first = name not in self.classes
+        # The condition holds for `class Client(template.Client)`.
         if is_first and self.imports_template and name in map(self._resolve, definition.bases):
             self.classes_extending_template.add(name)
         else:
@@ -167,7 +168,11 @@ class FileParts:
         return False
 
     def _resolve(self, expression: ast.expr) -> str:
-        """Return the part that an expression such as ``template.Store.roles[0]`` means."""
+        """Return the name of the part that an expression refers to.
+
+        Subscripts and the template's alias are dropped: ``template.Store.roles[0]`` gives
+        "Store.roles".
+        """
         while isinstance(expression, ast.Subscript):
             expression = expression.value
         path = ast.unparse(expression)
@@ -245,7 +250,7 @@ def _targets(statement: ast.stmt) -> list[ast.expr]:
             return [element for target in targets for element in _flatten_target(target)]
         case ast.AugAssign(target=target) | ast.AnnAssign(target=target, value=ast.expr()):
             return [target]
-        case ast.Expr(
+        case ast.Expr(  # `setattr(owner, "name", ...)` counts as an assignment to `owner.name`
             ast.Call(ast.Name("setattr" | "delattr"), [owner, ast.Constant(str(name)), *_])
         ):
             return [ast.Attribute(owner, name, ast.Store())]

@@ -141,13 +141,13 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callab
     the class has a method such as ``__post_init__``.
     """
     generated_init = _unwrap_init(cls.__init__) if is_pydantic_model(cls) else cls.__init__
-    min_arguments = len(fields) if has_hook else sum(fields.values())
+    required_fields = [name for name, is_required in fields.items() if is_required]
+    min_arguments = len(fields) if has_hook else len(required_fields)
     takes_addresses = "destination" not in fields
-    address_keywords = frozenset(_STORED_AS.keys() - fields if takes_addresses else ())
+    address_keywords = _STORED_AS.keys() - fields if takes_addresses else set()
     address_fields = [name for name in _STORED_AS if name in fields]
-    is_plain_dataclass = "__dataclass_fields__" in vars(cls) and not hasattr(
-        cls, "__pydantic_config__"
-    )
+    is_dataclass = "__dataclass_fields__" in vars(cls)
+    is_plain_dataclass = is_dataclass and not hasattr(cls, "__pydantic_config__")
 
     def init(self: Any, /, *args: Any, **kwargs: Any) -> None:  # noqa: C901
         """Take the addresses out of the arguments, and pass the rest on."""
@@ -161,6 +161,7 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callab
                 stored["_source"] = args[0]
                 args = args[1:]
         elif takes_addresses and len(args) >= 2 and len(args) + len(kwargs) >= 2 + min_arguments:
+            # There are enough arguments for the fields even without the first two.
             stored["_source"] = args[0]
             stored["_destination"] = args[1]
             args = args[2:]
@@ -203,10 +204,10 @@ def _link_fields_to_addresses(cls: Any, fields: dict[str, bool]) -> None:
     """
     for name in fields.keys() & ADDRESS_FIELDS:
         class_member = getattr(cls, name)
-        if type(class_member) is MemberDescriptorType:
+        if type(class_member) is MemberDescriptorType:  # a slot
             setattr(cls, name, _make_address_property(f"_{name}"))
             clear_slot_cache()
-        elif not isinstance(class_member, property):
+        elif not isinstance(class_member, property):  # a default value
             setattr(cls, name, _make_address_property(name, f"_{name}"))
 
 

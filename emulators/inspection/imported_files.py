@@ -26,7 +26,7 @@ class ImportedFile(NamedTuple):
     """A file that an import statement loads."""
 
     name: str
-    """Its path within a handout, such as ``exercises/demo.py``."""
+    """Its path within a handout, such as ``exercises/helpers.py``."""
     file: Path
     """Its location on disk."""
     imported_name: str
@@ -106,7 +106,8 @@ def _candidate_modules(
         for prefix in prefixes:
             # In `from a import b`, the name `b` is either a submodule or a member of `a`.
             module = prefix + base + member
-            if not _locate_module(module, course_roots) and ".".join(module[1:]) not in FORMER:
+            is_former_module = ".".join(module[1:]) in FORMER  # its keys omit the top package
+            if _locate_module(module, course_roots) is None and not is_former_module:
                 module = prefix + base
             for current_module in _resolve_former_name(module):
                 yield current_module, alias.name
@@ -117,6 +118,7 @@ def _source_module(node: ast.ImportFrom, folder: _ModulePath) -> _ModulePath:
     module = tuple(node.module.split(".")) if node.module else ()
     if node.level == 0:
         return module
+    # One dot means `folder` itself, and each further dot goes up one level.
     package = folder[: len(folder) + 1 - node.level]
     return package + module
 

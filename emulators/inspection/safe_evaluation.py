@@ -191,7 +191,7 @@ def _call_special_method(name: str, value: Any, scope: EvaluationScope) -> Any:
 def _apply_operator(op: ast.AST, operands: list[Any], scope: EvaluationScope) -> Any:
     """Return the result of a unary, binary or comparison operator. Raises `UnknownValue`."""
     left = operands[0]
-    right = operands[-1]
+    right = operands[-1]  # the same as `left` for a unary operator
     if isinstance(op, ast.Is):
         return left is right
     if isinstance(op, ast.IsNot):

@@ -173,7 +173,7 @@ class _Extractor:
     def _defining_statement(self, name: str) -> ast.stmt | None:
         """Return the statement that gave a name its current value, or None if there is none.
 
-        That is the last one that binds it, unless the line numbers of the value's code show better.
+        If several bind the name, prefer the one that contains the value's code, or else the last.
         """
         candidates = [node for node in self._statements if name in _names_bound_by(node)]
         if not candidates:
@@ -255,10 +255,11 @@ class _Extractor:
     def _lines_of(self, node: ast.stmt) -> list[str]:
         """Return the unindented lines of a statement, without any other statement on them."""
         line_numbers = _line_range(node)
-        indent = self._lines[node.lineno - 1][: node.col_offset]
+        indent = self._lines[node.lineno - 1][: node.col_offset]  # or an earlier statement
         original = self._lines[line_numbers[0] - 1 : line_numbers[-1]]
         lines = [line.removeprefix(indent) for line in original]
-        if not isinstance(node, _Definition) and (indent.strip() or ";" in lines[-1]):
+        shares_a_line = indent.strip() != "" or ";" in lines[-1]
+        if shares_a_line and not isinstance(node, _Definition):
             return ast.unparse(node).splitlines()
         return lines
 
@@ -302,7 +303,7 @@ def _modules_imported_by(node: ast.Import | ast.ImportFrom) -> list[str]:
 
 
 def _import_folders(modules: Iterable[str | None]) -> list[str]:
-    """Return the folders of the import path in which the user's own among `modules` were found."""
+    """Return the folders on the import path that hold the user's modules among `modules`."""
     folders = set()
     for name in modules:
         if not name:
@@ -310,7 +311,7 @@ def _import_folders(modules: Iterable[str | None]) -> list[str]:
         file = getattr(sys.modules.get(name), "__file__", None)
         if not file or is_library_file(file) or is_framework_file(file):
             continue
-        depth = name.count(".")
+        depth = name.count(".")  # how many package folders lie above the file
         if file.endswith("__init__.py"):
             depth += 1
         folders.add(str(Path(file).resolve().parents[depth]))
@@ -336,7 +337,9 @@ def _names_mutated_by(node: ast.stmt) -> set[str]:
     """
     if isinstance(node, ast.For):
         names_by_statement = [_names_mutated_by(statement) for statement in node.body]
-        return set().union(*names_by_statement) if all(names_by_statement) else set()
+        if not all(names_by_statement):  # some statement does something else
+            return set()
+        return set().union(*names_by_statement)
     target: ast.expr | None = None
     if isinstance(node, ast.Assign) and not isinstance(node.targets[0], ast.Name):
         target = node.targets[0]

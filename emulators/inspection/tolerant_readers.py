@@ -83,8 +83,10 @@ def has_flag(owner: Any, words: str, value: bool = True) -> bool:
     are ignored, so the word "down" matches ``is_down`` and ``_isDown``.
     """
     for name, attribute_value in variables_of(owner).items():
+        if attribute_value is not value:
+            continue
         word = name.lower().replace("_", "").removeprefix("is")
-        if attribute_value is value and word in words.split():
+        if word in words.split():
             return True
     return False
 

@@ -1,7 +1,7 @@
 """Stand-ins for the built-in functions ``breakpoint``, ``input`` and ``hash``.
 
-The loader puts them among the built-in names of each exercise file. `hash` gives the results of a
-64-bit Python even on a 32-bit one, such as the Python in a browser.
+The loader puts them among the built-in names of each exercise file. For integers, strings, bytes
+and tuples of them, `hash` gives 64-bit results even on a 32-bit Python, such as that in a browser.
 """
 
 from __future__ import annotations

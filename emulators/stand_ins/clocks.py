@@ -174,7 +174,8 @@ class datetime(dt.datetime, metaclass=_DateType):  # noqa: N801
     @classmethod
     def fromtimestamp(cls, timestamp: float, tz: dt.tzinfo | None = None) -> datetime:
         """Return the date and time for seconds since 1970."""
-        return super().fromtimestamp(timestamp, tz or dt.timezone.utc).replace(tzinfo=tz)
+        aware = super().fromtimestamp(timestamp, tz or dt.timezone.utc)
+        return aware.replace(tzinfo=tz)  # without `tz` the result is naive, as Python's is
 
     def timestamp(self) -> float:
         """Return this date and time in seconds since 1970."""

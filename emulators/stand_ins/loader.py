@@ -332,7 +332,7 @@ class Loader:
             self._program.setdefault(path, code)
             module = self._load(path, name, is_package)
             from_source.adjust_module(module)
-            if name == "concurrent":
+            if name == "concurrent":  # make `concurrent.futures` an attribute of the package
                 self._find_module("concurrent.futures", str(path))
         return self._loaded[path]
 

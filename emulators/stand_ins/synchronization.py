@@ -126,7 +126,7 @@ class Lock:
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Acquire the lock, waiting if necessary; return whether it was acquired."""
-        if timeout != -1 and (timeout < 0 or not blocking):
+        if timeout != -1 and (timeout < 0 or not blocking):  # -1 means no timeout
             if timeout >= 0:
                 raise ValueError(_TIMEOUT_WITHOUT_BLOCKING)
             raise ValueError("timeout value must be positive")
@@ -341,7 +341,7 @@ def _make_condition_class(waits_for: str) -> Any:
 
         def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
             """Wait for the notification; without `blocking`, let other tasks run once."""
-            return super().acquire(True, timeout if blocking else 0)
+            return super().acquire(blocking=True, timeout=timeout if blocking else 0)
 
     condition_class = copy_threading_class(real_threading.Condition, _allocate_lock=Notification)
     condition_class.wait_for = _wait_for

@@ -63,8 +63,8 @@ class SerialHashMixin:
 class Thread(SerialHashMixin):
     """Stand-in for ``threading.Thread``: a task of the scheduler, or a real thread outside a run.
 
-    Students' subclasses add attributes of their own. To avoid clashes, every attribute here either
-    exists in Python's class too, or is mangled by two leading underscores.
+    Students' subclasses add attributes of their own. To avoid clashes, the attributes that hold our
+    state either exist in Python's class too, or are mangled by two leading underscores.
     """
 
     _initialized = False
@@ -291,7 +291,8 @@ def active_threads() -> list[Any]:
         return real_threading.enumerate()
     device = _current_device(scheduler)
     device_threads = [thread for task, thread in _threads_by_task.items() if task.owner is device]
-    return list(dict.fromkeys([current_thread(), main_thread(), *device_threads]))
+    threads = [current_thread(), main_thread(), *device_threads]
+    return list(dict.fromkeys(threads))  # without duplicates
 
 
 def tasks_running_methods_of(owner: object) -> list[Task]:
