@@ -609,11 +609,15 @@ MOVED = {
     "events.recording": "events.recorder events.recording_reader events.canonical_json",
     "events.text_output": "events.log_files",
     "explanation.instrumentation": "explanation.expression_hooks",
-    "explore.answer": "runs.replay_hint",
-    "explore.counterexample.shrink": "explore.counterexample.delta_debugging",
+    "explore.answer": "explore.report runs.replay_hint",
+    "explore.counterexample.schedule_replay": "explore.counterexample.policies",
+    "explore.counterexample.shrink": "explore.counterexample.single_schedule "
+    "explore.counterexample.prevention explore.counterexample.delta_debugging",
     "explore.device.isolated_device": "explore.device.requests explore.device.message_table "
     "explore.device.program_model explore.device.batch_medium explore.device.isolated_scheduler",
     "explore.explorer": "explore.run_search",
+    "explore.fault_model": "explore.byzantine_values",
+    "explore.monitors.property_monitors": "explore.monitors.conditions",
     "explore.search.global_states": "explore.search.round_based",
     "explore.search.local_states": "explore.search.graphs explore.search.round_based",
     "explore.search.strategies": "simulation.memory",
@@ -1232,10 +1236,6 @@ RENAMED = {
         "ExploreAnswer.admit_what_was_not_judged": "weaken_if_no_run_ended",
         "ExploreAnswer.admit_what_was_not_searched": "weaken_if_incomplete",
         "Line": "EventLine",
-        "as_dict": "answer_to_json",
-        "lines": "format_report",
-        "verdict_line": "format_verdict",
-        "where": "format_source_line",
     },
     "explore.budget": {
         "GRACE": "GRACE_SECONDS",
@@ -1244,10 +1244,25 @@ RENAMED = {
         "is_over": "is_exhausted",
         "limited": "time_limit",
     },
+    "explore.byzantine_values": {
+        "Values": "SampledValues",
+    },
     "explore.counterexample.delta_debugging": {
         "OfDevice": "HasDevice",
         "grouped_by_device": "regrouped_variants",
         "with_fewer": "shorter_variants",
+    },
+    "explore.counterexample.policies": {
+        "Policy": "SchedulingPolicy",
+        "ReplayPolicy.at_end": "choose_after_schedule",
+        "Replayer": "ReplayPolicy",
+        "SchedulingPolicy.below": "decide",
+        "SchedulingPolicy.move": "choose_action",
+        "SchedulingPolicy.stops": "should_stop_device",
+    },
+    "explore.counterexample.prevention": {
+        "preventing_delay": "find_preventing_delay",
+        "prevention_of_saved": "find_prevention_for_recording",
     },
     "explore.counterexample.schedule_notation": {
         "Position": "MessagePosition",
@@ -1257,26 +1272,20 @@ RENAMED = {
         "step_text": "format_step",
     },
     "explore.counterexample.schedule_replay": {
-        "Policy": "SchedulingPolicy",
         "ROUNDS": "DEFAULT_MAX_ROUNDS",
-        "ReplayPolicy.at_end": "choose_after_schedule",
-        "Replayer": "ReplayPolicy",
         "ScheduledRun.counterexample": "to_counterexample",
         "ScheduledRun.judged": "newly_checked_properties",
         "ScheduledRun.repetition": "replay_config",
         "ScheduledRun.violation": "violation_of",
-        "SchedulingPolicy.below": "decide",
-        "SchedulingPolicy.move": "choose_action",
-        "SchedulingPolicy.stops": "should_stop_device",
     },
     "explore.counterexample.shrink": {
-        "AFTERWARDS": "CONTINUATION_MOVES",
         "MOST_RUNS": "MAX_SHRINK_RUNS",
-        "preventing_delay": "find_preventing_delay",
-        "prevention_of_saved": "find_prevention_for_recording",
         "short_path": "shrink_path",
         "short_run": "shrink_random_run",
         "shortest": "shortest_counterexample",
+    },
+    "explore.counterexample.single_schedule": {
+        "AFTERWARDS": "CONTINUATION_MOVES",
     },
     "explore.device.code_analysis": {
         "CodeAnalysis.asks_for_next": "advances_iterator",
@@ -1359,7 +1368,16 @@ RENAMED = {
         "FaultModel.in_rounds": "for_rounds",
         "FaultModel.ordered": "fifo_senders",
         "FaultModel.plan": "schedule_options",
-        "Values": "SampledValues",
+    },
+    "explore.monitors.conditions": {
+        "Condition": "StateCondition",
+        "Devices": "DevicesByIndex",
+        "ObservedStates.devices": "devices_for",
+        "ObservedStates.number": "number_of",
+        "StateCondition.unknown_attribute": "describe_unknown_attribute",
+        "StateCondition.violation": "build_violation",
+        "bounds_by_conditions": "describe_condition_bounds",
+        "is_name": "is_property_name",
     },
     "explore.monitors.device_snapshots": {
         "LOOK": "SNAPSHOT",
@@ -1383,16 +1401,8 @@ RENAMED = {
         "PropertyCaller.tell": "dispatch_event",
     },
     "explore.monitors.property_monitors": {
-        "Condition": "StateCondition",
-        "Devices": "DevicesByIndex",
-        "ObservedStates.devices": "devices_for",
-        "ObservedStates.number": "number_of",
         "PropertyMonitors.after": "state_after",
         "PropertyMonitors.properties": "fork_properties",
-        "StateCondition.unknown_attribute": "describe_unknown_attribute",
-        "StateCondition.violation": "build_violation",
-        "bounds_by_conditions": "describe_condition_bounds",
-        "is_name": "is_property_name",
     },
     "explore.monitors.vacuity": {
         "Vacuity": "VacuityTracker",
@@ -1403,6 +1413,12 @@ RENAMED = {
     "explore.promised_checks": {
         "answer_unasked": "search_checkable_promises",
         "with_promises": "with_promised_checks",
+    },
+    "explore.report": {
+        "as_dict": "answer_to_json",
+        "lines": "format_report",
+        "verdict_line": "format_verdict",
+        "where": "format_source_line",
     },
     "explore.search.default_search": {
         "FEW_MOVES": "FALLBACK_RANDOM_MOVES",

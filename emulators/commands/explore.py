@@ -20,20 +20,14 @@ from emulators.commands.request import ProgramRequest
 from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.run_request import RunRequest, record_of_find
 from emulators.explore import budget
-from emulators.explore.answer import (
-    UNKNOWN,
-    VIOLATED,
-    Counterexample,
-    ExploreAnswer,
-    answer_to_json,
-    format_report,
-    format_verdict,
-)
+from emulators.explore.answer import UNKNOWN, VIOLATED, Counterexample, ExploreAnswer
+from emulators.explore.byzantine_values import with_byzantine_devices
+from emulators.explore.counterexample.prevention import find_preventing_delay
 from emulators.explore.counterexample.schedule_notation import parse_schedule
-from emulators.explore.counterexample.shrink import find_preventing_delay
-from emulators.explore.fault_model import Faults, with_byzantine_devices
-from emulators.explore.monitors.property_monitors import Predicate
+from emulators.explore.fault_model import Faults
+from emulators.explore.monitors.conditions import Predicate
 from emulators.explore.promised_checks import with_promised_checks
+from emulators.explore.report import answer_to_json, format_report, format_verdict
 from emulators.explore.run_search import run_search
 from emulators.explore.search_options import GRAPH_CHECKS, STRATEGIES, SearchOptions, split_checks
 from emulators.options import values

@@ -1,6 +1,16 @@
-"""Model checker for ordinary blocking programs: searches all schedules for a violated property.
+"""A model checker for ordinary blocking programs. It searches all schedules for a violation.
 
 A device is a coroutine that is suspended whenever it needs something from outside. So the search
-can run it step by step, recognise equal states, and continue each with every possible message and
-random draw. ``explorer`` is the entry point.
+can run it step by step, recognize equal states, and continue each state with every possible message
+and random draw. docs/design/model-checker.md explains the design.
+
+Start with `run_search`, the entry point, and then read `explorer`, which carries out one search.
+`transition` defines the vocabulary that all parts share.
+
+- The question: `search_options`, `promised_checks`, `fault_model`, `byzantine_values` and `budget`.
+- The work: `device` turns each device into an automaton, `monitors` does the same for the
+  properties, `search` visits the combined states, and `counterexample` replays and shrinks a path
+  to a violation.
+- The result: `answer` holds the verdict, `untried` lists what it does not cover, and `report`
+  formats it as text or JSON.
 """

@@ -1,4 +1,8 @@
-"""Time budget of a search: one end in real time for all that is done for its answer."""
+"""The time budget of a search: one deadline in real time for all the work on its answer.
+
+An answer may take several searches, random runs and replays. They all consult the deadline of
+their thread, so it does not have to be passed down to each of them.
+"""
 
 from __future__ import annotations
 
@@ -11,11 +15,11 @@ from math import inf
 from emulators.explore.transition import SearchStopped
 
 GRACE_SECONDS = 3.0
-"""Seconds after the end in which what was found may still be shortened and explained."""
+"""For how long after the deadline a counterexample may still be shrunk and explained."""
 
 
 class _Budget(threading.local):
-    end = inf
+    deadline = inf
 
 
 _budget = _Budget()
@@ -23,23 +27,25 @@ _budget = _Budget()
 
 @contextlib.contextmanager
 def time_limit(seconds: float | None) -> Iterator[None]:
-    """Context manager: let the budget end in so many seconds, unless it ends sooner anyway."""
-    before = _budget.end
-    _budget.end = deadline(seconds)
+    """Limit the enclosed block to `seconds`. An earlier deadline stays in force."""
+    outer_deadline = _budget.deadline
+    _budget.deadline = deadline(seconds)
     try:
         yield
     finally:
-        _budget.end = before
+        _budget.deadline = outer_deadline
 
 
 def deadline(seconds: float | None) -> float:
-    """Return when a part of the search has to end that may take so many seconds from now."""
-    return min(_budget.end, inf if seconds is None else time.monotonic() + seconds)
+    """Return the monotonic time that is `seconds` from now, or the current deadline if earlier."""
+    if seconds is None:
+        return _budget.deadline
+    return min(_budget.deadline, time.monotonic() + seconds)
 
 
 def is_exhausted() -> bool:
     """Return whether the budget is used up."""
-    return time.monotonic() > _budget.end
+    return time.monotonic() > _budget.deadline
 
 
 def raise_if_exhausted() -> None:
@@ -49,5 +55,5 @@ def raise_if_exhausted() -> None:
 
 
 def is_grace_over() -> bool:
-    """Return whether there is no time left even to make a counterexample shorter."""
-    return time.monotonic() > _budget.end + GRACE_SECONDS
+    """Return whether there is no time left even to shrink a counterexample."""
+    return time.monotonic() > _budget.deadline + GRACE_SECONDS

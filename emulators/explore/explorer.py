@@ -1,18 +1,20 @@
-"""Model checker for ordinary blocking programs: searches all schedules for a violation of a
-property.
+"""Carries out one search: builds the state space of a program, searches it, and gives a verdict.
 
-The program runs unchanged. The search first assumes that its behaviour does not depend on clocks,
-threads or shared variables. When a device does use one, the search begins again with it as a part
-of every state.
+The program runs unchanged. The search first assumes that its behavior does not depend on clocks,
+threads or shared variables. When a device does use one of them, the search starts over with a finer
+`Abstraction`, which makes it a part of every state.
+
+A path to a violation is only a candidate. It is reported once an ordinary run has confirmed it.
 """
 
 from __future__ import annotations
 
 import contextlib
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from dataclasses import replace
-from functools import partial
+from types import ModuleType
+from typing import Any, NamedTuple
 
 from emulators.base.errors import UsageError
 from emulators.explore import budget
@@ -27,21 +29,14 @@ from emulators.explore.answer import (
 )
 from emulators.explore.counterexample.schedule_notation import StepSchedule, schedule_from_path
 from emulators.explore.counterexample.schedule_replay import replay_schedule, save_recording
-from emulators.explore.counterexample.shrink import (
-    answer_for_schedule,
-    shortest_counterexample,
-    shrink_path,
-)
+from emulators.explore.counterexample.shrink import shortest_counterexample, shrink_path
+from emulators.explore.counterexample.single_schedule import answer_for_schedule
 from emulators.explore.device.batch_medium import BatchCallMedium, BatchMedium
 from emulators.explore.device.global_variables import SharedVariableStore, UnsupportedSharing
 from emulators.explore.device.program_model import ProgramModel
-from emulators.explore.fault_model import FaultModel, Faults, fault_model_of
-from emulators.explore.monitors.property_monitors import (
-    NoFailure,
-    PropertyMonitors,
-    StateCondition,
-    describe_condition_bounds,
-)
+from emulators.explore.fault_model import FaultModel, fault_model_of
+from emulators.explore.monitors.conditions import StateCondition, describe_condition_bounds
+from emulators.explore.monitors.property_monitors import NoFailure, PropertyMonitors
 from emulators.explore.monitors.vacuity import always_exempt_devices
 from emulators.explore.search.default_search import run_default_search
 from emulators.explore.search.global_states import TransitionSystem
@@ -66,329 +61,35 @@ from emulators.explore.transition import (
     RestartSearch,
     SearchInconclusive,
     SearchStopped,
+    Transition,
 )
+from emulators.explore.untried import list_untried
 from emulators.inspection.legacy_syntax import factory_uses_legacy_syntax
 from emulators.kernel.decisions import Recording, Seeded
 from emulators.kernel.scheduler import Scheduler, activate_scheduler
 from emulators.Medium import CallMedium, Medium
 from emulators.properties.factories import exempt_byzantine
 from emulators.properties.method_calls import report_method_calls
-from emulators.properties.property_verdict import HOLDS as KEPT
+from emulators.properties.property import Property
+from emulators.properties.property_verdict import HOLDS as PROPERTY_HOLDS
 from emulators.properties.property_verdict import NOTHING_TO_JUDGE, UNDECIDED, PropertyVerdict
+from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 from emulators.runs.program import load
 from emulators.runs.run_network import build_network
-from emulators.scenarios.network import fixed_byzantine_devices as byzantine_indices
+from emulators.scenarios.network import Network, fixed_byzantine_devices
 from emulators.simulation import watchdog
 from emulators.stand_ins.output_capture import suppress_output
 
-
-def ignore_progress(states: int, depth: int, frontier: int) -> None:
-    """Ignore the progress of a search: the default where nothing displays it."""
-
+NO_CLOCK_REASON = "it measures time, and a search has no clock"
 
 _STRATEGIES = {"bfs": BreadthFirst, "dfs": DepthFirst, "random": RandomWalks, "pct": PriorityWalks}
 
+# The limits of the breadth-first search for a shorter counterexample.
+_SHORTENING_SECONDS = 5.0
+_SHORTENING_STATES = 100_000
 
-class Explorer:
-    """One search: builds the transition system of a program, searches it, confirms violations."""
-
-    def __init__(
-        self, options: SearchOptions, progress: ProgressCallback = ignore_progress
-    ) -> None:
-        self.options, self.on_progress = options, progress
-        self._quiescent_checks = options.quiescent_checks
-        self._abstraction = Abstraction()
-        self._open_parts: dict[str, None] = {}
-        self._idle_checks = 0
-        self.fault_model = FaultModel(options.faults).with_victims(options.victims)
-        self.system: TransitionSystem | None = None
-
-    def search(self) -> ExploreAnswer:
-        """Search all schedules with the chosen strategy, and return the answer."""
-        with budget.time_limit(self.options.seconds):
-            return self._answer()
-
-    def _answer(self) -> ExploreAnswer:
-        options, began = self.options, time.monotonic()
-        if options.strategy == "auto":
-            answer = run_default_search(options, self._search, self._run_config, self.on_progress)
-        else:
-            answer = self._search(options)
-        if options.strategy not in ("auto", "bfs") and (known := answer.counterexample):
-            brief = replace(options, strategy="bfs", seconds=_SHORTER, states=_MOST_SHORTER)
-            found = self._search(brief).counterexample
-            answer.counterexample = shortest_counterexample(known.violation.property, known, found)
-        answer.seconds = time.monotonic() - began
-        answer.asked = [*(options.property_names or options.quiescent_checks), NoFailure.name]
-        if options.usual_delays:
-            answer.dismiss_if_too_delayed()
-        answer.weaken_if_incomplete()
-        monitors = self.system and self.system.monitors
-        doubts = monitors.doubts() if monitors else []
-        chosen = monitors.chosen_properties if monitors else []
-        answer.judgements = [*self._judgements(answer, doubts)] if answer.holds else []
-        if not options.unasked:
-            answer.weaken_if_doubtful(doubts)
-        answer.weaken_if_no_run_ended(options.end_property_names(chosen), not options.unasked)
-        if not options.unasked:
-            answer.weaken_if_vacuous()
-        return self._saved(answer)
-
-    def _judgements(self, answer: ExploreAnswer, doubts: list[str]) -> Iterator[PropertyVerdict]:
-        """Return what a search without a violation has found of each property."""
-        monitors = self.system and self.system.monitors
-        made = {judge.name: judge for judge in monitors.chosen_properties} if monitors else {}
-        vacuous = monitors.vacuity.reasons() if monitors else {}
-        for name in answer.asked:
-            judge = made.get(name)
-            found = partial(PropertyVerdict, name, judge.sentence if judge else "")
-            if doubt := next((text for text in doubts if text.startswith(f"{name} ")), ""):
-                reason = doubt.removeprefix(f"{name} ").removeprefix("is not checked: ")
-                yield found(UNDECIDED, reason)
-            elif name in vacuous and name not in answer.checked_in_walks:
-                yield found(NOTHING_TO_JUDGE, vacuous[name])
-            elif not name.startswith("goal "):
-                yield found(KEPT, exempt=always_exempt_devices(judge) if judge else {})
-        yield from (
-            PropertyVerdict(name, "", UNDECIDED, NO_CLOCK_REASON)
-            for name in self.options.skipped_properties
-        )
-
-    def check_schedule(self, schedule: StepSchedule) -> ExploreAnswer:
-        """Run a single given schedule, and return whether it violates a property."""
-        with contextlib.suppress(UnsupportedSharing):
-            self._build(self.options).close()  # for the fault model
-        checks = self.options.random_run_checks
-        if bool(schedule.rounds) != self.options.in_rounds:
-            kind = "async" if self.options.in_rounds else "sync"
-            raise UsageError(f"--schedule: this is the schedule of a run with --type {kind}")
-        answer = answer_for_schedule(self._run_config(), checks, schedule)
-        answer.asked, answer.strategy = [*checks.checks], "one schedule"
-        return self._saved(answer)
-
-    def _saved(self, answer: ExploreAnswer) -> ExploreAnswer:
-        if answer.counterexample is not None and self.options.save is not None:
-            save_recording(answer.counterexample, self.options.run_properties, self.options.save)
-        return answer
-
-    def _run_config(self) -> RunConfig:
-        """Return the configuration of a run with the same network and faults as the search."""
-        options, faults = self.options, self.fault_model
-        plan = faults.schedule_options(options.bounds)
-        return replace(options.config, plan=plan, network=faults.recorded_network(options.config))
-
-    def _build(self, options: SearchOptions) -> TransitionSystem:
-        """Load the program, and return its transition system, with monitors for all properties."""
-        config, abstraction = options.config, self._abstraction
-        drawn = Recording(Seeded(config.seed or 0))
-        scheduler = Scheduler(drawn)
-        scheduler.attach()
-        with activate_scheduler(scheduler), suppress_output():
-            loader, _, kind = load(config)
-            network = build_network(config, loader)
-        properties = options.create_properties(loader.modules())
-        if drawn.taken:
-            raise UnsupportedSharing("the file draws random numbers while it is loaded")
-        exempt_byzantine(properties, byzantine_indices(config.network, config.devices))
-        report_method_calls(loader.modules(), properties)
-        shared = SharedVariableStore(loader.modules())
-        faults = fault_model_of(network, options.faults, config.devices, config.seed or 0)
-        faults = faults.with_victims(options.victims)
-        self.fault_model = faults = faults.for_rounds() if options.in_rounds else faults
-        factory, byzantine = faults.device_factory(kind, config.devices)
-
-        conditions = [*options.conditions(), *options.guiding_conditions()]
-        if abstraction.shares_variables:
-            _refuse_shared(conditions, shared)
-        monitors = PropertyMonitors(
-            properties, conditions, config.devices, options.in_rounds, abstraction
-        )
-        looks = monitors.snapshots is not None
-        if looks and abstraction.shares_variables:
-            names = ", ".join(sorted(shared.variable_names()))
-            raise UnsupportedSharing(f"{names}, which a property may look at")
-        if looks and options.symmetric:
-            raise UsageError(
-                "--symmetric cannot be combined with a property that looks at the devices"
-            )
-        # Steps are joined only where nothing can come between them, such as a thread or a timeout.
-        joins = options.reduced and not (abstraction.shares_variables or abstraction.has_threads)
-        one_by_one = looks or "receive" in monitors.observed_kinds or faults.faults.restarts
-        batches = joins and not (options.in_rounds or one_by_one)
-        media = (BatchMedium, BatchCallMedium) if batches else (Medium, CallMedium)
-        needs_steps = options.strategy in ("random", "pct") or LIVELOCK in options.checks
-        program = ProgramModel(
-            factory,
-            config.devices,
-            abstraction,
-            medium_class=media[factory_uses_legacy_syntax(kind)],
-            bounds=options.bounds,
-            synchronous=options.in_rounds,
-            numbers_messages=monitors.observes_messages,
-            keeps_final_state=monitors.has_end_checks or bool(conditions),
-            snapshots=monitors.snapshots,
-            graph=faults.topology_graph(config.devices),
-            fifo_senders=faults.fifo_senders(config),
-            byzantine=byzantine,
-            faults=faults.faults,
-            fault_scope=faults.scope,
-            early_timeouts=options.timeouts or abstraction.has_threads,
-            reduced=joins and not options.timeouts and not needs_steps,
-            keeps_all_states=CAN_FINISH in options.checks,
-            reached_todos=self._open_parts,
-        )
-        kind_of_system = RoundBasedSystem if options.in_rounds else TransitionSystem
-        return kind_of_system(program, shared, monitors)
-
-    def progress(self) -> int:
-        """Return a number for the watchdog, which is constant while a device is in one step."""
-        system = self.system
-        if system is not None and system.monitors.caller.is_in_user_code:
-            return system.monitors.caller.call_count
-        if system is None or not system.shared.is_device_running:
-            self._idle_checks += 1
-            return -self._idle_checks
-        return sum(one.executed_steps for one in system.automata)
-
-    def _search(self, options: SearchOptions) -> ExploreAnswer:
-        """Search with one strategy; restart whenever the program needs another `Abstraction`."""
-        strategy = ParallelSearch if options.jobs > 1 else _STRATEGIES[options.strategy]
-        while True:
-            try:
-                self.system = system = self._build(options)
-                with contextlib.closing(system), suppress_output(), watchdog.Watchdog(self):
-                    judge = StateChecker(system, self._quiescent_checks)
-                    search = strategy(judge, options, self.on_progress)
-                    with watchdog.rare_garbage_collection():
-                        result = search.run()
-                    system.monitors.caller.reject_external_state()
-                    answer = self._violation(search) or ExploreAnswer(*self._verdict(search))
-            except RestartSearch as restart:
-                self._abstraction = restart.abstraction
-                continue
-            except SearchStopped as stopped:  # before its first state
-                answer = ExploreAnswer(BOUNDED, [_ENDED[str(stopped)]], stop_reason=str(stopped))
-            except SearchInconclusive as reason:
-                answer = ExploreAnswer(UNKNOWN, [str(reason)])
-            else:
-                answer.states, answer.moves = result.states, result.transitions
-                answer.depth, answer.walks, answer.completed_runs = (
-                    result.depth,
-                    result.walks,
-                    judge.completed_runs,
-                )
-                answer.stop_reason = result.stop_reason
-                answer.steps = sum(one.executed_steps for one in system.automata)
-                answer.left_out = dict(self._left_out(system))
-            answer.strategy, answer.todos = options.strategy, [*self._open_parts]
-            answer.follows_counting_loops = self._abstraction.follows_counting_loops
-            return answer
-
-    def _left_out(self, system: TransitionSystem) -> Iterator[tuple[str, str]]:
-        """Return what could happen to the program but not in this search, each in a word or two.
-
-        What concerns this program in particular comes with the option that would try it.
-        """
-        options, config = self.options, self.options.config
-        survives = config.declared_algorithm.survives or ()
-        yield f"numbers of devices other than {config.devices}", ""
-        if system.program.bounds.work and any(part.is_worker for part in system.automata):
-            yield f"more entries than {system.program.bounds.work}", ""
-        if options.in_rounds:
-            yield "late messages", ""
-        elif config.fifo or (config.network is not None and config.network.fifo):
-            yield "reordered messages", ""
-        automata = () if system.program.early_timeouts or options.in_rounds else system.automata
-        if any(
-            automaton.timeout_steps(state) for automaton in automata for state in automaton.states
-        ):
-            how = "timeouts and timers that expire while a message is in transit (--timeouts)"
-            yield "early timeouts", how
-        if self.fault_model.byzantine:
-            yield "other liars", ""
-        else:
-            yield (
-                "liars",
-                "liars, which it must survive (--byzantine 0)" * ("byzantine" in survives),
-            )
-        for (fault, plural), most in zip(_FAULT_WORDS, self.fault_model.faults, strict=True):
-            if most:
-                how = f"more {plural} than {most} (--{plural} {most + 1})"
-                yield f"more {plural} than {most}", "" if getattr(options.faults, plural) else how
-            else:
-                is_due = fault in survives and not options.in_rounds
-                yield plural, f"{plural}, which it must survive (--{plural} 1)" * is_due
-        if options.victims and len(options.victims) < config.devices:
-            yield "other victims", ""
-
-    def _violation(self, search: SearchStrategy) -> ExploreAnswer | None:
-        """Return the answer for a violation, which an ordinary run has to confirm; or None."""
-        judge, options, result = search.checker, search.options, search.result
-        if name := result.violated_property:
-            path, last = shrink_path(judge, name, result.path, options.strategy == "bfs")
-            violation, final = judge.build_violation(name, last)
-            path += final
-        elif (
-            LIVELOCK in options.checks
-            and not result.stop_reason
-            and (found := find_livelock(judge, lambda states: self.on_progress(states, 0, 0)))
-        ):
-            path, violation = found
-        else:
-            return None
-        schedule = schedule_from_path(path, judge.system.message_table, options.in_rounds)
-        run = replay_schedule(self._run_config(), options.replay_checks, schedule)
-        # A violation of events may end the run early; any other one needs the whole schedule.
-        if run.mismatch or (violation and len(run.schedule.steps) < len(schedule.steps)):
-            reason = run.mismatch or "the run ends before the schedule does"
-            raise Nondeterministic(f"on replay, {reason}")
-        violation = violation or run.violation_of(name)
-        if violation is None:
-            raise Nondeterministic("on replay, the violation does not happen")
-        is_goal = any(one.name == name and one.role == "goal" for one in options.conditions())
-        example = run.to_counterexample(violation)
-        return ExploreAnswer(REACHED if is_goal else VIOLATED, counterexample=example)
-
-    def _verdict(self, search: SearchStrategy) -> tuple[str, list[str]]:
-        """Return the verdict of a search without a violation, with its reasons or bounds."""
-        system, result = search.system, search.result
-        conditions = system.monitors.observed_states.conditions
-        doubts = [
-            search.symmetry.describe_asymmetry() if search.symmetry else "",
-            search.checker.doubt,
-        ]
-        if conditions:
-            devices = [one.inspect(max(one.states)).device for one in system.automata]
-            doubts += [one.describe_unknown_attribute(devices) for one in conditions]
-        if any(doubts):
-            return UNKNOWN, [*filter(None, doubts)]
-        bounds = [
-            f"{name} was not checked: it measures time, and a search has no clock; try {CAN_FINISH}"
-            for name in self.options.skipped_properties
-            if not self.options.unasked
-        ]
-        bounds += self.fault_model.left_out
-        bounds += describe_condition_bounds(conditions, result.stage)
-        bounds += describe_device_bounds(system)
-        incomparable = [*describe_opaque_devices(system)]
-        strategy, ended = search.options.strategy, result.stop_reason
-        if ended == "history":
-            return UNKNOWN, [_ENDED[ended], *incomparable]
-        if strategy in ("random", "pct") or (strategy == "dfs" and ended not in ("", "depth")):
-            return UNVIOLATED, [_ENDED[ended], *bounds]
-        if ended:
-            complete = result.depth if ended == "depth" else max(0, result.depth - 1)
-            return BOUNDED, [f"{_ENDED[ended]}: all schedules of {complete} moves", *bounds]
-        never = [f"never reached: {one.text}" for one in conditions if one.role == "goal"]
-        return (BOUNDED if bounds else HOLDS), [*never, *bounds, *incomparable]
-
-
-_FAULT_WORDS = tuple(zip(("loss", "duplicate", "crash", "restart"), Faults._fields, strict=True))
-NO_CLOCK_REASON = "it measures time, and a search has no clock"
-_SHORTER, _MOST_SHORTER = 5.0, 100_000
-"""Seconds and states of the search for a shorter counterexample."""
-_ENDED = {
+_STOP_DESCRIPTIONS = {
     "depth": "stopped at --depth",
     "states": "stopped at --states",
     "time": "stopped by --budget",
@@ -397,13 +98,435 @@ _ENDED = {
     "interrupted": "interrupted",
     "gone": "stopped because a process of the search was killed from outside",
 }
-"""For each reason why a search stopped early, the words of the answer."""
+"""How the answer describes each reason for which a search can stop early."""
 
 
-def _refuse_shared(conditions: Iterable[StateCondition], shared: SharedVariableStore) -> None:
-    """Raise `UnsupportedSharing` if a condition reads values that other devices may change."""
-    for one in conditions:
-        names = one.attributes
-        both = shared.variable_names() if names is None else {*names} & shared.variable_names()
-        if both:
-            raise UnsupportedSharing(f"{', '.join(sorted(both))}, which {one.text!r} may look at")
+def ignore_progress(states: int, depth: int, frontier: int) -> None:
+    """Do nothing. This is the progress callback of a search that nobody watches."""
+
+
+class Explorer:
+    """Builds the transition system of a program, searches it, and confirms any violation."""
+
+    def __init__(
+        self, options: SearchOptions, progress: ProgressCallback = ignore_progress
+    ) -> None:
+        self.options = options
+        self.on_progress = progress
+        self._quiescent_checks = options.quiescent_checks
+        self._abstraction = Abstraction()
+        self._reached_todos: dict[str, None] = {}  # an ordered set, which the devices fill
+        self._idle_checks = 0
+        self.fault_model = FaultModel(options.faults).with_victims(options.victims)
+        """The faults to try. Those of the scenario are added when the program is loaded."""
+        self.system: TransitionSystem | None = None
+        """The transition system of the latest search."""
+
+    def search(self) -> ExploreAnswer:
+        """Search all schedules with the chosen strategy, and return the answer."""
+        with budget.time_limit(self.options.seconds):
+            start_time = time.monotonic()
+            answer = self._search_and_shorten()
+            answer.seconds = time.monotonic() - start_time
+            self._qualify_verdict(answer)
+            self._save_counterexample(answer)
+            return answer
+
+    def check_schedule(self, schedule: StepSchedule) -> ExploreAnswer:
+        """Run a single schedule instead of searching, and return the answer for it."""
+        with contextlib.suppress(UnsupportedSharing):
+            self._build_system(self.options).close()  # This completes `self.fault_model`.
+        checks = self.options.random_run_checks
+        if bool(schedule.rounds) != self.options.in_rounds:
+            other_type = "async" if self.options.in_rounds else "sync"
+            raise UsageError(f"--schedule: this is the schedule of a run with --type {other_type}")
+        answer = answer_for_schedule(self._run_config(), checks, schedule)
+        answer.asked = list(checks.checks)
+        answer.strategy = "one schedule"
+        self._save_counterexample(answer)
+        return answer
+
+    def progress(self) -> int:
+        """Return a number that the watchdog polls to detect an endless loop in the user's code.
+
+        It stays the same only while one step of a device, or one call of a property, goes on.
+        """
+        system = self.system
+        if system is not None and system.monitors.caller.is_in_user_code:
+            return system.monitors.caller.call_count
+        if system is None or not system.shared.is_device_running:
+            # The search itself is at work. Negative numbers cannot be mistaken for the counts.
+            self._idle_checks += 1
+            return -self._idle_checks
+        return _count_executed_steps(system)
+
+    def _run_config(self) -> RunConfig:
+        """Return the configuration of a run with the same network and faults as the search."""
+        config = self.options.config
+        plan = self.fault_model.schedule_options(self.options.bounds)
+        return replace(config, plan=plan, network=self.fault_model.recorded_network(config))
+
+    def _save_counterexample(self, answer: ExploreAnswer) -> None:
+        """Write the counterexample as a recording, if there is one and the options name a file."""
+        if answer.counterexample is not None and self.options.save is not None:
+            save_recording(answer.counterexample, self.options.run_properties, self.options.save)
+
+    # -- building the transition system
+
+    def _build_system(self, options: SearchOptions) -> TransitionSystem:
+        """Load the program, and return its transition system with monitors for all properties."""
+        config = options.config
+        device_class, modules, network, properties = _load_program(options)
+        shared = SharedVariableStore(modules)
+
+        fault_model = fault_model_of(network, options.faults, config.devices, config.seed or 0)
+        fault_model = fault_model.with_victims(options.victims)
+        if options.in_rounds:
+            fault_model = fault_model.for_rounds()
+        self.fault_model = fault_model
+        factory, byzantine = fault_model.device_factory(device_class, config.devices)
+
+        monitors = self._build_monitors(options, properties, shared)
+        program = ProgramModel(
+            factory,
+            config.devices,
+            self._abstraction,
+            medium_class=self._choose_medium(options, monitors, device_class),
+            bounds=options.bounds,
+            synchronous=options.in_rounds,
+            numbers_messages=monitors.observes_messages,
+            keeps_final_state=monitors.has_end_checks or bool(monitors.observed_states.conditions),
+            snapshots=monitors.snapshots,
+            graph=fault_model.topology_graph(config.devices),
+            fifo_senders=fault_model.fifo_senders(config),
+            byzantine=byzantine,
+            faults=fault_model.faults,
+            fault_scope=fault_model.scope,
+            early_timeouts=options.timeouts or self._abstraction.has_threads,
+            reduced=self._may_join_steps(options) and not _needs_single_steps(options),
+            keeps_all_states=CAN_FINISH in options.checks,
+            reached_todos=self._reached_todos,
+        )
+        system_class = RoundBasedSystem if options.in_rounds else TransitionSystem
+        return system_class(program, shared, monitors)
+
+    def _build_monitors(
+        self, options: SearchOptions, properties: list[Property], shared: SharedVariableStore
+    ) -> PropertyMonitors:
+        """Return the monitors for all properties and conditions.
+
+        Raises `UnsupportedSharing` or `UsageError` if the search cannot provide what they read.
+        """
+        abstraction = self._abstraction
+        conditions = options.conditions() + options.guiding_conditions()
+        if abstraction.shares_variables:
+            _reject_shared_reads(conditions, shared)
+        monitors = PropertyMonitors(
+            properties, conditions, options.config.devices, options.in_rounds, abstraction
+        )
+        inspects_devices = monitors.snapshots is not None
+        if inspects_devices and abstraction.shares_variables:
+            names = ", ".join(sorted(shared.variable_names()))
+            raise UnsupportedSharing(f"{names}, which a property may look at")
+        if inspects_devices and options.symmetric:
+            raise UsageError(
+                "--symmetric cannot be combined with a property that looks at the devices"
+            )
+        return monitors
+
+    def _may_join_steps(self, options: SearchOptions) -> bool:
+        """Return whether consecutive steps of a device may be joined into one transition.
+
+        That is unsound if a thread, or a change to a shared variable, can come between them.
+        """
+        abstraction = self._abstraction
+        return options.reduced and not (abstraction.shares_variables or abstraction.has_threads)
+
+    def _choose_medium(
+        self, options: SearchOptions, monitors: PropertyMonitors, device_class: Any
+    ) -> type[Medium]:
+        """Return the class of the devices' medium: if possible, one that receives in batches."""
+        needs_single_receives = (
+            options.in_rounds
+            or monitors.snapshots is not None
+            or "receive" in monitors.observed_kinds
+            or self.fault_model.faults.restarts > 0
+        )
+        uses_legacy_syntax = factory_uses_legacy_syntax(device_class)
+        if self._may_join_steps(options) and not needs_single_receives:
+            return BatchCallMedium if uses_legacy_syntax else BatchMedium
+        return CallMedium if uses_legacy_syntax else Medium
+
+    # -- searching
+
+    def _search_and_shorten(self) -> ExploreAnswer:
+        """Run the chosen strategy. If its counterexample may be long, look for a shorter one."""
+        options = self.options
+        if options.strategy == "auto":
+            return run_default_search(options, self._search, self._run_config, self.on_progress)
+        answer = self._search(options)
+        example = answer.counterexample
+        if options.strategy != "bfs" and example is not None:
+            brief_search = replace(
+                options, strategy="bfs", seconds=_SHORTENING_SECONDS, states=_SHORTENING_STATES
+            )
+            alternative = self._search(brief_search).counterexample
+            name = example.violation.property
+            answer.counterexample = shortest_counterexample(name, example, alternative)
+        return answer
+
+    def _search(self, options: SearchOptions) -> ExploreAnswer:
+        """Search with one strategy, and start over whenever a finer `Abstraction` is needed."""
+        while True:
+            try:
+                search, answer = self._search_once(options)
+            except RestartSearch as restart:
+                self._abstraction = restart.abstraction
+                continue
+            except SearchStopped as stop:  # The limit was reached before the first state.
+                reason = str(stop)
+                answer = ExploreAnswer(BOUNDED, [_STOP_DESCRIPTIONS[reason]], stop_reason=reason)
+            except SearchInconclusive as error:
+                answer = ExploreAnswer(UNKNOWN, [str(error)])
+            else:
+                _copy_statistics(search, answer)
+                answer.left_out = list_untried(self.options, self.fault_model, search.system)
+            answer.strategy = options.strategy
+            answer.todos = list(self._reached_todos)
+            answer.follows_counting_loops = self._abstraction.follows_counting_loops
+            return answer
+
+    def _search_once(self, options: SearchOptions) -> tuple[SearchStrategy, ExploreAnswer]:
+        """Search under the current abstraction, and return the finished search and its answer."""
+        strategy = ParallelSearch if options.jobs > 1 else _STRATEGIES[options.strategy]
+        system = self.system = self._build_system(options)
+        with contextlib.closing(system), suppress_output(), watchdog.Watchdog(self):
+            checker = StateChecker(system, self._quiescent_checks)
+            search = strategy(checker, options, self.on_progress)
+            with watchdog.rare_garbage_collection():
+                search.run()
+            system.monitors.caller.reject_external_state()
+            return search, self._answer_of(search)
+
+    def _answer_of(self, search: SearchStrategy) -> ExploreAnswer:
+        """Return the answer of a finished search, after looking for a livelock if requested."""
+        checker = search.checker
+        options = search.options
+        result = search.result
+        name = result.violated_property
+        if name:
+            is_shortest = options.strategy == "bfs"
+            path, last_state = shrink_path(checker, name, result.path, is_shortest)
+            violation, final_transitions = checker.build_violation(name, last_state)
+            return self._confirm_violation(search, path + final_transitions, violation)
+        if LIVELOCK in options.checks and not result.stop_reason:
+            livelock = find_livelock(checker, lambda states: self.on_progress(states, 0, 0))
+            if livelock is not None:
+                path, violation = livelock
+                return self._confirm_violation(search, path, violation)
+        return self._answer_without_violation(search)
+
+    def _confirm_violation(
+        self, search: SearchStrategy, path: list[Transition], violation: Violation | None
+    ) -> ExploreAnswer:
+        """Replay a path in an ordinary run, and return the answer with that run as counterexample.
+
+        If `violation` is None, the run's own properties have to report it. Raises
+        `Nondeterministic` if the run does not do what the search has predicted.
+        """
+        options = search.options
+        name = search.result.violated_property
+        schedule = schedule_from_path(path, search.system.message_table, options.in_rounds)
+        run = replay_schedule(self._run_config(), options.replay_checks, schedule)
+        if run.mismatch:
+            raise Nondeterministic(f"on replay, {run.mismatch}")
+        # A violation that the run reports may end it early. Any other needs the whole schedule.
+        if violation is None:
+            violation = run.violation_of(name)
+            if violation is None:
+                raise Nondeterministic("on replay, the violation does not happen")
+        elif len(run.schedule.steps) < len(schedule.steps):
+            raise Nondeterministic("on replay, the run ends before the schedule does")
+        goals = [condition.name for condition in options.conditions() if condition.role == "goal"]
+        verdict = REACHED if name in goals else VIOLATED
+        return ExploreAnswer(verdict, counterexample=run.to_counterexample(violation))
+
+    # -- the verdict if nothing is violated
+
+    def _answer_without_violation(self, search: SearchStrategy) -> ExploreAnswer:
+        """Return the strongest verdict that the search supports, with its reasons or bounds."""
+        doubts = _describe_doubts(search)
+        if doubts:
+            return ExploreAnswer(UNKNOWN, doubts)
+        bounds = self._describe_bounds(search)
+        opaque_devices = list(describe_opaque_devices(search.system))
+        strategy = search.options.strategy
+        stop_reason = search.result.stop_reason
+
+        if stop_reason == "history":
+            return ExploreAnswer(UNKNOWN, [_STOP_DESCRIPTIONS[stop_reason], *opaque_devices])
+        # These searches have not covered all schedules of any particular length.
+        is_unfinished_dfs = strategy == "dfs" and stop_reason not in ("", "depth")
+        if strategy in ("random", "pct") or is_unfinished_dfs:
+            return ExploreAnswer(UNVIOLATED, [_STOP_DESCRIPTIONS[stop_reason], *bounds])
+        if stop_reason:
+            depth = search.result.depth
+            if stop_reason != "depth":
+                depth = max(0, depth - 1)  # The last level is incomplete.
+            coverage = f"{_STOP_DESCRIPTIONS[stop_reason]}: all schedules of {depth} moves"
+            return ExploreAnswer(BOUNDED, [coverage, *bounds])
+
+        missed_goals = [
+            f"never reached: {condition.text}"
+            for condition in search.system.monitors.observed_states.conditions
+            if condition.role == "goal"
+        ]
+        return ExploreAnswer(BOUNDED if bounds else HOLDS, missed_goals + bounds + opaque_devices)
+
+    def _describe_bounds(self, search: SearchStrategy) -> list[str]:
+        """Return a line for each restriction that keeps a finished search from being a proof."""
+        bounds = []
+        if not self.options.unasked:
+            bounds += [
+                f"{name} was not checked: {NO_CLOCK_REASON}; try {CAN_FINISH}"
+                for name in self.options.skipped_properties
+            ]
+        conditions = search.system.monitors.observed_states.conditions
+        bounds.extend(self.fault_model.left_out)
+        bounds.extend(describe_condition_bounds(conditions, search.result.stage))
+        bounds.extend(describe_device_bounds(search.system))
+        return bounds
+
+    def _qualify_verdict(self, answer: ExploreAnswer) -> None:
+        """Add the verdict on each property, and weaken the overall one if it claims too much."""
+        options = self.options
+        answer.asked = [*(options.property_names or options.quiescent_checks), NoFailure.name]
+        if options.usual_delays:
+            answer.dismiss_if_too_delayed()
+        answer.weaken_if_incomplete()
+
+        doubts: list[str] = []
+        properties: list[Property] = []
+        if self.system is not None:
+            doubts = self.system.monitors.doubts()
+            properties = self.system.monitors.chosen_properties
+        answer.judgements = self._property_verdicts(answer, doubts) if answer.holds else []
+
+        # A property that the user has not asked for changes the verdict only by a violation.
+        is_asked = not options.unasked
+        if is_asked:
+            answer.weaken_if_doubtful(doubts)
+        answer.weaken_if_no_run_ended(options.end_property_names(properties), is_asked)
+        if is_asked:
+            answer.weaken_if_vacuous()
+
+    def _property_verdicts(self, answer: ExploreAnswer, doubts: list[str]) -> list[PropertyVerdict]:
+        """Return the verdict on each property, after a search that has found no violation."""
+        properties: dict[str, Property] = {}
+        vacuity_reasons: dict[str, str] = {}
+        if self.system is not None:
+            monitors = self.system.monitors
+            properties = {checker.name: checker for checker in monitors.chosen_properties}
+            vacuity_reasons = monitors.vacuity.reasons()
+
+        verdicts = []
+        for name in answer.asked:
+            checker = properties.get(name)  # None for a condition, or a check of the search itself
+            sentence = checker.sentence if checker is not None else ""
+            doubt = _doubt_about(name, doubts)
+            if doubt is not None:
+                verdicts.append(PropertyVerdict(name, sentence, UNDECIDED, doubt))
+            elif name in vacuity_reasons and name not in answer.checked_in_walks:
+                reason = vacuity_reasons[name]
+                verdicts.append(PropertyVerdict(name, sentence, NOTHING_TO_JUDGE, reason))
+            elif not name.startswith("goal "):
+                exempt = always_exempt_devices(checker) if checker is not None else {}
+                verdicts.append(PropertyVerdict(name, sentence, PROPERTY_HOLDS, exempt=exempt))
+        skipped = self.options.skipped_properties
+        verdicts += [PropertyVerdict(name, "", UNDECIDED, NO_CLOCK_REASON) for name in skipped]
+        return verdicts
+
+
+class _LoadedProgram(NamedTuple):
+    """The user's program, freshly loaded for one search."""
+
+    device_class: Any
+    modules: list[ModuleType]
+    network: Network | None
+    properties: list[Property]
+
+
+def _load_program(options: SearchOptions) -> _LoadedProgram:
+    """Load the program and its scenario, and create the properties that will watch it.
+
+    Raises `UnsupportedSharing` if loading draws random numbers, which a search cannot vary.
+    """
+    config = options.config
+    draws = Recording(Seeded(config.seed or 0))
+    scheduler = Scheduler(draws)
+    scheduler.attach()
+    with activate_scheduler(scheduler), suppress_output():
+        loader, _, device_class = load(config)
+        network = build_network(config, loader)
+    properties = options.create_properties(loader.modules())
+    if draws.taken:
+        raise UnsupportedSharing("the file draws random numbers while it is loaded")
+    exempt_byzantine(properties, fixed_byzantine_devices(config.network, config.devices))
+    report_method_calls(loader.modules(), properties)
+    return _LoadedProgram(device_class, list(loader.modules()), network, properties)
+
+
+def _needs_single_steps(options: SearchOptions) -> bool:
+    """Return whether the options need every internal step of a device as a separate transition."""
+    return options.timeouts or options.strategy in ("random", "pct") or LIVELOCK in options.checks
+
+
+def _reject_shared_reads(conditions: Iterable[StateCondition], shared: SharedVariableStore) -> None:
+    """Raise `UnsupportedSharing` if a condition may read a variable that the devices share."""
+    for condition in conditions:
+        readable = shared.variable_names()
+        if condition.attributes is not None:
+            readable = readable & set(condition.attributes)
+        if readable:
+            names = ", ".join(sorted(readable))
+            raise UnsupportedSharing(f"{names}, which {condition.text!r} may look at")
+
+
+def _count_executed_steps(system: TransitionSystem) -> int:
+    return sum(automaton.executed_steps for automaton in system.automata)
+
+
+def _copy_statistics(search: SearchStrategy, answer: ExploreAnswer) -> None:
+    """Store in the answer how far a finished search got, and what stopped it."""
+    result = search.result
+    answer.states = result.states
+    answer.moves = result.transitions
+    answer.depth = result.depth
+    answer.walks = result.walks
+    answer.stop_reason = result.stop_reason
+    answer.completed_runs = search.checker.completed_runs
+    answer.steps = _count_executed_steps(search.system)
+
+
+def _describe_doubts(search: SearchStrategy) -> list[str]:
+    """Return the reasons, if any, why it proves nothing that a search has found no violation."""
+    doubts = []
+    if search.symmetry is not None:
+        doubts.append(search.symmetry.describe_asymmetry())
+    doubts.append(search.checker.doubt)
+    conditions = search.system.monitors.observed_states.conditions
+    if conditions:
+        # The newest state of each device supplies the names to suggest for a misspelled attribute.
+        devices = [
+            automaton.inspect(max(automaton.states)).device for automaton in search.system.automata
+        ]
+        doubts += [condition.describe_unknown_attribute(devices) for condition in conditions]
+    return [doubt for doubt in doubts if doubt]
+
+
+def _doubt_about(name: str, doubts: list[str]) -> str | None:
+    """Return the first doubt that begins with the name of a property, without that beginning."""
+    for doubt in doubts:
+        if doubt.startswith(f"{name} "):
+            return doubt.removeprefix(f"{name} ").removeprefix("is not checked: ")
+    return None

@@ -1,9 +1,9 @@
-"""Fault model of a search: the faults of a scenario, without times and probabilities.
+"""The fault model of a search: the faults of a scenario, without times and probabilities.
 
-Loss and duplication become a number of messages that may be lost or come twice, a crash one that
-may happen at any moment, and a partition messages between its groups that may be lost. Delays and
-pauses need no model, because in a search each message may take as long as it likes. Topology, FIFO
-channels and byzantine devices stay as they are.
+A rate of loss or duplication becomes a number of messages that may be lost or duplicated. A crash
+may happen at any time, and a partition means that messages between its groups may be lost. Delays
+and pauses need no model, because in a search any message may take arbitrarily long. The topology,
+FIFO channels and Byzantine devices stay as they are.
 """
 
 from __future__ import annotations
@@ -12,14 +12,11 @@ from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from emulators.base.usage_error import UsageError
-from emulators.events.model import Observer, RawEvent
 from emulators.explore import budget
 from emulators.explore.transition import FAULT_STEP_KINDS
 from emulators.kernel.decisions import Seeded
-from emulators.properties.describe_violations import devices as in_words
+from emulators.properties.describe_violations import devices as describe_devices
 from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import prepared
 from emulators.scenarios.byzantine import ANYTHING
 from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.faults import Partition
@@ -37,10 +34,9 @@ from emulators.simulation.timing.schedule_options import (
     FaultScope,
     ScheduleOptions,
 )
-from emulators.stand_ins.output_capture import suppress_output
 
-_UNDECIDED = 0.5
-"""Probability for a byzantine device that makes both results of its random draw possible."""
+_EITHER_WAY = 0.5
+"""A probability at which the few random draws that a search tries produce both outcomes."""
 
 
 class Faults(NamedTuple):
@@ -60,247 +56,229 @@ class Faults(NamedTuple):
 
     def after(self, fault: str) -> Faults:
         """Return the faults that are left after one of a kind."""
-        return Faults(
-            *(left - (kind == fault) for left, kind in zip(self, FAULT_STEP_KINDS, strict=True))
-        )
+        remaining = list(self)
+        if fault in FAULT_STEP_KINDS:
+            remaining[FAULT_STEP_KINDS.index(fault)] -= 1
+        return Faults(*remaining)
 
 
 @dataclass(frozen=True)
 class FaultModel:
-    """Faults that may happen in a search: how many of each kind, on which channels and devices.
-
-    `network` has what always holds, such as the topology. `left_out` says in words what of the
-    scenario is not a part of the search.
-    """
+    """The faults that may happen in a search."""
 
     faults: Faults
+    """How many faults of each kind may happen in one run."""
     scope: FaultScope = ANYWHERE
+    """On which channels and devices they may happen."""
     network: Network | None = None
+    """The parts of the scenario that hold in every run, such as the topology."""
     left_out: tuple[str, ...] = ()
+    """A description of each part of the scenario that the search does not model."""
 
     def schedule_options(self, bounds: Bounds) -> ScheduleOptions:
         """Return the options of an untimed run in which these faults may happen."""
-        faults = self.faults._asdict()
-        return ScheduleOptions(bounds, where=self.scope, thread_switches=True, **faults)
+        limits = self.faults._asdict()
+        return ScheduleOptions(bounds, where=self.scope, thread_switches=True, **limits)
 
     def with_victims(self, victims: Collection[int]) -> FaultModel:
-        """Return the fault model in which only these devices crash or restart, if any are named."""
-        where = self.scope._replace(crashes=tuple(sorted(victims)))
-        return replace(self, scope=where) if victims else self
+        """Return a model in which only `victims` crash or restart, if any are named."""
+        if not victims:
+            return self
+        scope = self.scope._replace(crashes=tuple(sorted(victims)))
+        return replace(self, scope=scope)
 
     def fifo_senders(self, config: RunConfig) -> tuple[frozenset[int], ...]:
-        """Return for each device the senders whose messages to it keep their order (FIFO)."""
-        network, devices = self.network, range(config.devices)
+        """Return, for each device, the senders whose messages reach it in the order of sending."""
+        network = self.network
+        devices = range(config.devices)
         if config.fifo or network is None or not network.links:
+            # Without rules for single links, all channels are alike.
             is_fifo = config.fifo or is_fifo_channel(network, 0, 0)
-            return (frozenset(devices if is_fifo else ()),) * config.devices
+            senders = frozenset(devices) if is_fifo else frozenset()
+            return (senders,) * config.devices
         return tuple(
-            frozenset(sender for sender in devices if is_fifo_channel(network, sender, device))
-            for device in _in_time(devices)
+            frozenset(sender for sender in devices if is_fifo_channel(network, sender, receiver))
+            for receiver in _within_budget(devices)
         )
 
     def topology_graph(self, devices: int) -> TopologyGraph | None:
-        """Return the topology; None for a complete one."""
-        topology = self.network.topology if self.network is not None else None
-        return None if topology is None else topology.build_graph(devices, Seeded(0))
+        """Return the graph of the topology, or None if every device can reach every other."""
+        if self.network is None or self.network.topology is None:
+            return None
+        return self.network.topology.build_graph(devices, Seeded(0))
 
     def for_rounds(self) -> FaultModel:
-        """Return the fault model for a synchronous network: without faults."""
+        """Return the model for a synchronous network, in which a search injects no faults."""
         if not self.faults:
             return self
-        left = "the scenario's losses, duplicates and crashes are not explored in rounds"
-        return replace(self, faults=Faults(), scope=ANYWHERE, left_out=(*self.left_out, left))
+        note = "the scenario's losses, duplicates and crashes are not explored in rounds"
+        return replace(self, faults=Faults(), scope=ANYWHERE, left_out=(*self.left_out, note))
 
     def recorded_network(self, config: RunConfig) -> Network | None:
-        """Return the network as a recording keeps it, with byzantine classes by their names."""
+        """Return the network in the form that a recording can store.
+
+        The model holds the loaded classes of Byzantine devices. They are replaced by their names,
+        which `config` still has.
+        """
         if self.network is None:
             return None
-        named = config.network.byzantine if config.network is not None else ()
-        kinds = [one.kind for one in named]
+        originals = config.network.byzantine if config.network is not None else ()
         byzantine = tuple(
-            replace(one, kind=kind) if kind else one
-            for one, kind in zip(self.network.byzantine, kinds, strict=True)
+            replace(entry, kind=original.kind) if original.kind else entry
+            for entry, original in zip(self.network.byzantine, originals, strict=True)
         )
         return replace(self.network, byzantine=byzantine)
 
     @property
     def byzantine(self) -> dict[int, Byzantine]:
-        """The byzantine devices, with their behaviour."""
-        named = self.network.byzantine if self.network is not None else ()
-        return {int(one.device): one for one in named}
+        """The scenario's entry for each Byzantine device, by the index of the device."""
+        if self.network is None:
+            return {}
+        return {int(entry.device): entry for entry in self.network.byzantine}
 
     def device_factory(
         self, kind: Callable[..., Any], devices: int
     ) -> tuple[Callable[..., Any], dict[int, Byzantine]]:
-        """Return a function that constructs each device, and the byzantine ones that run `kind`.
+        """Return a function that constructs any device, and the devices whose messages are altered.
 
-        Other byzantine devices have a class of their own, which the function constructs.
+        `kind` is the device class of the program. A Byzantine device either runs that class and has
+        its messages altered, or is replaced by another class, which the function then constructs.
         """
-        made = {
-            index: one.create_liar(index, devices, Seeded(0))
-            for index, one in self.byzantine.items()
-        }
-        places = {index: self.byzantine[index].kind for index, liar in made.items() if liar is None}
-        lying = {index: self.byzantine[index] for index, liar in made.items() if liar is not None}
-        if not places:
-            return kind, lying
-        return lambda index, *more: places.get(index, kind)(index, *more), lying
+        replacements: dict[int, Any] = {}
+        altered: dict[int, Byzantine] = {}
+        for index, entry in self.byzantine.items():
+            if entry.create_liar(index, devices, Seeded(0)) is None:
+                replacements[index] = entry.kind
+            else:
+                altered[index] = entry
+        if not replacements:
+            return kind, altered
+        return lambda index, *arguments: replacements.get(index, kind)(index, *arguments), altered
 
 
 def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: int) -> FaultModel:
-    """Return the faults of a scenario that a search may inject, at most as many as `faults`.
+    """Return the fault model for the scenario `network` and the limits `faults`.
 
-    Where the network has faults of a kind that `faults` does not limit, one of them may happen, or
-    one crash for each that it has.
+    If the scenario has a kind of fault for which `faults` sets no limit, the model allows one loss,
+    one duplicate, or as many crashes as the scenario has.
     """
     if network is None:
         return FaultModel(faults)
-    fixed = resolve_random_parts(network, devices, Seeded(seed))
-    losing, doubling = (_channels_with(fixed, name, devices) for name in ("loss", "duplicate"))
-    crashing = _crashing(fixed, devices)
-    where = FaultScope(
-        losing or None,
-        doubling or None,
-        tuple(sorted(crashing)) if crashing else None,
+    network = resolve_random_parts(network, devices, Seeded(seed))
+    lossy_channels = _channels_with_fault(network, "loss", devices)
+    duplicating_channels = _channels_with_fault(network, "duplicate", devices)
+    crashing_devices = tuple(sorted(_crashing_devices(network, devices)))
+    # In a scope, None means "anywhere".
+    scope = FaultScope(
+        losses=lossy_channels or None,
+        duplicates=duplicating_channels or None,
+        crashes=crashing_devices or None,
     )
-    most = Faults(
-        faults.losses or int(bool(losing)),
-        faults.duplicates or int(bool(doubling)),
-        faults.crashes or min(len(fixed.crashes), devices),
-        faults.restarts,
+    limits = Faults(
+        losses=faults.losses or (1 if lossy_channels else 0),
+        duplicates=faults.duplicates or (1 if duplicating_channels else 0),
+        crashes=faults.crashes or min(len(network.crashes), devices),
+        restarts=faults.restarts,
     )
-    left = without_timing(fixed)
-    if left is not None:
-        lying = tuple(_undecided(one) for one in left.byzantine)
-        left = replace(left, byzantine=lying)
-    return FaultModel(most, where, left, tuple(_not_explored(fixed, faults)))
+    untimed = without_timing(network)
+    if untimed is not None:
+        byzantine = tuple(_with_both_outcomes(entry) for entry in untimed.byzantine)
+        untimed = replace(untimed, byzantine=byzantine)
+    return FaultModel(limits, scope, untimed, tuple(_describe_unmodeled(network, faults)))
 
 
-def _has_fault(network: Network, name: str, source: int, destination: int) -> bool:
-    """Return whether messages on a channel may have a fault."""
-    value = getattr(network, name)
+def _channel_has_fault(network: Network, fault: str, source: int, destination: int) -> bool:
+    """Return whether a channel has a nonzero rate of `fault`: ``loss`` or ``duplicate``.
+
+    The last link rule that applies overrides the rate of the whole network.
+    """
+    rate = getattr(network, fault)
     for rule in network.links:
-        if rule.applies_to(source, destination) and getattr(rule, name) is not None:
-            value = getattr(rule, name)
-    return bool(value)
+        if rule.applies_to(source, destination) and getattr(rule, fault) is not None:
+            rate = getattr(rule, fault)
+    return bool(rate)
 
 
-def _channels_with(network: Network, fault: str, devices: int) -> tuple[ChannelEnds, ...]:
-    """Return the channels on which a fault may happen, sorted; partitions lose messages, too."""
-    cuts = [_cut_by(one, devices) for one in network.partitions if fault == "loss" and not one.hold]
-    if not (cuts or network.links or getattr(network, fault)):
+def _channels_with_fault(network: Network, fault: str, devices: int) -> tuple[ChannelEnds, ...]:
+    """Return the sorted channels on which `fault`, a ``loss`` or a ``duplicate``, may happen."""
+    separation_tests = []
+    if fault == "loss":
+        # A partition loses messages too, unless it holds them back until it heals.
+        separation_tests = [
+            _separation_test(partition, devices)
+            for partition in network.partitions
+            if not partition.hold
+        ]
+    if not (separation_tests or network.links or getattr(network, fault)):
         return ()
+
+    def is_affected(source: int, destination: int) -> bool:
+        if _channel_has_fault(network, fault, source, destination):
+            return True
+        return any(separates(source, destination) for separates in separation_tests)
+
     return tuple(
         (source, destination)
-        for source in _in_time(range(devices))
+        for source in _within_budget(range(devices))
         for destination in range(devices)
-        if source != destination
-        if _has_fault(network, fault, source, destination)
-        or any(is_cut(source, destination) for is_cut in cuts)
+        if source != destination and is_affected(source, destination)
     )
 
 
-def _cut_by(partition: Partition, devices: int) -> Callable[[int, int], bool]:
-    """Return a function that says whether a partition may separate two devices."""
+def _separation_test(partition: Partition, devices: int) -> Callable[[int, int], bool]:
+    """Return a function that tells whether a partition may separate two devices."""
     if partition.groups == "random":
         return lambda source, destination: True
     sides = partition.resolve_sides(devices, Seeded(0))
-    home = {device: at for at, side in enumerate(sides) for device in side}
-    return lambda source, destination: len({home.get(source), home.get(destination)} - {None}) == 2
+    side_of = {device: number for number, side in enumerate(sides) for device in side}
+
+    def separates(source: int, destination: int) -> bool:
+        if source not in side_of or destination not in side_of:
+            return False
+        return side_of[source] != side_of[destination]
+
+    return separates
 
 
-def _in_time(numbers: range) -> Iterator[int]:
-    """Return numbers as long as the budget of the search lasts; then raise `SearchStopped`."""
+def _within_budget(numbers: range) -> Iterator[int]:
+    """Yield the numbers, but raise `SearchStopped` once the time budget is used up.
+
+    With very many devices, even a loop over all channels can take longer than the budget.
+    """
     for number in numbers:
         budget.raise_if_exhausted()
         yield number
 
 
-def _crashing(network: Network, devices: int) -> set[int]:
-    """Return the devices that may crash."""
-    named = {one.device for one in network.crashes}
-    if "any" in named:
-        return {*range(devices)}
-    return {devices - 1 if device == "last" else int(device) for device in named}
+def _crashing_devices(network: Network, devices: int) -> set[int]:
+    """Return the indices of the devices that may crash in a scenario."""
+    targets = {crash.device for crash in network.crashes}
+    if "any" in targets:
+        return set(range(devices))
+    return {devices - 1 if target == "last" else int(target) for target in targets}
 
 
-def _undecided(one: Byzantine) -> Byzantine:
-    """Return a byzantine device that may follow or break its program at each message."""
-    return one if one.probability in (0.0, 1.0) else replace(one, probability=_UNDECIDED)
+def _with_both_outcomes(entry: Byzantine) -> Byzantine:
+    """Make a search try both choices of a Byzantine device that misbehaves only sometimes."""
+    if entry.probability in (0.0, 1.0):
+        return entry
+    return replace(entry, probability=_EITHER_WAY)
 
 
-def _not_explored(network: Network, faults: Faults) -> Iterator[str]:
-    """Return in words which faults of a scenario the search leaves out."""
-    lying = [int(one.device) for one in network.byzantine if one.behaviour == ANYTHING]
-    if lying:
+def _describe_unmodeled(network: Network, faults: Faults) -> Iterator[str]:
+    """Yield a description of each fault of a scenario that the search omits or simplifies."""
+    arbitrary = [int(entry.device) for entry in network.byzantine if entry.behaviour == ANYTHING]
+    if arbitrary:
         yield (
-            f"{in_words(lying)} may only stay silent or send values that honest devices were seen "
-            "to send"
+            f"{describe_devices(arbitrary)} may only stay silent or send values that honest "
+            "devices were seen to send"
         )
-    returning = [crash for crash in network.crashes if crash.recovery is not None]
-    if returning and not faults.restarts:
+    recoveries = [crash for crash in network.crashes if crash.recovery is not None]
+    if recoveries and not faults.restarts:
         yield "a device that crashes does not restart here, although it does in the scenario"
-    elif any(crash.storage != "stable" or crash.inbox == "lost" for crash in returning):
+    elif any(crash.storage != "stable" or crash.inbox == "lost" for crash in recoveries):
         yield "a device that restarts here keeps its stable attributes and its waiting messages"
     if network.corruptions:
         yield "messages that the scenario corrupts in transit are left unchanged"
     if network.clocks:
         yield "the offsets and drifts of clocks are left out, because a search has no time"
-
-
-_SAMPLE_RUNS = 8
-_MOST_MESSAGES = 2000
-_MOST_VALUES = 3
-"""Runs in which values are looked for, messages of each, and values of a field that are kept."""
-_ADDRESSES = ("_source", "_destination")
-
-SampledValues = dict[str, dict[object, object]]
-
-
-class _Collector(Observer):
-    """Observer of a run that collects the first values of each message field."""
-
-    def __init__(self) -> None:
-        self.values: SampledValues = {}
-
-    def on_send(self, event: RawEvent) -> None:
-        """Collect the field values of a message that was sent."""
-        cls, fields = event[3][4], event[3][5]
-        for name, value in fields.items():
-            if name not in _ADDRESSES and type(value) in (bool, int, float, str):
-                known = self.values.setdefault(f"{cls.__name__}.{name}", {})
-                if len(known) < _MOST_VALUES:
-                    known.setdefault((type(value), value), value)
-
-
-def with_byzantine_devices(config: RunConfig, devices: Collection[int]) -> RunConfig:
-    """Return the configuration with further byzantine devices, which may send any value or nothing.
-
-    The values are those that honest devices send in a few runs. Raises `UsageError` for a device
-    that does not exist.
-    """
-    for index in devices:
-        if index not in range(config.devices):
-            raise UsageError(
-                f"--byzantine: there is no device {index}; the devices are 0 to "
-                f"{config.devices - 1}"
-            )
-    if not devices:
-        return config
-    values = _values_seen(config)
-    lying = tuple(Byzantine(one, behaviour=ANYTHING, values=values) for one in sorted(devices))
-    network = config.network or Network()
-    others = tuple(one for one in network.byzantine if one.device not in devices)
-    return replace(config, network=replace(network, byzantine=(*others, *lying)))
-
-
-def _values_seen(config: RunConfig) -> tuple[tuple[str, tuple[object, ...]], ...]:
-    """Return the values that each message field has in a few runs without byzantine devices."""
-    seen = _Collector()
-    for seed in range(_SAMPLE_RUNS):
-        if seed and budget.is_exhausted():
-            break
-        honest = replace(config, seed=seed, checks=(), max_messages=_MOST_MESSAGES)
-        with suppress_output(), prepared(honest, quiet=True, observers=[seen]) as run:
-            run.go_in_series()
-    return tuple((name, tuple(known.values())) for name, known in sorted(seen.values.items()))

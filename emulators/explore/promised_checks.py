@@ -1,4 +1,8 @@
-"""Search for a broken promise that nobody has asked for: one that cannot be judged is left out."""
+"""Checks what an algorithm promises when the user has not named any properties.
+
+The user did not ask for these checks, so one that a search cannot decide must not spoil the whole
+answer. It is skipped and reported as undecided, and the search is repeated without it.
+"""
 
 from __future__ import annotations
 
@@ -12,12 +16,13 @@ from emulators.explore.search_options import SearchOptions
 from emulators.properties.property_verdict import UNDECIDED, PropertyVerdict
 from emulators.runs.verdict import untouched_parts
 
-_ANYWAY = ("deadlock", "no_failure")
-"""What every search looks for."""
+_ALWAYS_CHECKED = ("deadlock", "no_failure")
+"""The properties that are checked no matter what the algorithm promises."""
+_UNFINISHED = "the program is not implemented yet"
 
 
 def with_promised_checks(options: SearchOptions) -> SearchOptions:
-    """Return the options of a search that checks what the algorithm promises, and for deadlocks."""
+    """Return options that check for deadlocks and for everything that the algorithm promises."""
     checks = tuple(dict.fromkeys(("deadlock", *options.config.promises)))
     return replace(options, checks=checks, unasked=True)
 
@@ -25,45 +30,55 @@ def with_promised_checks(options: SearchOptions) -> SearchOptions:
 def search_checkable_promises(
     options: SearchOptions, search: Callable[[SearchOptions], ExploreAnswer]
 ) -> tuple[SearchOptions, ExploreAnswer]:
-    """Search with as many promises as can be judged; return the last question and its answer."""
-    left_out: dict[str, str] = {}
+    """Search with fewer and fewer promises, until all that remain can be checked.
+
+    Returns the options of the last search, and its answer.
+    """
+    skipped: dict[str, str] = {}  # the reason for each promise that is left out
     if untouched_parts(options.config):
-        left_out = dict.fromkeys(_promises(options), _UNFINISHED)
+        skipped = dict.fromkeys(_promises_in(options), _UNFINISHED)
     while True:
-        kept = tuple(name for name in options.checks if name not in left_out)
-        options = replace(options, checks=kept)
-        promises = _promises(options)
+        remaining = tuple(name for name in options.checks if name not in skipped)
+        options = replace(options, checks=remaining)
+        promises = _promises_in(options)
         try:
             answer = search(options)
-            reason = _obstacle(answer)
+            obstacle = _describe_obstacle(answer)
         except UsageError as error:
             if not promises:
                 raise
-            reason = str(error)
-        if not reason or not promises:
+            obstacle = str(error)
+        if not obstacle or not promises:
             break
-        named = [name for name in promises if reason.startswith(f"{name}: ")]
-        left_out |= {name: reason.removeprefix(f"{name}: ") for name in named or promises}
+        skipped |= _promises_to_skip(promises, obstacle)
     if answer.holds:
-        answer.judgements += (
-            PropertyVerdict(name, "", UNDECIDED, why) for name, why in left_out.items()
-        )
+        for name, reason in skipped.items():
+            answer.judgements.append(PropertyVerdict(name, "", UNDECIDED, reason))
     return options, answer
 
 
-_UNFINISHED = "the program is not implemented yet"
+def _promises_in(options: SearchOptions) -> list[str]:
+    return [name for name in options.checks if name not in _ALWAYS_CHECKED]
 
 
-def _promises(options: SearchOptions) -> list[str]:
-    return [name for name in options.checks if name not in _ANYWAY]
+def _promises_to_skip(promises: list[str], obstacle: str) -> dict[str, str]:
+    """Return the promises that an obstacle is blamed on, each with the reason to skip it.
+
+    If the text of the obstacle does not begin with the name of a promise, all are blamed.
+    """
+    blamed = [name for name in promises if obstacle.startswith(f"{name}: ")]
+    return {name: obstacle.removeprefix(f"{name}: ") for name in blamed or promises}
 
 
-def _obstacle(answer: ExploreAnswer) -> str:
-    """Return why a search with fewer promises may say more, or an empty text."""
-    example = answer.counterexample
+def _describe_obstacle(answer: ExploreAnswer) -> str:
+    """Return why a search with fewer promises might give a better answer, or "" if it would not."""
     if answer.delay_warning:
         return ""
     if answer.todos:
-        return _UNFINISHED if example and example.violation.property not in _ANYWAY else ""
-    is_open = answer.verdict == UNKNOWN and not (answer.interrupted or budget.is_exhausted())
-    return answer.because[0] if is_open else ""
+        example = answer.counterexample
+        if example is not None and example.violation.property not in _ALWAYS_CHECKED:
+            return _UNFINISHED
+        return ""
+    if answer.verdict != UNKNOWN or answer.interrupted or budget.is_exhausted():
+        return ""
+    return answer.because[0]

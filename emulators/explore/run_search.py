@@ -1,9 +1,15 @@
-"""The whole answer to a question: the search, and what completes it. Every way in asks here."""
+"""The entry point of the model checker, for commands, scripts and grading alike.
+
+`Explorer` carries out a single search, but a useful answer may take more. This module repeats the
+search without promises that cannot be checked, falls back to rounds for an algorithm that relies on
+timely messages, and lets an ordinary run check what an incomplete search has left open.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 from emulators.base.blame import raise_if_framework_fault
@@ -18,15 +24,15 @@ from emulators.explore.answer import (
     Counterexample,
     ExploreAnswer,
 )
+from emulators.explore.byzantine_values import with_byzantine_devices
 from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.explore.explorer import Explorer, ignore_progress
-from emulators.explore.fault_model import with_byzantine_devices
 from emulators.explore.promised_checks import search_checkable_promises
 from emulators.explore.search.strategies import ProgressCallback
 from emulators.explore.search_options import SearchOptions
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.config import RunConfig
-from emulators.runs.prepared_run import prepared
+from emulators.runs.prepared_run import Result, prepared
 from emulators.runs.untolerated_faults import describe_untolerated_faults
 from emulators.runs.validation import validate_config
 from emulators.scenarios.network import fixed_byzantine_devices
@@ -47,7 +53,8 @@ def explore(
     """
     validate_config(config)
     config = with_byzantine_devices(config, byzantine)
-    return run_search(SearchOptions(config, **asked), progress)[1]
+    _, answer = run_search(SearchOptions(config, **asked), progress)
+    return answer
 
 
 def run_search(
@@ -55,85 +62,89 @@ def run_search(
     progress: ProgressCallback = ignore_progress,
     schedule: StepSchedule | None = None,
 ) -> tuple[SearchOptions, ExploreAnswer]:
-    """Search, or follow one `schedule`; return the question that could be answered, and the answer.
+    """Search all schedules, or check only `schedule` if there is one.
 
-    That question may lack promises that cannot be judged, and may have rounds.
+    Returns the options that were really used, and the answer. These options may differ from
+    `question`: they may lack promises that cannot be checked, and they may have rounds.
     """
 
-    def search(asked: SearchOptions) -> ExploreAnswer:
+    def search_once(options: SearchOptions) -> ExploreAnswer:
         if schedule is not None:
-            return Explorer(asked).check_schedule(schedule)
-        return _judged_by_a_run(asked, Explorer(asked, progress).search())
+            return Explorer(options).check_schedule(schedule)
+        return _check_with_ordinary_run(options, Explorer(options, progress).search())
 
-    def ask(asked: SearchOptions) -> tuple[SearchOptions, ExploreAnswer]:
-        return search_checkable_promises(asked, search) if asked.unasked else (asked, search(asked))
+    def search(options: SearchOptions) -> tuple[SearchOptions, ExploreAnswer]:
+        if options.unasked:
+            return search_checkable_promises(options, search_once)
+        return options, search_once(options)
 
     with budget.time_limit(question.seconds if schedule is None else None):
-        question, answer = ask(question)
-        if (overdue := answer.delay_warning) and (in_rounds := question.with_rounds()):
-            question, answer = ask(in_rounds)
-            answer.note_fallback_to_rounds(overdue)
-    answer.unchecked_note = _unchecked(question)
+        question, answer = search(question)
+        delay_warning = answer.delay_warning
+        if delay_warning:
+            # The algorithm is not meant to survive long delays, and rounds rule them out.
+            question_in_rounds = question.with_rounds()
+            if question_in_rounds is not None:
+                question, answer = search(question_in_rounds)
+                answer.note_fallback_to_rounds(delay_warning)
+    answer.unchecked_note = _describe_unchecked_promises(question)
     return question, answer
 
 
-def _unchecked(question: SearchOptions) -> str:
-    """Return in words which promises a search was not asked to check, or that there are none."""
-    config = question.config
-    if not config.promises and question.checks in ((), ("deadlock",)):
+def _describe_unchecked_promises(options: SearchOptions) -> str:
+    """Return a note if the user left out some promises, or if the algorithm makes none; else ""."""
+    config = options.config
+    if not config.promises and options.checks in ((), ("deadlock",)):
         return f"nothing else was checked: {config.algorithm} promises nothing"
-    asked = {*question.property_names, *question.quiescent_checks, *question.skipped_properties}
-    left = [] if question.unasked else [name for name in config.promises if name not in asked]
-    return f"not checked: {listed(left)} (--check all)" if left else ""
+    if options.unasked:
+        return ""
+    chosen = options.property_names + options.quiescent_checks + options.skipped_properties
+    unchecked = [name for name in config.promises if name not in chosen]
+    return f"not checked: {listed(unchecked)} (--check all)" if unchecked else ""
 
 
-class _LastSend(Observer):
-    """Observer that keeps the time of the last message of a run, and stops it with the budget."""
+class _SendWatcher(Observer):
+    """Remembers when the last message of a run was sent, and stops the run if time is up."""
 
-    time = 0
-    stop: Callable[[str], object] = str
+    def __init__(self) -> None:
+        self.last_send_time = 0
+        self.stop_run: Callable[[str], object] | None = None
 
     def on_send(self, event: RawEvent) -> None:
-        """Note the time."""
-        self.time = event[1]
-        if budget.is_grace_over():
-            self.stop("interrupted")
+        """Store the time of the event, and check the time budget of the search."""
+        _, self.last_send_time, _, _ = event
+        if budget.is_grace_over() and self.stop_run is not None:
+            self.stop_run("interrupted")
 
 
-def _judged_by_a_run(question: SearchOptions, answer: ExploreAnswer) -> ExploreAnswer:
-    """Return the answer of an incomplete search, corrected if one ordinary run has a violation.
+def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> ExploreAnswer:
+    """Return the answer of an incomplete search, corrected if an ordinary run has a violation.
 
-    A search counts moves, and may have seen few ends or none, where every run goes on to its limit.
+    Some properties are checked only at the end of a run. A search may have seen few ends or none,
+    whereas an ordinary run always ends, at its limit if necessary.
     """
-    config = question.config
-    is_open = bool(answer.unchecked_end_properties) or answer.verdict in (BOUNDED, UNVIOLATED)
-    if answer.follows_counting_loops:  # the search has gone further than a run does
-        is_open = answer.verdict == UNKNOWN and not answer.todos
-    has_liars = fixed_byzantine_devices(config.network, config.devices)
-    if not is_open or not answer.end_properties or has_liars or answer.interrupted:
+    if not _needs_ordinary_run(options.config, answer):
         return answer
-    config = replace(config, checks=question.replay_checks.checks, seed=config.seed or 0)
-    sent = _LastSend()
-    with (
-        suppress_output(),
-        prepared(config, quiet=True, record=question.save, observers=[sent]) as made,
-    ):
-        sent.stop = made.emulator.scheduler.stop
-        result = made.go()
-    raise_if_framework_fault(result.failures)
-    raise_first_mistake(result.emulator.properties)
+    config = replace(
+        options.config, checks=options.replay_checks.checks, seed=options.config.seed or 0
+    )
+    result, last_send_time = _run_once(config, options.save)
     if result.ended == "interrupted":
         return replace(answer, unchecked_end_properties=[])
-    found = result.violations
-    # The limit of a run says nothing about devices that count in silence, or were seen to end.
-    is_silent = 2 * sent.time < made.emulator.scheduler.now and not made.emulator.standstill
-    can_end = answer.completed_runs and not answer.stop_reason
-    if found and result.ended.startswith("limit") and (is_silent or can_end):
-        found = [violation for violation in found if violation.property != "termination"]
+
+    # Reaching the limit does not prove that the devices never terminate: they may be counting in
+    # silence, or the search may have seen them end.
+    emulator = result.emulator
+    is_silent = last_send_time * 2 < emulator.scheduler.now and not emulator.standstill
+    was_seen_to_end = answer.completed_runs > 0 and not answer.stop_reason
+    violations = result.violations
+    if violations and result.ended.startswith("limit") and (is_silent or was_seen_to_end):
+        violations = [violation for violation in violations if violation.property != "termination"]
         answer = replace(answer, unchecked_end_properties=[])
-    if not found:
+    if not violations:
         return answer
-    example = Counterexample(found[0], StepSchedule(()), config, recording=question.save)
+
+    example = Counterexample(violations[0], StepSchedule(()), config, recording=options.save)
     example.broken_assumptions = describe_untolerated_faults(config, result.statistics, ())
     return replace(
         answer,
@@ -143,3 +154,28 @@ def _judged_by_a_run(question: SearchOptions, answer: ExploreAnswer) -> ExploreA
         judgements=[],
         counterexample=example,
     )
+
+
+def _needs_ordinary_run(config: RunConfig, answer: ExploreAnswer) -> bool:
+    """Return whether a run could decide a property of the end that the search has left open."""
+    has_byzantine_devices = bool(fixed_byzantine_devices(config.network, config.devices))
+    if not answer.end_properties or has_byzantine_devices or answer.interrupted:
+        return False
+    if answer.follows_counting_loops:
+        # The search has gone further than a run would, so only a failed search leaves it open.
+        return answer.verdict == UNKNOWN and not answer.todos
+    return bool(answer.unchecked_end_properties) or answer.verdict in (BOUNDED, UNVIOLATED)
+
+
+def _run_once(config: RunConfig, recording: Path | None) -> tuple[Result, int]:
+    """Run the program quietly, and return the result and the time of the last message sent."""
+    watcher = _SendWatcher()
+    with (
+        suppress_output(),
+        prepared(config, quiet=True, record=recording, observers=[watcher]) as run,
+    ):
+        watcher.stop_run = run.emulator.scheduler.stop
+        result = run.go()
+    raise_if_framework_fault(result.failures)
+    raise_first_mistake(result.emulator.properties)
+    return result, watcher.last_send_time

@@ -1,4 +1,4 @@
-"""Options of a search: the program, the properties to check, the strategy and the limits."""
+"""The options of a search: the program, the properties to check, the strategy and the limits."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from types import ModuleType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from emulators.base.errors import UsageError
 from emulators.explore.fault_model import Faults
-from emulators.explore.monitors.property_monitors import (
+from emulators.explore.monitors.conditions import (
     Predicate,
     StateCondition,
     is_condition,
     is_property_name,
 )
-from emulators.properties.factories import PropertyFactory, make_properties
+from emulators.properties.factories import ChosenProperty, PropertyFactory, make_properties
 from emulators.properties.property import Property
 from emulators.properties.textbook.deadlock_and_termination import Deadlock, Termination
 from emulators.runs.config import RunConfig
@@ -28,16 +28,18 @@ QUIESCENT_CHECKS = {
     "deadlock": "Some device can always make progress: the devices never all wait for each other.",
     "termination": "Every device terminates.",
 }
-"""Properties of quiescent states, in which nothing can happen any more."""
+"""The properties that are checked in quiescent states, where nothing more can happen."""
 CAN_FINISH = "can_finish"
 LIVELOCK = "livelock"
 GRAPH_CHECKS = {
     CAN_FINISH: "From every state, every device can still enter its critical section and finish.",
     LIVELOCK: "The devices never keep running forever without making progress.",
 }
-"""Properties of the graph of all states, which has to be complete."""
+"""The properties that can be checked only on the complete graph of all states."""
 MAX_SYMMETRIC_DEVICES = 5
-"""All their orders are tried for every new state."""
+"""The limit is low because every permutation of these devices is tried for every new state."""
+
+_BREADTH_FIRST_STRATEGIES = ("auto", "bfs")
 
 
 class RunChecks(NamedTuple):
@@ -49,57 +51,66 @@ class RunChecks(NamedTuple):
 
 @dataclass(frozen=True)
 class SearchOptions:
-    """Options of a search, as they are given to ``explore``.
+    """The options of a search, as they are passed to ``explore``.
 
-    A check is the name of a property or a condition over devices; `invariants` are conditions as
-    functions. The search stops where a condition of `goals` is met. It does not continue behind
-    states that meet one of the `prunes`, and for each of the `stages` continues only from the first
-    states that meet it.
-
-    Limits: `depth` in moves, `states`, `moves` of random runs, `seconds`; `bounds` of work and
-    random draws; `faults`, of which crashes and restarts hit only the `victims`, if any are named.
-    A breadth-first search can use `jobs` processes. Devices are `symmetric` if they do the same but
-    for their indices. Raises `UsageError` for options that exclude each other. Checks that are
-    `unasked` change the verdict only by a violation. With `usual_delays`, a run that is slower than
-    the algorithm is meant for proves nothing.
+    Raises `UsageError` for options that exclude each other.
     """
 
     config: RunConfig
     checks: tuple[str, ...] = ()
+    """What must hold. Each check is the name of a property, or a condition on the devices."""
     strategy: str = "auto"
     depth: int | None = None
+    """The maximum number of moves in a schedule."""
     states: int | None = None
+    """The maximum number of states to visit."""
     moves: int | None = None
+    """The maximum number of moves in all random runs together."""
     seconds: float | None = None
+    """The time budget."""
     bounds: Bounds = field(default_factory=Bounds)
+    """The limits on work and on the outcomes of random draws."""
     faults: Faults = field(default_factory=Faults)
     timeouts: bool = False
+    """Whether a timeout may expire while a message is in transit."""
     reduced: bool = True
+    """Whether the search may use its reductions."""
     jobs: int = 1
+    """The number of processes for a breadth-first search."""
     save: Path | None = None
+    """Where to write the recording of a counterexample."""
     invariants: tuple[Predicate, ...] = ()
+    """Further conditions that must hold in every state, written as functions."""
     goals: tuple[str | Predicate, ...] = ()
+    """The search stops at a state that meets one of these conditions."""
     prunes: tuple[str | Predicate, ...] = ()
+    """The search does not continue from a state that meets one of these conditions."""
     stages: tuple[str | Predicate, ...] = ()
+    """For each of these in turn, the search continues only from the first states that meet it."""
     symmetric: tuple[int, ...] = ()
+    """Devices that behave the same, apart from their indices."""
     unasked: bool = False
+    """True if the user did not choose the checks. They then affect the verdict only if violated."""
     victims: tuple[int, ...] = ()
+    """If any devices are named here, only they may crash or restart."""
     usual_delays: bool = False
+    """Whether to dismiss a run that has longer delays than the algorithm is meant to survive."""
 
     def __post_init__(self) -> None:
-        self.conditions()
+        self.conditions()  # This raises `UsageError` for a condition that is not valid.
         if self.symmetric:
-            self._refuse_symmetric()
+            self._validate_symmetric()
         if self.victims:
-            self._refuse_victims()
+            self._validate_victims()
         if self.guiding_conditions():
-            self._refuse_guides()
+            self._validate_guiding_conditions()
         if self.jobs > 1:
-            self._refuse_jobs()
+            self._validate_jobs()
         if self.config.type not in ("sync", "async"):
-            kind = self.config.type
-            raise UsageError(f"--type {kind}: a search explores sync and async networks")
-        if self.graph_checks and self.strategy not in ("auto", "bfs"):
+            raise UsageError(
+                f"--type {self.config.type}: a search explores sync and async networks"
+            )
+        if self.graph_checks and self.strategy not in _BREADTH_FIRST_STRATEGIES:
             raise UsageError(f"--check {self.graph_checks[0]} needs all states: use --strategy bfs")
         if self.in_rounds and LIVELOCK in self.checks:
             raise UsageError(f"--check {LIVELOCK} is for async networks")
@@ -109,30 +120,36 @@ class SearchOptions:
                 "rounds: leave out --type sync"
             )
 
-    def _refuse_victims(self) -> None:
-        devices, network = self.config.devices, self.config.network
-        if not set(self.victims) <= set(range(devices)):
+    def _validate_victims(self) -> None:
+        devices = self.config.devices
+        if not all(index in range(devices) for index in self.victims):
             raise UsageError(f"--victims: the devices are 0 to {devices - 1}")
-        if not (self.faults.crashes or self.faults.restarts or (network and network.crashes)):
+        network = self.config.network
+        scenario_has_crashes = network is not None and bool(network.crashes)
+        if not (self.faults.crashes or self.faults.restarts or scenario_has_crashes):
             raise UsageError(
                 "--victims says which devices may crash or restart: add --crashes or --restarts"
             )
 
-    def _refuse_guides(self) -> None:
-        if self.strategy not in ("auto", "bfs"):
+    def _validate_guiding_conditions(self) -> None:
+        if self.strategy not in _BREADTH_FIRST_STRATEGIES:
             raise UsageError(f"--prune and --stage need --strategy bfs, not {self.strategy}")
         if self.graph_checks:
-            lasting = self.graph_checks[0]
-            raise UsageError(f"--check {lasting} needs all states: leave out --prune and --stage")
+            name = self.graph_checks[0]
+            raise UsageError(f"--check {name} needs all states: leave out --prune and --stage")
 
-    def _refuse_symmetric(self) -> None:
-        most, last = MAX_SYMMETRIC_DEVICES, self.config.devices - 1
-        if not 2 <= len(set(self.symmetric)) == len(self.symmetric) <= most:
-            raise UsageError(f"--symmetric takes 2 to {most} different devices, as in 1,2,3")
-        if not all(0 <= one <= last for one in self.symmetric):
-            raise UsageError(f"--symmetric: the devices are 0 to {last}")
-        lasting = self.graph_checks
-        if self.in_rounds or self.strategy not in ("auto", "bfs") or self.jobs > 1 or lasting:
+    def _validate_symmetric(self) -> None:
+        count = len(self.symmetric)
+        has_duplicates = len(set(self.symmetric)) != count
+        if has_duplicates or not 2 <= count <= MAX_SYMMETRIC_DEVICES:
+            raise UsageError(
+                f"--symmetric takes 2 to {MAX_SYMMETRIC_DEVICES} different devices, as in 1,2,3"
+            )
+        last_index = self.config.devices - 1
+        if not all(0 <= index <= last_index for index in self.symmetric):
+            raise UsageError(f"--symmetric: the devices are 0 to {last_index}")
+        is_breadth_first = self.strategy in _BREADTH_FIRST_STRATEGIES
+        if self.in_rounds or not is_breadth_first or self.jobs > 1 or self.graph_checks:
             raise UsageError(
                 "--symmetric is for breadth-first searches of async networks in one process, "
                 f"not with --check {' or '.join(GRAPH_CHECKS)}"
@@ -148,8 +165,8 @@ class SearchOptions:
                 "individual devices"
             )
 
-    def _refuse_jobs(self) -> None:
-        if self.in_rounds or self.strategy not in ("auto", "bfs"):
+    def _validate_jobs(self) -> None:
+        if self.in_rounds or self.strategy not in _BREADTH_FIRST_STRATEGIES:
             raise UsageError(
                 f"--jobs {self.jobs} works only for breadth-first searches of async networks"
             )
@@ -160,7 +177,7 @@ class SearchOptions:
             )
 
     def with_rounds(self) -> SearchOptions | None:
-        """Return the same options for a synchronous network, or None if they exclude one."""
+        """Return the same options for a synchronous network, or None if they rule that out."""
         try:
             return replace(self, config=replace(self.config, type="sync"))
         except UsageError:
@@ -173,117 +190,137 @@ class SearchOptions:
 
     @property
     def graph_checks(self) -> list[str]:
-        """Names of the chosen properties that need the graph of all states."""
+        """The names of the chosen properties that need the graph of all states."""
         return [name for name in self.checks if name in GRAPH_CHECKS]
 
     @property
     def property_names(self) -> list[str]:
-        """Names of all properties to check; raises `UsageError` for an unknown one."""
-        names = [offer.kind.name for offer, _ in self._offers()]
-        conditions = [one.name for one in self.conditions()]
-        return [
-            *(name for name in names if name not in self.skipped_properties),
-            *self.graph_checks,
-            *conditions,
-        ]
+        """The names of everything that the search checks, including conditions and goals.
+
+        Raises `UsageError` for an unknown property.
+        """
+        chosen = [factory.kind.name for factory, _ in self._chosen_properties()]
+        condition_names = [condition.name for condition in self.conditions()]
+        checkable = [name for name in chosen if name not in self.skipped_properties]
+        return checkable + self.graph_checks + condition_names
 
     def end_property_names(self, made: Iterable[Property]) -> list[str]:
-        """Return the chosen properties that only the end of a run can violate, by their names.
+        """Return the names of the chosen properties that only the end of a run can violate.
 
-        Of those from files only the ones that were `made` can say it.
+        `made` are the property objects of the search. They are needed because the class of a
+        property from the user's file is not known until the property has been created.
         """
-        kinds = {offer.kind.name: offer.kind for offer, _ in self._offers()}
-        kinds |= {judge.name: type(judge) for judge in made if judge.sealed}
+        classes = {factory.kind.name: factory.kind for factory, _ in self._chosen_properties()}
+        classes |= {checker.name: type(checker) for checker in made if checker.sealed}
         return [
             name
             for name in self.property_names
-            if name in kinds and kinds[name].is_checked_only_at_end()
+            if name in classes and classes[name].is_checked_only_at_end()
         ]
 
     @property
     def skipped_properties(self) -> list[str]:
-        """Names of the chosen properties that a search cannot check, only a run."""
-        return [offer.kind.name for offer, _ in self._offers() if offer.kind.needs_clock]
+        """The names of the chosen properties that need a clock, which a search does not have."""
+        return [
+            factory.kind.name
+            for factory, _ in self._chosen_properties()
+            if factory.kind.needs_clock
+        ]
 
-    def _offers(self) -> Any:
-        """Return the chosen properties, with their arguments."""
+    def _chosen_properties(self) -> list[ChosenProperty]:
+        """Return the factory and the arguments of each property in `run_properties`."""
         return self.config.chosen_properties(self.run_properties)
 
     @property
     def run_properties(self) -> list[str]:
-        """Names of the properties, as they were given, that can also be checked in a run."""
-        return [one for one in self.checks if one not in GRAPH_CHECKS and not is_condition(one)]
+        """The checks that name a property of ordinary runs, as typed, such as ``fairness=2``."""
+        return [
+            check for check in self.checks if check not in GRAPH_CHECKS and not is_condition(check)
+        ]
 
     @property
     def replay_checks(self) -> RunChecks:
-        """Checks for a run that repeats a counterexample."""
-        untimed = (
-            one
-            for one in self.run_properties
-            if one.partition("=")[0] not in self.skipped_properties
-        )
+        """The checks for a run that replays a counterexample."""
+        untimed = []
+        for check in self.run_properties:
+            name, _, _ = check.partition("=")
+            if name not in self.skipped_properties:
+                untimed.append(check)
         return RunChecks(tuple(untimed), tuple(self.conditions()))
 
     @property
     def random_run_checks(self) -> RunChecks:
-        """Checks for random runs: those of a run, and the ones for quiescent states."""
-        known = self.replay_checks
-        checks = dict.fromkeys([*known.checks, *self.quiescent_checks])
-        return known._replace(checks=tuple(checks))
+        """The checks for random runs: those of a replay, and those for quiescent states."""
+        replay_checks = self.replay_checks
+        unique_checks = dict.fromkeys([*replay_checks.checks, *self.quiescent_checks])
+        return replay_checks._replace(checks=tuple(unique_checks))
 
     def conditions(self) -> list[StateCondition]:
-        """Return new objects for the conditions to check in every state. Raises `UsageError`."""
-        texts = [one for one in self.checks if is_condition(one)]
-        given: list[str | Predicate] = [*texts, *self.invariants]
+        """Create the invariants and goals, which are checked in every state.
+
+        Raises `UsageError` for a condition that is not valid.
+        """
         devices = self.config.devices
-        goals = [StateCondition(one, devices, "goal") for one in self.goals]
-        return [*(StateCondition(one, devices) for one in given), *goals]
+        goals = [StateCondition(source, devices, "goal") for source in self.goals]
+        sources: list[str | Predicate] = [check for check in self.checks if is_condition(check)]
+        sources.extend(self.invariants)
+        invariants = [StateCondition(source, devices) for source in sources]
+        return invariants + goals
 
     def guiding_conditions(self) -> list[StateCondition]:
-        """Return new objects for the conditions of prunes and stages. Raises `UsageError`."""
-        roles = {"prune": self.prunes, "stage": self.stages}
+        """Create the prunes and stages. Raises `UsageError` for one that is not valid."""
         devices = self.config.devices
-        return [
-            StateCondition(one, devices, role) for role, given in roles.items() for one in given
-        ]
+        prunes = [StateCondition(source, devices, "prune") for source in self.prunes]
+        stages = [StateCondition(source, devices, "stage") for source in self.stages]
+        return prunes + stages
 
     @property
     def quiescent_checks(self) -> list[str]:
-        """Names of the properties to check in states where nothing can happen any more."""
-        found = self._offers()
-        asked = [offer.kind.name for offer, _ in found if _is_quiescent_check(offer)]
-        return asked if self.checks or self.invariants or self.goals else ["deadlock"]
+        """The names of the properties to check in states where nothing more can happen.
+
+        If the user has asked for nothing at all, the search looks for deadlocks.
+        """
+        chosen = self._chosen_properties()
+        if not (self.checks or self.invariants or self.goals):
+            return ["deadlock"]
+        return [factory.kind.name for factory, _ in chosen if _is_quiescent_check(factory)]
 
     def create_properties(self, modules: Iterable[ModuleType] = ()) -> list[Property]:
-        """Return new monitors for all chosen properties of events."""
-        found = self._offers()
+        """Create the chosen properties that watch events, for the program in `modules`."""
+        chosen = self._chosen_properties()
         names = self.property_names
-        wanted = [
-            one for one in found if one[0].kind.name in names and not _is_quiescent_check(one[0])
+        monitored = [
+            (factory, arguments)
+            for factory, arguments in chosen
+            if factory.kind.name in names and not _is_quiescent_check(factory)
         ]
-        return make_properties(wanted, modules)
+        return make_properties(monitored, modules)
 
 
-def _is_quiescent_check(offer: PropertyFactory) -> bool:
-    """Return whether a property is one of the built-in `QUIESCENT_CHECKS`, and no namesake."""
-    return offer.kind in (Deadlock, Termination)
+def _is_quiescent_check(factory: PropertyFactory) -> bool:
+    """Return whether a factory creates one of the built-in `QUIESCENT_CHECKS`.
+
+    This compares classes, because a user's property may have the same name.
+    """
+    return factory.kind in (Deadlock, Termination)
 
 
 def split_checks(text: str) -> list[str]:
-    """Split the text of one ``--check`` into its names; a condition remains in one piece."""
+    """Split the argument of ``--check`` at its commas, except at those inside a condition."""
     checks: list[str] = []
     for piece in text.split(","):
-        if checks and _is_open(checks[-1]):
+        if checks and _is_unfinished_condition(checks[-1]):
             checks[-1] += f",{piece}"
         else:
             checks.append(piece)
     return [check.strip() for check in checks]
 
 
-def _is_open(text: str) -> bool:
-    """Return whether a text begins a condition that goes on after a comma."""
-    outside_quotes = re.sub(r"'[^']*'|\"[^\"]*\"", "", text)
-    depth = sum(map(outside_quotes.count, "([{")) - sum(map(outside_quotes.count, ")]}"))
-    return (depth > 0 or "'" in outside_quotes or '"' in outside_quotes) and not is_property_name(
-        text
-    )
+def _is_unfinished_condition(text: str) -> bool:
+    """Return whether a text has an unclosed bracket or quote, and so continues after a comma."""
+    if is_property_name(text):  # The name of a file may contain such characters.
+        return False
+    without_strings = re.sub(r"'[^']*'|\"[^\"]*\"", "", text)
+    opened = sum(without_strings.count(bracket) for bracket in "([{")
+    closed = sum(without_strings.count(bracket) for bracket in ")]}")
+    return opened > closed or "'" in without_strings or '"' in without_strings

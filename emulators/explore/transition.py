@@ -2,12 +2,13 @@
 
 A `Transition` is what one device does without interruption, and its label is a list of steps.
 `process_automaton` creates transitions, `local_states` adds the inbox and joins them,
-`global_states` applies them, `schedule_notation` writes them down, and `schedule_replay` lets an
-ordinary run take their steps.
+`global_states` applies them, `schedule_notation` writes them down, and `policies` lets an ordinary
+run take their steps.
 
-There are two other representations. The table stores plain integers, because adding them is the
-inner loop and processes exchange them. A run offers each choice as an `EnabledAction`, which names
-messages by serial numbers that mean nothing in another run.
+Transitions have two other representations. The transition table stores plain integers, because
+adding them is the inner loop of a search, and because processes exchange them. An ordinary run
+offers each choice as an `EnabledAction`, which names a message by a serial number that means
+nothing in another run.
 """
 
 from __future__ import annotations
@@ -19,36 +20,39 @@ from emulators.scenarios.fault_kinds import FAULT_MOVES
 from emulators.simulation.timing.untimed import FAULTS_AT_SEND
 
 FAULT_STEP_KINDS = FAULT_MOVES
+"""The kinds of steps that are faults, in the order of the fields of `Faults`."""
 SEND_OUTPUT_KINDS = ("send", "undeliverable")
-"""Kinds of steps that are faults, and kinds of outputs of a call of ``send``."""
+"""The kinds of outputs that a call of ``send`` can have."""
 
 GlobalState = tuple[int, ...]
-"""Global state: a local state for each device, and further fields (see `TransitionSystem`)."""
+"""The local state of each device, followed by the fields that `TransitionSystem` describes."""
 Observations = tuple[tuple[str, int, Any], ...]
-"""Events that monitors see: kind, device, and subject (a number, if it is a message)."""
+"""The events that monitors see, each as kind, device and subject. A message appears as a number."""
 
 
 class ScheduleStep(NamedTuple):
-    """One decision: the response to a request of a device, and a word of a printed schedule.
-
-    `kind` is ``go``, ``message``, ``nothing``, ``alarm``, ``draw`` or one of the `FAULT_STEP_KINDS`; only in
-    a search also ``batch`` (several messages at once) and ``round`` (the next one begins).
-    `message` is a number of the `MessageTable` in a search, and a `MessagePosition` in a schedule. `draws`
-    are alternatives of random draws. The device `sends` so many messages, and at the next one it
-    `stop_kind` in one of the `FAULTS_AT_SEND`, if at all. Where it is constructed, `task` numbers its life.
-    """
+    """One decision of a schedule: the response to a device's request. It is printed as one word."""
 
     kind: str
+    """``go``, ``message``, ``nothing``, ``alarm``, ``draw`` or one of the `FAULT_STEP_KINDS`.
+
+    A search also has ``batch`` (several messages at once) and ``round`` (the next one begins).
+    """
     device: int = -1
     task: int = 0
+    """Which task of the device continues. For a construction, the number of its incarnation."""
     message: Any = None
+    """In a search, a number from the `MessageTable`. In a schedule, a `MessagePosition`."""
     draws: tuple[int, ...] = ()
+    """The alternatives that the random draws in this step take."""
     sends: int = 0
+    """How many messages the device sends before the one at which it stops."""
     stop_kind: str = ""
+    """How the device stops at that send: one of the `FAULTS_AT_SEND`, or "" if it does not."""
 
 
 class DeviceOutput(NamedTuple):
-    """One event that a device causes, such as a send: its kind and its subject."""
+    """One event that a device causes, such as a send."""
 
     kind: str
     subject: Any = None
@@ -61,20 +65,21 @@ class Transition(NamedTuple):
     """
 
     target: int
-    """The local state afterwards: `device_state` with an inbox; -1 until the inbox is known."""
+    """The local state afterward: `device_state` with an inbox, or -1 until the inbox is known."""
     messages: tuple[tuple[int, int], ...] = ()
-    """The messages that are sent and in no inbox yet: destination and number of each."""
+    """The destination and number of each message that was sent and is not in an inbox yet."""
     observed: Observations = ()
     shared_state: int = 0
-    """The number for the values of shared variables afterwards."""
+    """The number that stands for the values of the shared variables afterward."""
     device: int = -1
     device_state: int = -1
-    """The state of the device's automaton afterwards."""
+    """The state of the device's automaton afterward."""
     steps: tuple[ScheduleStep, ...] = ()
     outputs: tuple[DeviceOutput, ...] = ()
 
     def then(self, other: Transition) -> Transition:
-        """Return one transition that joins this one and the next of the same device."""
+        """Join this transition with `other`, the next one of the same device."""
+        # Hot path: positional arguments, in the order of the fields.
         return Transition(
             other.target,
             self.messages + other.messages,
@@ -87,17 +92,23 @@ class Transition(NamedTuple):
         )
 
     def has_effect(self, local: int, shared: int) -> bool:
-        """Return whether the transition has any effect where it starts."""
-        return self[:4] != (local, (), (), shared)
+        """Return whether the transition changes anything, starting from these two states."""
+        return (
+            self.target != local
+            or self.messages != ()
+            or self.observed != ()
+            or self.shared_state != shared
+        )
 
     @property
     def fault(self) -> str:
-        """The kind of fault with which the transition ends, or an empty text."""
+        """The kind of fault with which the transition ends, or "" if it ends without one."""
         for step in reversed(self.steps):
-            if step.stop_kind or step.kind != "draw":  # a constructor may draw after a restart
-                return FAULTS_AT_SEND.get(step.stop_kind) or (
-                    step.kind if step.kind in FAULT_STEP_KINDS else ""
-                )
+            if step.stop_kind:
+                return FAULTS_AT_SEND[step.stop_kind]
+            # Trailing draws are skipped, because a constructor may draw after a restart.
+            if step.kind != "draw":
+                return step.kind if step.kind in FAULT_STEP_KINDS else ""
         return ""
 
 
@@ -105,7 +116,10 @@ Key = TypeVar("Key", bound=Hashable)
 
 
 class Numbering(dict[Key, int]):
-    """Dictionary that gives each new key the next number; `by_number` has the key of each number."""
+    """A dictionary that gives a key the next free number when it is first looked up.
+
+    The list `by_number` maps the numbers back to their keys.
+    """
 
     def __init__(self, *first: Key) -> None:
         super().__init__({key: number for number, key in enumerate(first)})
@@ -118,53 +132,55 @@ class Numbering(dict[Key, int]):
 
 
 class Abstraction(NamedTuple):
-    """Assumptions about a program that make its search smaller, until a device refutes them.
+    """Assumptions about a program that make its search smaller.
 
-    With `lazy_loops`, a loop over all messages gets each one when it comes to it. A device that
-    `has_counting_loops` has too many internal steps to follow them all; where a verdict depends on the end of
-    its count, the search `follows_counting_loops` along one path. No property `inspects_devices` at the devices.
+    A search starts with the defaults, and starts over whenever the program refutes one of them.
     """
 
     shares_variables: bool = False
     reads_clock: bool = False
     has_threads: bool = False
     lazy_loops: bool = True
+    """Whether a loop over all messages may receive each message only when it gets to it."""
     has_counting_loops: bool = False
+    """Whether a device has too many internal steps to follow them all, because it counts."""
     follows_counting_loops: bool = False
+    """Whether the search follows such a count along one path, as the verdict depends on its end."""
     symmetric: bool = True
     inspects_devices: bool = False
+    """Whether a property reads the attributes of devices."""
 
     def require(self, **facts: bool) -> None:
-        """Raise `RestartSearch` unless the fields have these values already."""
+        """Raise `RestartSearch` unless the named fields already have these values."""
         refined = self._replace(**facts)
         if refined != self:
             raise RestartSearch(refined)
 
 
 class RestartSearch(Exception):
-    """Raised to start the search again with another `abstraction`."""
+    """Raised to start the search over with another `abstraction`."""
 
     def __init__(self, abstraction: Abstraction) -> None:
         self.abstraction = abstraction
 
 
 class SearchStopped(Exception):
-    """Raised when a search reaches one of its limits; the text says which."""
+    """Raised when a search reaches one of its limits. The message names the limit."""
 
 
 class SearchInconclusive(Exception):
-    """Raised for a program that a search cannot judge; the text is the reason in the answer."""
+    """Raised for a program that a search cannot check. The message is the reason in the answer."""
 
 
 class Unsupported(SearchInconclusive):
-    """Raised when a device does something that the search has no model of."""
+    """Raised when a device does something that the search cannot model."""
 
     def __str__(self) -> str:
         return f"{self.args[0]}: that is not explored"
 
 
 class Nondeterministic(SearchInconclusive):
-    """Raised when the same steps have another result the second time."""
+    """Raised when the same steps have a different result the second time."""
 
     def __str__(self) -> str:
         return (
@@ -174,23 +190,28 @@ class Nondeterministic(SearchInconclusive):
 
 
 class BoundedDecisions:
-    """The source of decisions in a search and in its runs: every choice is a call of `below`."""
+    """The source of decisions in a search and in its runs.
+
+    It turns every kind of random draw into a call of `below`, which picks one of finitely many
+    alternatives. `most` is the number of different floats that `random` can return.
+    """
 
     def __init__(self, below: Callable[[int], int], most: int) -> None:
-        self._below, self._most = below, most
+        self._below = below
+        self._float_count = most
 
     def below(self, count: int) -> int:
         """Return an integer from 0 to `count` - 1."""
         return self._below(count)
 
     def random(self) -> float:
-        """Return one of a few numbers from 0.0 up to, not including, 1.0."""
-        return self._below(self._most) / self._most
+        """Return one of a few evenly spaced numbers from 0.0 up to, but not including, 1.0."""
+        return self._below(self._float_count) / self._float_count
 
     def bits(self, count: int) -> int:
-        """Return one of a few integers of `count` bits."""
+        """Return an integer of `count` bits."""
         return self._below(1 << count)
 
     def between(self, low: int, high: int) -> Callable[[], int]:
-        """Return a function that draws a duration: always the shortest."""
+        """Return a function that draws a duration. Without a clock, the shortest one will do."""
         return lambda: low

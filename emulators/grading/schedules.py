@@ -9,7 +9,8 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import UsageError
-from emulators.explore.answer import HOLDS, Counterexample, ExploreAnswer, format_state_count
+from emulators.explore.answer import HOLDS, Counterexample, ExploreAnswer
+from emulators.explore.report import format_state_count
 from emulators.explore.run_search import explore
 from emulators.explore.search_options import SearchOptions
 from emulators.grading.coverage import Coverage

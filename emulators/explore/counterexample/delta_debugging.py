@@ -1,4 +1,10 @@
-"""Delta debugging: leaves out parts of a counterexample as long as the rest still fails.
+"""Delta debugging: removes parts of a counterexample for as long as the rest still fails.
+
+`minimize` tries the variants that a few generators propose. It shares the list `best` with them,
+and overwrites that list in place whenever it accepts a variant. So after each ``yield``, a
+generator can tell from the length of the list whether its removal has worked, and goes on from the
+new best counterexample. The first item of the list stands for the construction of the devices,
+which cannot be left out.
 
 Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE 28(2), 2002.
 """
@@ -13,16 +19,16 @@ from emulators.explore import budget
 
 
 class HasDevice(Protocol):
-    """Interface of a part of a counterexample."""
+    """An item of a counterexample, such as a step or a transition."""
 
     @property
     def device(self) -> int:
-        """The device that it belongs to."""
+        """The index of the device that the item belongs to."""
 
 
 Item = TypeVar("Item", bound=HasDevice)
 Trial = tuple[tuple[int, ...], Sequence[Item]]
-"""The size of a counterexample, and its items; the first one stands for the construction."""
+"""The size of a counterexample, as a key for comparisons, and its items."""
 
 
 def minimize(
@@ -31,51 +37,91 @@ def minimize(
     changes: Iterable[Callable[[list[Item]], Iterator[list[Item]]]],
     most: int,
 ) -> list[Item]:
-    """Return the smallest counterexample that at most `most` trials find.
+    """Return the smallest counterexample that up to `most` trials can find, starting from `first`.
 
     Each of the `changes` proposes variants of a list that always holds the best one so far.
-    `replay` returns what really happens in a variant, or None if the violation does not.
+    `replay` returns what really happens in a variant, or None if the violation does not happen.
     """
-    size, best = first[0], list(first[1])
-    for variant in islice((one for change in changes for one in change(best)), most):
+    best_size, first_items = first
+    best = list(first_items)
+    variants = (variant for change in changes for variant in change(best))
+    for variant in islice(variants, most):
         if budget.is_grace_over():
             break
-        found = replay(variant)
-        if found is not None and found[0] <= size:
-            size, best[:] = found
+        trial = replay(variant)
+        if trial is None:
+            continue
+        size, items = trial
+        # An equal size is accepted too, or no change could merely reorder or simplify the items.
+        if size <= best_size:
+            best_size = size
+            best[:] = items  # in place, so that the generators see it
     return best
 
 
 def shorter_variants(best: list[Item]) -> Iterator[list[Item]]:
-    """Return shorter variants of a counterexample to try, each with some items left out.
+    """Yield variants of `best` with items left out, until a whole pass no longer shortens it.
 
-    First go the last items of each device, then ever smaller chunks, as long as `best` shrinks.
+    The caller overwrites `best` with each variant that it accepts.
     """
-    before = len(best) + 1
-    while len(best) < before:
-        before = len(best)
-        for device in sorted({one.device for one in best[1:]}):
-            size = sum(one.device == device for one in best)
-            while size:
-                own = [place for place, one in enumerate(best) if one.device == device]
-                length, dropped = len(best), {*own[-size:]}
-                if size <= len(own):
-                    yield [one for place, one in enumerate(best) if place not in dropped]
-                if len(best) == length:
-                    size //= 2
-        size = max(1, before // 4)
-        while size:
-            start = 1
-            while start < (length := len(best)):
-                yield best[:start] + best[start + size :]
-                if len(best) == length:
-                    start += size
-            size //= 2
+    while True:
+        length_before = len(best)
+        for device in sorted({item.device for item in best[1:]}):
+            yield from _without_last_items_of(device, best)
+        yield from _without_chunks(best, max(1, length_before // 4))
+        if len(best) >= length_before:
+            return
+
+
+def _without_last_items_of(device: int, best: list[Item]) -> Iterator[list[Item]]:
+    """Yield variants of `best` without the last items of one device.
+
+    At first all its items are dropped. The number is halved whenever `best` has kept its length,
+    which means that the caller has rejected the variant.
+    """
+    count = sum(item.device == device for item in best)
+    while count > 0:
+        length_before = len(best)
+        indices = [index for index, item in enumerate(best) if item.device == device]
+        if count <= len(indices):
+            dropped = set(indices[-count:])
+            yield [item for index, item in enumerate(best) if index not in dropped]
+        if len(best) == length_before:
+            count //= 2
+
+
+def _without_chunks(best: list[Item], chunk_size: int) -> Iterator[list[Item]]:
+    """Yield variants of `best` without a chunk of consecutive items, in ever smaller chunks.
+
+    If the caller accepts a variant, `best` shrinks, and the same position is tried again.
+    """
+    while chunk_size > 0:
+        start = 1  # The first item is the construction of the devices.
+        while start < len(best):
+            length_before = len(best)
+            yield best[:start] + best[start + chunk_size :]
+            if len(best) == length_before:
+                start += chunk_size
+        chunk_size //= 2
 
 
 def regrouped_variants(best: list[Item]) -> Iterator[list[Item]]:
-    """Move an item right behind the previous one of its device."""
-    for place, one in enumerate(best):
-        last = next((at for at in range(place - 1, 0, -1) if best[at].device == one.device), place)
-        if last < place - 1:
-            yield [*best[: last + 1], one, *best[last + 1 : place], *best[place + 1 :]]
+    """Yield variants of `best` in which an item directly follows the previous one of its device.
+
+    They are no shorter, but a run is easier to read if it switches devices less often.
+    """
+    for index, item in enumerate(best):
+        previous = _previous_index_of_device(best, index)
+        if previous is not None and previous < index - 1:
+            variant = list(best)
+            del variant[index]
+            variant.insert(previous + 1, item)
+            yield variant
+
+
+def _previous_index_of_device(items: list[Item], index: int) -> int | None:
+    """Return the index of the closest earlier item of the same device, ignoring the first item."""
+    for earlier in range(index - 1, 0, -1):
+        if items[earlier].device == items[index].device:
+            return earlier
+    return None

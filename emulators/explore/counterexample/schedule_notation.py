@@ -1,21 +1,21 @@
-"""Schedules as text for ``--schedule``: which device continues, and with which message.
+"""Schedules, and their text form for ``--schedule``: which device continues, with which message.
 
-    0             device 0 goes on
-    1<0           device 1 receives what device 0 sent to it first, of what is on its way
-    1<0.2         … the message after the next two
-    1-            device 1 looks for a message and finds none
-    1@            an alarm of device 1 rings
-    1(1,0)        device 1 goes on; of two draws the alternatives 1 and 0 are taken
+    0             device 0 continues
+    1<0           device 1 receives the oldest message in transit from device 0
+    1<0.2         the same, but it skips the two oldest messages
+    1-            device 1 checks for a message and finds none
+    1@            a timer of device 1 fires
+    1(1,0)        device 1 continues, and its two random draws take the alternatives 1 and 0
     0~            device 0 crashes
-    0~2           device 0 goes on, and crashes before it sends its third message
+    0~2           device 0 continues, and crashes before it sends its third message
     0^            device 0 restarts
-    0^2, 0^2+     device 0 goes on, and restarts before it sends its third message; right after
-    x1<0, +1<0    the message is lost, comes twice
-    0:1           the second task of device 0 goes on
-    0*3           three times the same
+    0^2, 0^2+     device 0 continues, and restarts before (or right after) its third send
+    x1<0, +1<0    the message is lost, or duplicated
+    0:1           the second task of device 0 continues
+    0*3           the same step three times
 
-A run in rounds has ``rounds 5: (1) 1<0 (0)*2``: their number, and only the steps with a choice.
-Each draw is a step of its own there.
+A synchronous run is written as ``rounds 5: (1) 1<0 (0)*2``: the number of rounds, followed by only
+those steps in which there is a choice. There, each draw is a step of its own.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from itertools import groupby
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError
@@ -35,18 +35,43 @@ from emulators.simulation.timing.untimed import FAULTS_AT_SEND, RESTART_AFTER
 CONSTRUCTION_STEP = ScheduleStep("draw")
 """The first step of every schedule: the construction of the devices, with its draws."""
 
+_PREFIX_BY_KIND = {"lose": "x", "duplicate": "+"}
+_SUFFIX_BY_KIND = {"nothing": "-", "alarm": "@", "crash": "~", "restart": "^"}
+_KIND_BY_SIGN = {"x": "lose", "+": "duplicate", "-": "nothing", "@": "alarm", "^": "restart"}
+_STOP_KIND_BY_SIGN = {"~": "crash", "^": "restart", "^+": RESTART_AFTER}
+
+_ROUNDS_PATTERN = re.compile(r"rounds ([1-9]\d{0,8}):")
+_STEP_PATTERN = re.compile(
+    r"""
+    (?P<prefix>[x+]?)
+    (?P<device>\d+)?
+    (:(?P<task>\d+))?
+    (<(?P<sender>\d+)(\.(?P<skipped>\d+))?)?
+    (?P<suffix>[-@^]?)
+    (\((?P<draws>\d+(,\d+)*)\))?
+    ((?P<stop>[~^])((?P<sends>\d+)(?P<after>\+?))?)?
+    (\*(?P<times>\d+))?
+    """,
+    re.VERBOSE,
+)
+_SYNTAX_HINT = (
+    "0: device 0 continues; 1<0: device 1 receives from 0; 1-: it finds nothing; 0~: crashes"
+)
+
 
 class MessagePosition(NamedTuple):
-    """Name of a message in a schedule, by which another run can find it again.
-
-    So many messages of its `sender` were sent `index_in_channel` it and are not received yet. With a `class_name`,
-    only those of its class count (`index_in_class`), so that steps with other messages can be left out.
-    """
+    """Identifies a message in transit in such a way that another run can find it again."""
 
     sender: int
     index_in_channel: int
+    """How many older messages from the same sender to the same device are still in transit."""
     class_name: str = ""
+    """If this is set, the message is identified by `index_in_class` instead.
+
+    That position stays valid when shrinking leaves out steps with messages of other classes.
+    """
     index_in_class: int = 0
+    """How many of the older messages have the same class."""
 
 
 class StepSchedule(NamedTuple):
@@ -57,122 +82,174 @@ class StepSchedule(NamedTuple):
 
     @property
     def length(self) -> int:
-        """The number of rounds, or of moves after the construction of the devices."""
-        return self.rounds or len(self.steps) - 1
+        """The number of rounds, or else the number of moves after the devices are constructed."""
+        if self.rounds:
+            return self.rounds
+        return len(self.steps) - 1
 
     def __str__(self) -> str:
-        words = filter(None, (format_step(step, bool(self.rounds)) for step in self.steps))
-        runs = ((word, len([*same])) for word, same in groupby(words))
-        text = " ".join(word if times == 1 else f"{word}*{times}" for word, times in runs)
+        words = [format_step(step, in_rounds=self.rounds > 0) for step in self.steps]
+        compressed = []
+        for word, repetitions in groupby(word for word in words if word):
+            count = len(list(repetitions))
+            compressed.append(word if count == 1 else f"{word}*{count}")
+        text = " ".join(compressed)
         return f"rounds {self.rounds}: {text}" if self.rounds else text
 
 
 def schedule_from_path(
     path: Iterable[Transition], table: MessageTable, in_rounds: bool
 ) -> StepSchedule:
-    """Return the steps of a path of the search, with positions in place of message numbers."""
-    steps, rounds = [CONSTRUCTION_STEP], 0
-    in_transit: list[int] = []
-    arrived: Counter[int] = Counter()
+    """Convert a path of the search to a schedule that an ordinary run can follow."""
+    builder = _ScheduleBuilder(table, in_rounds)
     for transition in path:
-        outputs = transition.outputs
-        in_transit += [one.subject for one in outputs if one.kind in ("send", "duplicate")]
+        builder.add_transition(transition)
+    return StepSchedule(builder.steps, builder.rounds)
+
+
+class _ScheduleBuilder:
+    """Collects the steps of a path, and tracks the messages in transit to find their positions."""
+
+    def __init__(self, table: MessageTable, in_rounds: bool) -> None:
+        self.steps = [CONSTRUCTION_STEP]
+        self.rounds = 0
+        self._table = table
+        self._in_rounds = in_rounds
+        self._in_transit: list[int] = []  # message numbers, oldest first
+        self._unread_in_round: Counter[int] = Counter()  # by destination
+
+    def add_transition(self, transition: Transition) -> None:
+        """Add those steps of a transition that are decisions in an ordinary run."""
+        self._in_transit += [
+            output.subject for output in transition.outputs if output.kind in ("send", "duplicate")
+        ]
         for step in transition.steps:
             if step.message is not None:
-                channel = sender, _ = table.senders[step.message], step.device
-                earlier = in_transit[: in_transit.index(step.message)]
-                channels = [(table.senders[one], table.destinations[one]) for one in earlier]
-                if step.kind != "duplicate":
-                    in_transit.remove(step.message)
-                arrived[step.device] -= 1
-                if not in_rounds or arrived[step.device]:  # the last one of a round is no choice
-                    steps.append(
-                        step._replace(message=MessagePosition(sender, channels.count(channel)))
-                    )
+                self._add_message_step(step)
             elif step.kind == "round":
-                rounds += 1
-                arrived = Counter(table.destinations[one] for one in in_transit)
-            elif step.kind == "draw" and not in_rounds:
-                last = steps[-1]._replace(draws=steps[-1].draws + step.draws)
-                sends = last.sends + step.sends
-                steps[-1] = (
-                    last if last.stop_kind else last._replace(sends=sends, stop_kind=step.stop_kind)
-                )
-            elif step.kind == "draw" or not in_rounds:
-                steps.append(step)
-    return StepSchedule(steps, rounds)
+                self.rounds += 1
+                destinations = self._table.destinations
+                self._unread_in_round = Counter(destinations[number] for number in self._in_transit)
+            elif step.kind == "draw" and not self._in_rounds:
+                self._merge_into_last_step(step)
+            elif step.kind == "draw" or not self._in_rounds:
+                self.steps.append(step)
+
+    def _add_message_step(self, step: ScheduleStep) -> None:
+        """Add a step that receives, loses or duplicates a message, with the message's position."""
+        table = self._table
+        sender = table.senders[step.message]
+        older = self._in_transit[: self._in_transit.index(step.message)]
+        older_in_channel = [
+            number
+            for number in older
+            if table.senders[number] == sender and table.destinations[number] == step.device
+        ]
+        if step.kind != "duplicate":
+            self._in_transit.remove(step.message)
+        self._unread_in_round[step.device] -= 1
+        if self._in_rounds and self._unread_in_round[step.device] == 0:
+            return  # Taking the last message of a round is not a choice.
+        self.steps.append(step._replace(message=MessagePosition(sender, len(older_in_channel))))
+
+    def _merge_into_last_step(self, draw: ScheduleStep) -> None:
+        """Append a draw to the step during which it happens, along with any fault that follows."""
+        last = self.steps[-1]
+        last = last._replace(draws=last.draws + draw.draws)
+        if not last.stop_kind:
+            last = last._replace(sends=last.sends + draw.sends, stop_kind=draw.stop_kind)
+        self.steps[-1] = last
 
 
 def format_step(step: ScheduleStep, in_rounds: bool = False) -> str:
-    """Return a step as a word of a schedule."""
-    mark = {"lose": "x", "duplicate": "+"}.get(step.kind, "")
-    task = f":{step.task}" if step.task else ""
-    text = f"{mark}{step.device}{task}" if step.kind != "draw" else ""
-    if position := step.message:
-        text += f"<{position.sender}" + (
-            f".{position.index_in_channel}" if position.index_in_channel else ""
-        )
-    text += {"nothing": "-", "alarm": "@", **_SIGNS}.get(step.kind, "")
+    """Return a step as one word of a schedule, or "" for a draw that need not be written."""
+    text = ""
+    if step.kind != "draw":
+        text += _PREFIX_BY_KIND.get(step.kind, "") + str(step.device)
+        if step.task:
+            text += f":{step.task}"
+    position = step.message
+    if position is not None:
+        text += f"<{position.sender}"
+        if position.index_in_channel:
+            text += f".{position.index_in_channel}"
+    text += _SUFFIX_BY_KIND.get(step.kind, "")
+    # Draws default to 0. In rounds they are written anyway, because each is a step of its own.
     if any(step.draws) or (step.draws and in_rounds):
         text += f"({','.join(map(str, step.draws))})"
     if step.stop_kind:
-        text += f"{_SIGNS[FAULTS_AT_SEND[step.stop_kind]]}{step.sends}{'+' * (step.stop_kind == RESTART_AFTER)}"
+        fault = FAULTS_AT_SEND[step.stop_kind]
+        text += f"{_SUFFIX_BY_KIND[fault]}{step.sends}"
+        if step.stop_kind == RESTART_AFTER:
+            text += "+"
     return text
 
 
-_SIGNS = {"crash": "~", "restart": "^"}
-_WORD = re.compile(
-    r"(?P<mark>[x+]?)(?P<device>\d+)?(:(?P<task>\d+))?(<(?P<sender>\d+)(\.(?P<before>\d+))?)?"
-    r"(?P<what>[-@^]?)(\((?P<draws>\d+(,\d+)*)\))?"
-    r"((?P<stop>[~^])((?P<sends>\d+)(?P<after>\+?))?)?(\*(?P<times>\d+))?"
-)
-_MARKS = {"x": "lose", "+": "duplicate", "-": "nothing", "@": "alarm", "^": "restart"}
-_STOPS = {"~": "crash", "^": "restart", "^+": RESTART_AFTER}
-_ROUNDS = re.compile(r"rounds ([1-9]\d{0,8}):")
-
-
 def parse_schedule(text: str) -> StepSchedule:
-    """Parse the text of ``--schedule``. Raises `UsageError` for a step that cannot be read."""
-    rounds, steps = _ROUNDS.match(text), [CONSTRUCTION_STEP]
-    for place, word in enumerate(text[rounds.end() if rounds else 0 :].split(), start=1):
-        read = _WORD.fullmatch(word)
-        step = _parse_step(read.groupdict()) if read is not None else None
-        if read is None or step is None:
-            raise UsageError(f"--schedule: step {place}, {word!r}, cannot be read; {_EXAMPLES}")
+    """Parse the argument of ``--schedule``. Raises `UsageError` if it is malformed or too long."""
+    rounds = 0
+    header = _ROUNDS_PATTERN.match(text)
+    if header is not None:
+        rounds = int(header[1])
+        text = text[header.end() :]
+
+    steps = [CONSTRUCTION_STEP]
+    for number, word in enumerate(text.split(), start=1):
+        match = _STEP_PATTERN.fullmatch(word)
+        step = _parse_step(match) if match is not None else None
+        if match is None or step is None:
+            raise UsageError(f"--schedule: step {number}, {word!r}, cannot be read; {_SYNTAX_HINT}")
         if step.kind == "draw" and not rounds:
-            steps[0] = step
+            steps[0] = step  # Without rounds, only the constructors draw outside a device's step.
         else:
-            times = int(read["times"] or 1)
-            input_limits.check_limit(
-                len(steps) - 1 + times, input_limits.MAX_SCHEDULE_STEPS, _STEPS
-            )
-            steps += [step] * times
-    input_limits.check_limit(
-        int(rounds[1]) if rounds else 0, input_limits.MAX_SCHEDULE_STEPS, _STEPS
+            repetitions = int(match["times"] or 1)
+            _check_length(len(steps) - 1 + repetitions)
+            steps += [step] * repetitions
+    _check_length(rounds)
+    return StepSchedule(steps, rounds)
+
+
+def _check_length(length: int) -> None:
+    """Raise `UsageError` if a schedule has too many steps or rounds."""
+    limit = input_limits.MAX_SCHEDULE_STEPS
+    input_limits.check_limit(length, limit, "steps or rounds in --schedule")
+
+
+def _parse_step(match: re.Match[str]) -> ScheduleStep | None:
+    """Return the step for a match of `_STEP_PATTERN`, or None if its parts do not fit together."""
+    draws = tuple(map(int, match["draws"].split(","))) if match["draws"] else ()
+    if match["device"] is None:
+        return ScheduleStep("draw", draws=draws) if draws else None
+    if match["prefix"] and match["sender"] is None:
+        return None  # Only a message can be lost or duplicated.
+
+    sign = match["prefix"] or match["suffix"]
+    if sign:
+        kind = _KIND_BY_SIGN[sign]
+    elif match["sender"]:
+        kind = "message"
+    else:
+        kind = "go"
+
+    stop_kind = ""
+    if match["stop"]:
+        stop_sign = match["stop"] + (match["after"] or "")
+        if stop_sign not in _STOP_KIND_BY_SIGN:
+            return None
+        if match["sends"] is None:
+            kind = _STOP_KIND_BY_SIGN[stop_sign]  # The fault is the whole step, as in ``0~``.
+        else:
+            stop_kind = _STOP_KIND_BY_SIGN[stop_sign]
+
+    message = None
+    if match["sender"]:
+        message = MessagePosition(int(match["sender"]), int(match["skipped"] or 0))
+    return ScheduleStep(
+        kind,
+        device=int(match["device"]),
+        task=int(match["task"] or 0),
+        message=message,
+        draws=draws,
+        sends=int(match["sends"] or 0),
+        stop_kind=stop_kind,
     )
-    return StepSchedule(steps, int(rounds[1]) if rounds else 0)
-
-
-_STEPS = "steps or rounds in --schedule"
-_EXAMPLES = (
-    "0: device 0 continues; 1<0: device 1 receives from 0; 1-: it finds nothing; 0~: crashes"
-)
-
-
-def _parse_step(read: dict[str, Any]) -> ScheduleStep | None:
-    draws = tuple(map(int, read["draws"].split(","))) if read["draws"] else ()
-    if read["device"] is None:
-        return CONSTRUCTION_STEP._replace(draws=draws) if draws else None
-    if read["mark"] and read["sender"] is None:
-        return None
-    kind = _MARKS.get(read["mark"] or read["what"]) or ("message" if read["sender"] else "go")
-    stop = _STOPS.get(f"{read['stop']}{read['after'] or ''}", "")
-    if read["stop"] and not stop:
-        return None
-    if stop and read["sends"] is None:
-        kind, stop = stop, ""
-    device, task, sends = (int(read[name] or 0) for name in ("device", "task", "sends"))
-    message = (
-        MessagePosition(int(read["sender"]), int(read["before"] or 0)) if read["sender"] else None
-    )
-    return ScheduleStep(kind, device, task, message, draws, sends, stop)

@@ -1,251 +1,178 @@
-"""Makes counterexamples shorter, and finds the message delay that would have prevented them.
+"""Shrinks counterexamples, so that a student sees only the steps that matter.
 
-Steps are left out by delta debugging. Then the steps of one device are moved together where the
-order of devices does not matter, so that a run reads as a few paragraphs.
+A random run or a depth-first search may take hundreds of steps to reach a violation that needs ten.
+Shrinking changes the schedule a little, runs the result, and keeps it if the same property is still
+violated and the run has not grown. There are three kinds of changes, in this order:
+
+1. Leave steps out, by delta debugging.
+2. Replace the results of random draws by their first alternative (only for random runs).
+3. Move the steps of one device together, so that the run reads as a few paragraphs.
+
+Leaving out a step often makes later ones impossible, such as the receipt of a message that is no
+longer sent. Those are skipped, and what is kept is the schedule that really happened. So one trial
+can remove a whole chain of effects, and the result is always a real run.
+
+`shrink_path` tries its variants in the tables of the search, which is cheap. `shrink_random_run`
+has no tables, and runs the program each time. Both limit the number of trials rather than the time,
+so the result is the same on every machine unless the time budget runs out. It is short, but not
+necessarily the shortest.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from contextlib import suppress
-from dataclasses import replace
-from itertools import islice, pairwise
-from typing import NamedTuple
+from itertools import pairwise
 
-from emulators.explore import budget
-from emulators.explore.answer import UNVIOLATED, VIOLATED, Counterexample, ExploreAnswer
+from emulators.explore.answer import Counterexample
 from emulators.explore.counterexample.delta_debugging import (
     Trial,
     minimize,
     regrouped_variants,
     shorter_variants,
 )
-from emulators.explore.counterexample.schedule_notation import StepSchedule
-from emulators.explore.counterexample.schedule_replay import (
-    RecordedPolicy,
-    ReplayPolicy,
-    ScheduledRun,
-    replay_schedule,
-)
+from emulators.explore.counterexample.policies import ReplayPolicy
+from emulators.explore.counterexample.schedule_replay import ScheduledRun
+from emulators.explore.search.global_states import MONITOR_FIELD, Edge, TransitionSystem
 from emulators.explore.search.state_checker import StateChecker
-from emulators.explore.search_options import CAN_FINISH, RunChecks
-from emulators.explore.transition import FAULT_STEP_KINDS, GlobalState, ScheduleStep, Transition
-from emulators.runs.config import RunConfig
-from emulators.simulation.timing.untimed import EnabledAction
+from emulators.explore.search_options import CAN_FINISH
+from emulators.explore.transition import GlobalState, ScheduleStep, Transition
 from emulators.stand_ins.loader import ProgramCode
 
-MAX_SHRINK_RUNS, _MOST_IN_ROUNDS = 600, 100
-"""Runs of the program for one minimization, without rounds and with them."""
-_MOST_FOLLOWED = 500_000
-"""Transitions that are followed in the tables for one minimization."""
+MAX_SHRINK_RUNS = 600
+"""How often the program may be run to shrink one counterexample."""
+_MAX_SHRINK_RUNS_IN_ROUNDS = 100
+_MAX_PATH_TRIALS = 10 * MAX_SHRINK_RUNS
+"""How many variants of a path may be tried in the tables."""
+_MAX_FOLLOWED_TRANSITIONS = 500_000
+"""How many transitions these variants may have in total."""
 
-
-def _with_first_alternatives(best: list[ScheduleStep]) -> Iterator[list[ScheduleStep]]:
-    """Replace the results of the random draws of a step by 0."""
-    for place, step in enumerate(best):
-        if any(step.draws):
-            yield [*best[:place], step._replace(draws=()), *best[place + 1 :]]
+_CONSTRUCTION = Transition(-1)
+"""A placeholder for the construction of the devices, which `minimize` expects as the first item."""
 
 
 def shrink_path(
     judge: StateChecker, name: str, states: list[GlobalState], is_shortest: bool
 ) -> tuple[list[Transition], GlobalState]:
-    """Shorten the path through `states` to a violation; return its transitions and last state."""
-    system, start, last = judge.system, Transition(-1), states[-1]
-    edges, followed = system.edges, 0
+    """Shrink the path through `states`, which ends in a violation of the property `name`.
 
-    def follow(wanted: list[Transition]) -> tuple[list[Transition], GlobalState]:
-        """Take enabled transitions of `wanted` up to a violation; return path and last state."""
-        path, state = [start], states[0]
-        for transition in (*wanted[1:], start):
-            bad = [edge for edge in edges(state) if edge[1][-2] in system.monitors.violations]
-            if chosen := bad or [one for one in edges(state) if one[0].steps == transition.steps]:
-                path.append(chosen[0][0])
-                state = chosen[0][1]
-            if bad:
-                break
-        return path, state
+    A path that `is_shortest` already is only regrouped. Returns the transitions of the new path,
+    including those that construct the devices, and its last state.
+    """
+    system = judge.system
+    initial_state = states[0]
+    last_state = states[-1]
+    followed_count = 0
 
-    def replay(wanted: list[Transition]) -> Trial[Transition] | None:
-        nonlocal followed
-        followed += len(wanted)
-        if followed > _MOST_FOLLOWED:
+    def replay(variant: list[Transition]) -> Trial[Transition] | None:
+        nonlocal followed_count
+        followed_count += len(variant)
+        if followed_count > _MAX_FOLLOWED_TRANSITIONS:
             return None
-        path, state = follow(wanted)
-        return ((len(path),), path) if judge(state, system.expand(state)[1]) == name else None
+        taken, state = _follow(system, initial_state, variant)
+        _, is_quiescent = system.expand(state)
+        if judge(state, is_quiescent) != name:
+            return None
+        return (len(taken),), taken
 
-    path = [start]
-    path += [next(one for one, to in edges(old) if to == new) for old, new in pairwise(states)]
+    path = [_CONSTRUCTION]
+    path += [_transition_between(system, source, target) for source, target in pairwise(states)]
+    # A single state does not show a violation of `can_finish`, so `replay` could not confirm one.
     if name != CAN_FINISH:
         changes = [regrouped_variants] if is_shortest else [shorter_variants, regrouped_variants]
-        shorter = minimize(((len(path),), path), replay, changes, 10 * MAX_SHRINK_RUNS)
-        if shorter != path:
-            path, last = follow(shorter)
-    return system.construction_paths[states[0]] + path[1:], last
+        size = (len(path),)
+        shrunk = minimize((size, path), replay, changes, _MAX_PATH_TRIALS)
+        if shrunk != path:
+            path, last_state = _follow(system, initial_state, shrunk)
+    return system.construction_paths[initial_state] + path[1:], last_state
 
 
-def shrink_random_run(run: ScheduledRun) -> ScheduledRun:
-    """Return a short recorded run that violates the same property as a random one."""
-    config, checks, name, program = (
-        run.config,
-        run.checks,
-        run.violations[0].property,
-        ProgramCode(),
-    )
-
-    def trial(one: ScheduledRun) -> Trial[ScheduleStep]:
-        return (one.message_event_count, one.schedule.length), one.schedule.steps
-
-    def replay(steps: list[ScheduleStep]) -> Trial[ScheduleStep] | None:
-        one = ScheduledRun(config, checks, ReplayPolicy(config, steps), program=program)
-        return trial(one) if one.violation_of(name) else None
-
-    steps = run.schedule.steps
-    with suppress(KeyboardInterrupt):  # a longer run shows it as well
-        if run.schedule.rounds:  # no device can miss its turn
-            steps = minimize(trial(run), replay, [_with_first_alternatives], _MOST_IN_ROUNDS)
-        else:
-            changes = (shorter_variants, _with_first_alternatives, regrouped_variants)
-            steps = minimize(trial(run), replay, changes, MAX_SHRINK_RUNS)
-    length = None if run.schedule.rounds else len(steps) - 1
-    return ScheduledRun(config, checks, ReplayPolicy(config, steps), length, record=True)
+def _transition_between(
+    system: TransitionSystem, source: GlobalState, target: GlobalState
+) -> Transition:
+    return next(transition for transition, state in system.edges(source) if state == target)
 
 
-def shortest_counterexample(name: str, *examples: Counterexample | None) -> Counterexample:
-    """Return the first counterexample for a property that has the fewest messages."""
-    found = [one for one in examples if one is not None and one.violation.property == name]
-    return min(found, key=lambda one: one.message_event_count)
+def _follow(
+    system: TransitionSystem, state: GlobalState, variant: list[Transition]
+) -> tuple[list[Transition], GlobalState]:
+    """Take those transitions of `variant` that are enabled, and return the path and its last state.
 
-
-# -- one schedule, and the delay that would have prevented its violation
-
-CONTINUATION_MOVES = 700
-"""Moves after the end of a schedule: at least 50 rounds, for which some properties wait."""
-_MOST_TRIES = 40
-_MOST_DELAYED = 12
-_LONGEST_DELAY = 100
-"""Moves for which a message is held back, at most."""
-
-
-class _FairReplayer(ReplayPolicy):
-    """Replays a schedule, then lets the devices take turns and delivers the oldest messages first.
-
-    The message of the step `held` is delivered only after another one to its device, or late.
+    As soon as any enabled transition violates a property, the path takes that one and ends.
     """
-
-    def __init__(
-        self, config: RunConfig, steps: Sequence[ScheduleStep], held: ScheduleStep | None = None
-    ) -> None:
-        super().__init__(config, steps)
-        self._last = -1
-        self._held = held
-        self._delay_left = _LONGEST_DELAY
-
-    def choose_after_schedule(self, menu: Sequence[EnabledAction]) -> int:
-        """Choose the action of the next device in turn, and return its index in `menu`."""
-        possible = [one for one in menu if one.kind not in FAULT_STEP_KINDS]
-        held = self.action_of(self._held) if self._held is not None else None
-        possible = [one for one in possible if one != held] or possible
-        self._delay_left -= 1
-        if not possible:
-            return len(menu)
-        devices = sorted({one.device for one in possible})
-        self._last = next((one for one in devices if one > self._last), devices[0])
-        own = [one for one in possible if one.device == self._last]
-        messages = [one for one in own if one.kind == "message"]
-        chosen = min(messages, key=lambda one: int(one.subject)) if messages else own[0]
-        overtaken = self._held is not None and chosen[:2] == ("message", self._held.device)
-        if overtaken or not self._delay_left:
-            self._held = None
-        return menu.index(chosen)
-
-
-def answer_for_schedule(
-    config: RunConfig, checks: RunChecks, schedule: StepSchedule
-) -> ExploreAnswer:
-    """Run one schedule, and a fair continuation of it; return whether a property is violated.
-
-    A schedule of an earlier release has no steps for the switch points of threads.
-    """
-    answer = _answer_for(config, checks, schedule)
-    if answer.verdict != VIOLATED and config.plan and config.plan.thread_switches:
-        earlier = replace(config, plan=config.plan._replace(thread_switches=False))
-        if not replay_schedule(earlier, checks, schedule).mismatch:
-            return _answer_for(earlier, checks, schedule)
-    return answer
-
-
-def _answer_for(config: RunConfig, checks: RunChecks, schedule: StepSchedule) -> ExploreAnswer:
-    run = replay_schedule(config, checks, schedule)
-    if run.mismatch:
-        reason = f"this schedule no longer fits the program: {run.mismatch}"
-        return ExploreAnswer(UNVIOLATED, [reason])
-    if not schedule.rounds:
-        replayer, moves = (
-            _FairReplayer(config, schedule.steps),
-            schedule.length + CONTINUATION_MOVES,
-        )
-        longer = ScheduledRun(config, checks, replayer, moves, record=True)
-        if not (run.violations and longer.violations):  # the end of a schedule is no end of a run
-            run = longer
-    if not run.violations:
-        return ExploreAnswer(UNVIOLATED, ["this schedule violates nothing"])
-    example = replace(run.to_counterexample(run.violations[0]), parsed_schedule=schedule)
-    return ExploreAnswer(VIOLATED, counterexample=example)
-
-
-class Prevention(NamedTuple):
-    """A run without a violation, and in words how it differs from the counterexample."""
-
-    description: str
-    config: RunConfig
-
-
-def find_prevention_for_recording(config: RunConfig, checks: tuple[str, ...]) -> Prevention | None:
-    """Return `find_preventing_delay` for a counterexample that was read from its recording."""
-    assert config.plan is not None
-    policy, judged = RecordedPolicy(config), RunChecks(checks)
-    run = ScheduledRun(replace(config, decisions=()), judged, policy, config.plan.moves)
-    example = answer_for_schedule(run.config, judged, run.schedule).counterexample
-    return None if example is None else find_preventing_delay(example, judged)
-
-
-def find_preventing_delay(example: Counterexample, checks: RunChecks) -> Prevention | None:
-    """Find a message whose later arrival prevents the violation.
-
-    The program is run with one message delayed: each of the last messages is delivered behind each
-    later message to the same device, and behind all of them.
-    """
-    program = ProgramCode()
-    config = replace(example.config, decisions=())
-    original = example.parsed_schedule.steps
-    received = (one.text.partition(" receives ")[2] for one in example.lines)
-    places = (place for place, step in enumerate(original) if step.kind == "message")
-    messages = dict(zip(places, filter(None, received), strict=False))
-    for place, behind, steps in islice(_with_a_delay(original), _MOST_TRIES):
-        if budget.is_grace_over():
+    path = [_CONSTRUCTION]
+    # The placeholder at the end gives the last state, too, a chance to take such a shortcut.
+    for wanted in [*variant[1:], _CONSTRUCTION]:
+        edges = system.edges(state)
+        shortcut = _first_violating_edge(system, edges)
+        if shortcut is not None:
+            transition, state = shortcut
+            path.append(transition)
             break
-        held = original[place] if behind < 0 else None
-        replayer, moves = _FairReplayer(config, steps, held), len(steps) + CONTINUATION_MOVES
-        run = ScheduledRun(config, checks, replayer, moves, record=True, program=program)
-        if not run.violations and place in messages:
-            how = f"{messages[behind]} first" if behind in messages else f"{messages[place]} later"
-            change = f"if device {original[place].device} receives {how}"
-            return Prevention(change, run.replay_config())
+        for transition, successor in edges:
+            if transition.steps == wanted.steps:
+                path.append(transition)
+                state = successor
+                break
+    return path, state
+
+
+def _first_violating_edge(system: TransitionSystem, edges: Iterable[Edge]) -> Edge | None:
+    """Return the first edge after which a monitor reports a violation, or None."""
+    for transition, successor in edges:
+        if successor[MONITOR_FIELD] in system.monitors.violations:
+            return transition, successor
     return None
 
 
-def _with_a_delay(
-    steps: Sequence[ScheduleStep],
-) -> Iterator[tuple[int, int, Sequence[ScheduleStep]]]:
-    """Return schedules with one message delayed: its index, the index it moves behind, the
-    steps.
+def shrink_random_run(run: ScheduledRun) -> ScheduledRun:
+    """Return a short run, with its events recorded, that violates the same property as `run`."""
+    config = run.config
+    checks = run.checks
+    name = run.violations[0].property
+    program = ProgramCode()
+
+    def replay(variant: list[ScheduleStep]) -> Trial[ScheduleStep] | None:
+        attempt = ScheduledRun(config, checks, ReplayPolicy(config, variant), program=program)
+        return _as_trial(attempt) if attempt.violation_of(name) else None
+
+    steps = run.schedule.steps
+    in_rounds = run.schedule.rounds > 0
+    # After Ctrl-C, the original schedule is kept. It shows the violation just as well.
+    with suppress(KeyboardInterrupt):
+        if in_rounds:
+            # No step can be left out, because every device takes its turn in every round.
+            steps = minimize(_as_trial(run), replay, [_without_draws], _MAX_SHRINK_RUNS_IN_ROUNDS)
+        else:
+            changes = (shorter_variants, _without_draws, regrouped_variants)
+            steps = minimize(_as_trial(run), replay, changes, MAX_SHRINK_RUNS)
+    length = None if in_rounds else len(steps) - 1
+    return ScheduledRun(config, checks, ReplayPolicy(config, steps), length, record=True)
+
+
+def _as_trial(run: ScheduledRun) -> Trial[ScheduleStep]:
+    """Return the size and the steps of a run. Fewer messages matter more than fewer steps."""
+    size = (run.message_event_count, run.schedule.length)
+    return size, run.schedule.steps
+
+
+def _without_draws(best: list[ScheduleStep]) -> Iterator[list[ScheduleStep]]:
+    """Yield variants of `best` in which the draws of one step all take their first alternative."""
+    for index, step in enumerate(best):
+        if any(step.draws):
+            variant = list(best)
+            variant[index] = step._replace(draws=())
+            yield variant
+
+
+def shortest_counterexample(name: str, *examples: Counterexample | None) -> Counterexample:
+    """Return the counterexample to the property `name` that has the fewest message events.
+
+    In a tie, the earlier argument wins.
     """
-    places = [place for place, step in enumerate(steps) if step.kind == "message"]
-    for place in places[::-1][:_MOST_DELAYED]:
-        device = steps[place].device
-        for behind in places:
-            if behind > place and steps[behind].device == device:
-                moved = (*steps[place + 1 : behind + 1], steps[place])
-                yield place, behind, (*steps[:place], *moved, *steps[behind + 1 :])
-        yield place, -1, (*steps[:place], *steps[place + 1 :])
+    candidates = [
+        example
+        for example in examples
+        if example is not None and example.violation.property == name
+    ]
+    return min(candidates, key=lambda example: example.message_event_count)

@@ -36,8 +36,9 @@ from emulators.explore.device.requests import (
     WAIT,
     DeviceRequest,
 )
+from emulators.explore.monitors.conditions import OBSERVE, UNOBSERVED
 from emulators.explore.monitors.device_snapshots import IDLE, SNAPSHOT
-from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED, PropertyMonitors
+from emulators.explore.monitors.property_monitors import PropertyMonitors
 from emulators.explore.transition import (
     SEND_OUTPUT_KINDS,
     DeviceOutput,

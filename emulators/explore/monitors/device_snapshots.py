@@ -1,10 +1,12 @@
 """What properties see of the devices in a search: their attributes, and whether all is quiet.
 
-A `SnapshotReporter` beside each isolated device adds outputs at the moments at which a run looks at its
-devices (see `RunWatcher`). The `VisibleState` puts them together, and is a part of the global state. So
-every change that a property could see is a visible step, and no reduction leaves it out.
+Each isolated device has a `SnapshotReporter`, which adds outputs at the points where an ordinary
+run inspects its devices (see `RunWatcher`). `VisibleState` combines these outputs, and is a part of
+the global state. So every change that a property could see is a visible step, which no reduction
+leaves out.
 
-A search starts without snapshots, and starts over when a property first asks for a device.
+Snapshots cost states, so a search starts without them. It starts over when a property first asks
+for a device.
 """
 
 from __future__ import annotations
@@ -20,13 +22,17 @@ from emulators.kernel.scheduler import Task
 from emulators.properties.polling import PollingDetector
 from emulators.properties.snapshots.value_snapshot import ValueSnapshot, snapshot_of
 
-SNAPSHOT, IDLE = "look", "rest"
-"""Kinds of outputs: the attributes of a device have other values, whose number is the subject; the
-device begins or ceases to rest."""
+SNAPSHOT = "look"
+"""The kind of output for changed attributes. Its subject is the number of the new snapshot."""
+IDLE = "rest"
+"""The kind of output for a device that becomes idle (the subject is True) or active (False)."""
 
 
 class SnapshotTable:
-    """Numbers the snapshots of all devices in a search, which `listens` for quiet or does not."""
+    """Numbers the snapshots of all devices in a search. Equal snapshots get the same number.
+
+    `listens` says whether any property wants to know when the network is quiet.
+    """
 
     def __init__(self, listens: bool) -> None:
         self.detects_quiet = listens
@@ -34,7 +40,7 @@ class SnapshotTable:
         self.by_number: list[ValueSnapshot] = []
 
     def number_of(self, device: object) -> int:
-        """Return the number for a device as it is now."""
+        """Take a snapshot of a device, and return its number."""
         try:
             snapshot = snapshot_of(device)
         except CannotTell as reason:
@@ -46,63 +52,81 @@ class SnapshotTable:
 
 
 class SnapshotReporter:
-    """Reports what properties see of one device. `last_snapshot` is the number of its last snapshot."""
+    """Produces the `SNAPSHOT` and `IDLE` outputs of one device."""
 
     def __init__(self, snapshots: SnapshotTable) -> None:
         self._snapshots = snapshots
         self.last_snapshot = -1
-        self._rest, self._rests = PollingDetector(), False
+        """The number of the device's latest snapshot, or -1 before the first one."""
+        self._polling_detector = PollingDetector()
+        self._is_idle = False
 
     def outputs_before_event(self, device: object) -> list[DeviceOutput]:
-        """Return the outputs that come before an event of the device."""
-        self._stir()
-        return self._changes(device)
+        """Return the outputs that have to come before an event of the device."""
+        self._note_activity()
+        return self._report_change(device)
 
     def outputs_at_wait(self, device: object, task: Task, is_blocked: bool) -> list[DeviceOutput]:
         """Return the outputs for a task that has run, and now waits or has ended."""
-        changes = self._changes(device)
+        outputs = self._report_change(device)
         if self._snapshots.detects_quiet:
             try:
-                self._rest.note_wait(task, is_blocked)
+                self._polling_detector.note_wait(task, is_blocked)
             except CannotTell as reason:
                 raise Unsupported(str(reason)) from None
-        return changes
+        return outputs
 
     def outputs_after_step(self, unblocked: Collection[Task]) -> list[DeviceOutput]:
-        """Return the outputs at the end of a step, given the tasks that could go on."""
-        before, self._rests = (
-            self._rests,
-            self._snapshots.detects_quiet and self._rest.are_all_polling(unblocked),
+        """Return an `IDLE` output if the step has made the device idle, or active again.
+
+        A device is idle if all its `unblocked` tasks only poll, without any effect.
+        """
+        is_idle = self._snapshots.detects_quiet and self._polling_detector.are_all_polling(
+            unblocked
         )
-        return [] if before == self._rests else [DeviceOutput(IDLE, self._rests)]
+        if is_idle == self._is_idle:
+            return []
+        self._is_idle = is_idle
+        return [DeviceOutput(IDLE, is_idle)]
 
     def state_key(self, tasks: Collection[Task]) -> Hashable:
-        """Return a value that is equal where the same steps lead to the same reports."""
-        return self.last_snapshot, self._rests, self._rest.state(tasks)
+        """Return a key that is equal for two reporters if they will produce the same outputs."""
+        return self.last_snapshot, self._is_idle, self._polling_detector.state(tasks)
 
-    def _changes(self, device: object) -> list[DeviceOutput]:
-        before, self.last_snapshot = self.last_snapshot, self._snapshots.number_of(device)
-        if self.last_snapshot == before:
+    def _report_change(self, device: object) -> list[DeviceOutput]:
+        """Take a snapshot, and return a `SNAPSHOT` output if it differs from the previous one."""
+        snapshot = self._snapshots.number_of(device)
+        if snapshot == self.last_snapshot:
             return []
-        self._stir()
-        return [DeviceOutput(SNAPSHOT, self.last_snapshot)]
+        self.last_snapshot = snapshot
+        self._note_activity()
+        return [DeviceOutput(SNAPSHOT, snapshot)]
 
-    def _stir(self) -> None:
-        self._rest.reset()
-        self._rests = False
+    def _note_activity(self) -> None:
+        self._polling_detector.reset()
+        self._is_idle = False
 
 
 class VisibleState:
-    """The snapshot of each device that has not crashed, and what is needed to tell a quiet."""
+    """What properties can see in one global state: the devices, and whether the network is quiet.
+
+    The network is quiet when every device is idle or has stopped, and no message is in transit to
+    a running device. That is tracked only if a property `listens` for it.
+    """
 
     def __init__(self, devices: int, listens: bool) -> None:
-        self._devices, self._listens = devices, listens
+        self._device_count = devices
+        self._detects_quiet = listens
         self.snapshot_numbers: dict[int, int] = {}
-        self._has_begun, self._has_news = False, True
-        self._resting: set[int] = set()
-        self._over: set[int] = set()
-        self._mail: Counter[int] = Counter()
-        self._kept_mail = 0  # of the device that has just crashed: no part of a state
+        """The number of the latest snapshot of each device that has not crashed."""
+        self._all_constructed = False
+        self._active_since_quiet = True
+        self._idle_devices: set[int] = set()
+        self._stopped_devices: set[int] = set()
+        self._in_transit: Counter[int] = Counter()  # by destination
+        # The messages for the device that has just crashed, in case it restarts. A restart is a
+        # single transition, so this is not a part of the state.
+        self._saved_in_transit = 0
 
     def fork(self) -> VisibleState:
         """Return an independent copy."""
@@ -112,51 +136,73 @@ class VisibleState:
         return copied
 
     def state_key(self) -> Hashable:
-        """Return a value that is equal for equal scenes."""
-        sets = (self.snapshot_numbers.items(), self._resting, self._over, (+self._mail).items())
-        return self._has_begun, self._has_news, *map(frozenset, sets)
+        """Return a key that is equal for equal states."""
+        in_transit = +self._in_transit  # The unary plus drops the counts that are not positive.
+        return (
+            self._all_constructed,
+            self._active_since_quiet,
+            frozenset(self.snapshot_numbers.items()),
+            frozenset(self._idle_devices),
+            frozenset(self._stopped_devices),
+            frozenset(in_transit.items()),
+        )
 
     def visible_devices(self) -> list[int]:
-        """Return the devices that can be looked at: none, until all are constructed."""
-        return sorted(self.snapshot_numbers) if self._has_begun else []
+        """Return the indices of the devices to show. There are none until all are constructed."""
+        return sorted(self.snapshot_numbers) if self._all_constructed else []
 
     def apply_output(self, event: RawEvent) -> Iterator[RawEvent]:
-        """Return what properties hear of an output, and change the scene on the way."""
+        """Update the state with an output of a device, and yield the events that properties get.
+
+        A snapshot becomes a `CHANGE` event, an `IDLE` output is swallowed, and any other output is
+        passed on. A `QUIET` event follows if the network has just become quiet.
+        """
         kind, _, device, subject = event
-        if self._listens and kind != "round":
-            self._note(kind, device, subject)
+        if self._detects_quiet and kind != "round":
+            self._track_activity(kind, device, subject)
         if kind == SNAPSHOT:
             self.snapshot_numbers[device] = subject
-            changed = [device] if self._has_begun else []
-            if not self._has_begun and len(self.snapshot_numbers) == self._devices:
-                self._has_begun, changed = True, sorted(self.snapshot_numbers)
-            yield from ((CHANGE, 0, index, None) for index in changed)
+            if self._all_constructed:
+                yield CHANGE, 0, device, None
+            elif len(self.snapshot_numbers) == self._device_count:
+                self._all_constructed = True
+                for index in sorted(self.snapshot_numbers):
+                    yield CHANGE, 0, index, None
         elif kind != IDLE:
             if kind == "crash":
                 self.snapshot_numbers.pop(device, None)
             yield event
-        if self._listens and kind in (IDLE, "lose", "crash") and self._is_newly_quiet():
-            self._has_news = False
+        if self._detects_quiet and kind in (IDLE, "lose", "crash") and self._is_newly_quiet():
+            self._active_since_quiet = False
             yield QUIET, 0, None, None
 
-    def _note(self, kind: str, device: int, subject: Any) -> None:
-        self._has_news |= kind != IDLE
+    def _track_activity(self, kind: str, device: int, subject: Any) -> None:
+        """Update which devices are idle or stopped, and how many messages are in transit."""
+        if kind != IDLE:
+            self._active_since_quiet = True
         if kind == IDLE and subject:
-            self._resting.add(device)
+            self._idle_devices.add(device)
         elif kind not in CHANNEL_FAULT_KINDS:
-            self._resting.discard(device)
+            self._idle_devices.discard(device)
+
         if kind in ("end", "crash"):
-            self._over.add(device)
-            self._kept_mail = self._mail.pop(device, 0)
+            self._stopped_devices.add(device)
+            self._saved_in_transit = self._in_transit.pop(device, 0)
         elif kind == "restart":
-            self._over.discard(device)
-            self._mail[device] = self._kept_mail
-        elif kind in ("send", "duplicate", "receive", "lose") and subject[3] not in self._over:
-            self._mail[subject[3]] += 1 if kind in ("send", "duplicate") else -1
-        elif kind == "send" and subject[3] == device:  # by its constructor, in a restart
-            self._kept_mail += 1
+            self._stopped_devices.discard(device)
+            self._in_transit[device] = self._saved_in_transit
+        elif kind in ("send", "duplicate", "receive", "lose"):
+            _, _, _, destination, _, _, _, _ = subject  # Hot path: the envelope is a plain tuple.
+            if destination not in self._stopped_devices:
+                self._in_transit[destination] += 1 if kind in ("send", "duplicate") else -1
+            elif kind == "send" and destination == device:
+                # During a restart, the constructor has sent a message to its own device.
+                self._saved_in_transit += 1
 
     def _is_newly_quiet(self) -> bool:
-        return (
-            self._has_news and len(self._resting | self._over) == self._devices and not +self._mail
-        )
+        """Return whether the network is quiet, and something has happened since it last was."""
+        if not self._active_since_quiet:
+            return False
+        if len(self._idle_devices | self._stopped_devices) != self._device_count:
+            return False
+        return max(self._in_transit.values(), default=0) <= 0

@@ -1,4 +1,12 @@
-"""Properties from outside the framework in a search: how they are called, copied and compared."""
+"""Calls, copies and compares the properties in a search, above all those that users have written.
+
+A built-in property is trusted to follow the rules of a search. A user's property may do things that
+are fine in a single run, but would make a search wrong or impossible. Each of them is detected:
+
+- If it inspects the devices, the search starts over with snapshots of them.
+- If it reads a time or a round number, which a search does not have, that is noted as a doubt.
+- If it keeps state outside its attributes, where copying misses it, that is reported as a mistake.
+"""
 
 from __future__ import annotations
 
@@ -17,30 +25,37 @@ from emulators.properties.mistakes import is_user_defined, mistake_at_definition
 from emulators.properties.property import Property, frozen
 from emulators.properties.snapshots.value_snapshot import ValueSnapshot, copy_event_subject
 
+_KINDS_WITHOUT_DEVICE = ("round", "todo")
+"""The kinds of events that belong to no device."""
 
-class _Blind(Mapping[int, Any]):
-    """Stands for the devices in a search that does not keep them; notes that they were `wanted`."""
 
-    wanted = False
+class _UnavailableDevices(Mapping[int, Any]):
+    """Stands in for the devices in a search that takes no snapshots. Any access raises an error.
+
+    The property might catch that error, so the access is also noted in `was_accessed`.
+    """
+
+    was_accessed = False
 
     def __iter__(self) -> Iterator[int]:
-        self._refuse()
+        self._refuse_access()
 
     def __len__(self) -> int:
-        return sum(1 for _ in self)
+        return sum(1 for _ in self)  # Iterating refuses the access.
 
     def __getitem__(self, index: int) -> Any:
-        self._refuse()
+        self._refuse_access()
 
-    def _refuse(self) -> NoReturn:
-        self.wanted = True
+    def _refuse_access(self) -> NoReturn:
+        self.was_accessed = True
         raise RuntimeError("the search begins again, with the devices")
 
 
 class _TimelessEvent(Event):
-    """Event of a search, which has no clock and counts no rounds; `note` is told who asks."""
+    """An event in a search, which has no clock and does not count rounds."""
 
     note: Callable[[str], None]
+    """Is called with a description whenever a property reads one of the missing values."""
 
     @property
     def time(self) -> int:
@@ -50,27 +65,29 @@ class _TimelessEvent(Event):
 
     @property
     def subject(self) -> Any:
-        """The subject; for a round always 0."""
-        if self.kind == "round":
+        """The subject of the event. For a round, it is always 0."""
+        kind, _, _, subject = self
+        if kind == "round":
             self.note("the number of a round")
-        return self[3]
+        return subject
 
 
 class PropertyCaller:
-    """Calls the properties of a search, which restarts when one first looks at the devices.
-
-    `call_count` counts the calls of code from outside, and `is_in_user_code` says whether one goes on.
-    """
+    """Makes every call to a property in a search. In its methods, `judge` is that property."""
 
     def __init__(self, properties: list[Property], abstraction: transition.Abstraction) -> None:
         self._abstraction = abstraction
         self.inspects_devices = abstraction.inspects_devices or any(
-            map(watches_devices, properties)
+            watches_devices(checker) for checker in properties
         )
-        self.call_count, self.is_in_user_code = 0, False
-        self._doubts: dict[str, None] = {}
-        sealed = filter(self.is_sealed, properties)
-        self._elsewhere = [(judge, _kept_elsewhere(judge)) for judge in sealed]
+        self.call_count = 0
+        """The number of guarded calls so far, by which the watchdog sees progress."""
+        self.is_in_user_code = False
+        """Whether a user's property is running right now."""
+        self._doubts: dict[str, None] = {}  # an ordered set
+        self._initial_external_states = [
+            (checker, _external_state(checker)) for checker in properties if self.is_sealed(checker)
+        ]
 
     def is_sealed(self, judge: Property) -> bool:
         """Return whether a property gets copies of events, and all its attributes are compared."""
@@ -83,22 +100,29 @@ class PropertyCaller:
         devices: Mapping[int, Any] | None,
         event: RawEvent,
     ) -> None:
-        """Call a method of a property with an event."""
+        """Call `method`, an event handler of the property `judge`, with an event."""
         if is_user_defined(judge):
-            kind, time, device, subject = event
-            if judge.sealed or (self.inspects_devices and not judge.events_only):
-                subject = copy_event_subject(subject)
-            device = None if kind in _OF_ALL else device
-            if judge.clock_optional:
-                event = as_event((kind, time, device, subject))
-            else:
-                subject = as_envelope(subject) if kind in MESSAGE_KINDS else subject
-                event = _TimelessEvent(kind, time, device, subject)
-                event.note = partial(self._doubt, judge)
+            event = self._event_for_user_code(judge, event)
         self.call(judge, method, devices, event)
 
-    def _doubt(self, judge: Property, what: str) -> None:
-        self._doubts[f"{judge.name} reads {what}, which a search does not have"] = None
+    def _event_for_user_code(self, checker: Property, raw_event: RawEvent) -> Event:
+        """Return an event in the form that a user's property expects, with named fields."""
+        kind, time, device, subject = raw_event
+        if checker.sealed or (self.inspects_devices and not checker.events_only):
+            subject = copy_event_subject(subject)
+        if kind in _KINDS_WITHOUT_DEVICE:
+            device = None
+        if checker.clock_optional:
+            return as_event((kind, time, device, subject))
+        if kind in MESSAGE_KINDS:
+            subject = as_envelope(subject)
+        event = _TimelessEvent(kind, time, device, subject)
+        event.note = partial(self._note_missing_value, checker)
+        return event
+
+    def _note_missing_value(self, checker: Property, description: str) -> None:
+        """Record the doubt that a property has read a time or a round number."""
+        self._doubts[f"{checker.name} reads {description}, which a search does not have"] = None
 
     def call(
         self,
@@ -107,32 +131,44 @@ class PropertyCaller:
         devices: Mapping[int, Any] | None,
         *arguments: object,
     ) -> Any:
-        """Call a method of a property; `devices` is None where the search does not keep them."""
-        blind = _Blind()
-        self.call_count, self.is_in_user_code = self.call_count + 1, is_user_defined(judge)
+        """Call a method of the property `judge`, during which it can see `devices`.
+
+        `devices` is None if the search takes no snapshots. If the property then asks for a device,
+        this raises `RestartSearch`, so that the search starts over with snapshots.
+        """
+        unavailable = _UnavailableDevices()
+        if devices is None:
+            devices = unavailable
+        self.call_count += 1
+        self.is_in_user_code = is_user_defined(judge)
         try:
-            return call_guarded(judge, method, blind if devices is None else devices, *arguments)
+            return call_guarded(judge, method, devices, *arguments)
         except CannotTell as reason:
             raise transition.SearchInconclusive(
                 f"{judge.name}: {reason}; try: {reason.hint}"
             ) from None
         finally:
             self.is_in_user_code = False
-            if blind.wanted:
+            if unavailable.was_accessed:
                 self._abstraction.require(inspects_devices=True)
 
     def fork(self, judge: Property) -> Property:
         """Return an independent copy of a property."""
         if not is_user_defined(judge):
             return judge.fork()
-        is_own = type(judge).fork is not Property.fork or not self.is_sealed(judge)
-        copied: Property = self.call(judge, judge.fork, {}) if is_own else _snapshot(judge).copy()
+        copied: Property
+        inherits_fork = type(judge).fork is Property.fork
+        if inherits_fork and self.is_sealed(judge):
+            copied = _take_snapshot(judge).copy()
+        else:
+            copied = self.call(judge, judge.fork, {})
         return copied
 
     def state_key(self, judge: Property) -> Hashable:
-        """Return a value that is equal for copies of a property that judge every future alike."""
-        if type(judge).state is Property.state and self.is_sealed(judge):
-            return _snapshot(judge).key
+        """Return a key that is equal for two copies of a property if they will behave the same."""
+        inherits_state = type(judge).state is Property.state
+        if inherits_state and self.is_sealed(judge):
+            return _take_snapshot(judge).key
         state = self.call(judge, judge.state, {}) if is_user_defined(judge) else judge.state()
         try:
             hash(state)
@@ -143,85 +179,113 @@ class PropertyCaller:
         return state, _private_keys(judge)
 
     def doubts(self) -> list[str]:
-        """Return in words why a search without a violation proves nothing."""
-        return [*self._doubts]
+        """Return the reasons, if any, why finding no violation would prove nothing."""
+        return list(self._doubts)
 
     def reject_external_state(self) -> None:
-        """Raise `PropertyMistake` if a property has changed what all orders of a search share."""
-        for judge, before in self._elsewhere:
-            for name, now in _kept_elsewhere(judge).items():
-                if now != before.get(name):
+        """Raise `PropertyMistake` if a property has changed any state outside its attributes.
+
+        All branches of a search share such state, so its verdict would be unreliable.
+        """
+        for checker, initial_state in self._initial_external_states:
+            for name, key in _external_state(checker).items():
+                if key != initial_state.get(name):
                     raise mistake_at_definition(
                         f"it keeps state in {name}, which a search cannot roll back when it tries "
                         "another order: keep state in attributes of a Property, set in __init__",
-                        type(judge),
+                        type(checker),
                     )
 
 
-_OF_ALL = ("round", "todo")
-"""Kinds of events that belong to no device."""
-
-
-def _snapshot(judge: Property) -> ValueSnapshot:
+def _take_snapshot(checker: Property) -> ValueSnapshot:
+    """Return a deep snapshot of a property. Raises `PropertyMistake` if it cannot be copied."""
     try:
-        return ValueSnapshot(judge, with_closures=True)
+        return ValueSnapshot(checker, with_closures=True)
     except Exception as error:
         problem = f"a search cannot copy its state: {describe(error)}"
-        raise mistake_at_definition(problem, type(judge)) from error
+        raise mistake_at_definition(problem, type(checker)) from error
 
 
-def _private_keys(judge: Property) -> Hashable:
-    """Return the contents of a property's private dictionaries and sets.
+def _private_keys(checker: Property) -> Hashable:
+    """Return the keys of a property's private dictionaries, and the members of its private sets.
 
-    They are meant for its report only. With them a property that judges by them is right, too.
+    Private attributes are meant only for the report, and `Property.state` omits them. Comparing
+    these keys keeps the search correct for a property whose verdict depends on them anyway.
     """
     return tuple(
         frozen(set(value))
-        for name, value in vars(judge).items()
+        for name, value in vars(checker).items()
         if name.startswith("_") and isinstance(value, (dict, set))
     )
 
 
-def _kept_elsewhere(judge: Property) -> dict[str, Hashable]:
-    """Return what a property could remember beside its attributes, by name.
+def _external_state(checker: Property) -> dict[str, Hashable]:
+    """Return a key for each value outside its attributes in which a property could keep state.
 
-    That is class variables, and of its functions the global names, defaults and closures.
+    These are its class variables, and whatever its methods can reach. The result maps a name for
+    the error message to the key.
     """
     values: dict[str, object] = {}
-    for kind in type(judge).__mro__:
-        values |= {} if kind.__module__.startswith("emulators.") else vars(kind)
-    members = (getattr(value, "__func__", value) for value in values.values())
-    todo = [
+    for cls in type(checker).__mro__:
+        if not cls.__module__.startswith("emulators."):
+            values.update(vars(cls))
+    # Static methods and class methods keep their function in `__func__`.
+    members = [getattr(value, "__func__", value) for value in values.values()]
+    methods = [
         member
         for member in members
         if isinstance(member, FunctionType) and user_code_objects(member)
     ]
-    for function in todo:
-        code, name = function.__code__, function.__name__
-        values[f"a default of {name}"] = function.__defaults__, function.__kwdefaults__
-        values[f"an attribute of {name}"] = vars(function)
-        cells = zip(code.co_freevars, function.__closure__ or (), strict=True)
-        named = {free: cell.cell_contents for free, cell in cells}
-        known = function.__globals__
-        named |= {used: known[used] for used in sorted(_names_in(code)) if used in known}
-        values |= named
-        beside = (value for value in named.values() if isinstance(value, FunctionType))
-        todo += {other for other in beside if other.__code__.co_filename == code.co_filename} - {
-            *todo
-        }
+    values.update(_values_reachable_from(methods))
     return {
-        name: _key(value)
+        name: _comparison_key(value)
         for name, value in values.items()
         if not name.startswith("__") and not isinstance(value, (type, ModuleType, FunctionType))
     }
 
 
-def _names_in(code: CodeType) -> set[str]:
-    inner = (_names_in(constant) for constant in code.co_consts if isinstance(constant, CodeType))
-    return set(code.co_names).union(*inner)
+def _values_reachable_from(methods: list[FunctionType]) -> dict[str, object]:
+    """Return the defaults, attributes, closures and globals of some functions, by name.
+
+    This includes those of the helper functions in the same file that they refer to.
+    """
+    values: dict[str, object] = {}
+    functions = list(methods)
+    for function in functions:  # The list grows as helpers are discovered.
+        name = function.__name__
+        values[f"a default of {name}"] = (function.__defaults__, function.__kwdefaults__)
+        values[f"an attribute of {name}"] = vars(function)
+        variables = _nonlocal_variables(function)
+        values.update(variables)
+        for value in variables.values():
+            is_new_function = isinstance(value, FunctionType) and value not in functions
+            if is_new_function and value.__code__.co_filename == function.__code__.co_filename:
+                functions.append(value)
+    return values
 
 
-def _key(value: object) -> Hashable:
+def _nonlocal_variables(function: FunctionType) -> dict[str, Any]:
+    """Return the variables in a function's closure and the globals that it mentions, by name."""
+    code = function.__code__
+    cells = zip(code.co_freevars, function.__closure__ or (), strict=True)
+    variables = {name: cell.cell_contents for name, cell in cells}
+    for name in sorted(_names_used_by(code)):
+        if name in function.__globals__:
+            variables[name] = function.__globals__[name]
+    return variables
+
+
+def _names_used_by(code: CodeType) -> set[str]:
+    """Return the global and attribute names in some code, including its nested functions."""
+    names = set(code.co_names)
+    for constant in code.co_consts:
+        if isinstance(constant, CodeType):
+            names |= _names_used_by(constant)
+    return names
+
+
+def _comparison_key(value: object) -> Hashable:
+    """Return a key that changes when a value does, or None if the value cannot be inspected."""
     try:
         return ValueSnapshot(value).key
     except Exception:

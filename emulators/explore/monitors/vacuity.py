@@ -1,8 +1,11 @@
-"""Vacuity in a search: which properties had nothing to judge in any of its states."""
+"""Finds the properties that hold only vacuously, because they never had anything to check.
+
+Mutual exclusion holds trivially if no device ever enters, and reporting that as a success would
+mislead. A property counts as checked once it has had something to check in any state of the search.
+"""
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Mapping
 from typing import Any
 
@@ -18,63 +21,75 @@ from emulators.properties.property import Property
 
 
 class VacuityTracker:
-    """Hears of the properties of a search after events and at ends, until each has judged.
+    """Inspects the copies of each property in a search, until one has had something to check.
 
-    A copy counts before it is joined with an equal one, which may have seen less. `seen_kinds` has the
-    kinds of events so far.
+    Each copy has to be inspected before the search merges it with an equal one, which may have
+    seen less. `begun` are the properties in their initial state.
     """
 
     def __init__(self, begun: list[Property]) -> None:
         self.seen_kinds: set[str] = set()
-        self._open = {judge.name: judge for judge in begun}
-        self._reasons = {judge.name: _reason(judge, {}) for judge in begun}
-        # Who has an end, and no reason at first, knows only then whether there was anything.
-        self._of_end = {
-            judge.name for judge in begun if overrides_end(judge) and not self._reasons[judge.name]
+        """The kinds of events that have occurred so far."""
+        self._unchecked = {checker.name: checker for checker in begun}
+        self._reasons = {checker.name: _vacuity_reason(checker, {}) for checker in begun}
+        # If a property has an `end` method and gives no reason at first, it will know only at the
+        # end of a run whether there was anything to check.
+        self._known_only_at_end = {
+            checker.name
+            for checker in begun
+            if overrides_end(checker) and not self._reasons[checker.name]
         }
 
     def update_after_events(self, copies: list[Property]) -> None:
-        """Look at the properties in a state."""
-        for judge in copies:
-            if judge.name in self._open and judge.name not in self._of_end:
-                self._look(judge, {})
+        """Inspect the copies of the properties that have just handled some events."""
+        for checker in copies:
+            if checker.name in self._unchecked and checker.name not in self._known_only_at_end:
+                self._inspect(checker, {})
 
     def update_at_end(self, judge: Property, devices: Mapping[int, Any]) -> None:
-        """Look at a property that has seen the end of a run."""
-        if judge.name in self._open:
-            self._look(judge, devices)
+        """Inspect the copy of a property that has just seen the end of a run."""
+        if judge.name in self._unchecked:
+            self._inspect(judge, devices)
 
-    def _look(self, judge: Property, devices: Mapping[int, Any]) -> None:
-        if reason := _reason(judge, devices):
-            self._reasons[judge.name] = reason
-        elif not self._is_untold(judge):
-            del self._open[judge.name]
+    def _inspect(self, checker: Property, devices: Mapping[int, Any]) -> None:
+        """Store why a property has had nothing to check, or else mark it as checked."""
+        reason = _vacuity_reason(checker, devices)
+        if reason:
+            self._reasons[checker.name] = reason
+        elif not self._has_received_nothing(checker):
+            del self._unchecked[checker.name]
 
-    def _is_untold(self, judge: Property) -> bool:
+    def _has_received_nothing(self, checker: Property) -> bool:
+        """Return whether a user's property has only handlers for events that have not occurred."""
         return (
-            is_user_defined(judge)
-            and not overrides_end(judge)
-            and self.seen_kinds.isdisjoint(handled_event_kinds(judge))
+            is_user_defined(checker)
+            and not overrides_end(checker)
+            and self.seen_kinds.isdisjoint(handled_event_kinds(checker))
         )
 
     def reasons(self) -> dict[str, str]:
-        """Return why there was nothing to judge, by the names of such properties."""
-        found = {
-            name: self._reasons[name]
-            or (describe_missing_events(judge) if self._is_untold(judge) else "")
-            for name, judge in self._open.items()
-        }
-        return {name: reason for name, reason in found.items() if reason}
+        """Return the names of the vacuous properties, each with why it had nothing to check."""
+        reasons = {}
+        for name, checker in self._unchecked.items():
+            reason = self._reasons[name]
+            if not reason and self._has_received_nothing(checker):
+                reason = describe_missing_events(checker)
+            if reason:
+                reasons[name] = reason
+        return reasons
 
 
-def _reason(judge: Property, devices: Mapping[int, Any]) -> str:
-    with contextlib.suppress(PropertyMistake, CannotTell):  # it may need a run that is over
-        return str(call_guarded(judge, judge.not_judged, devices) or "")
-    return ""
+def _vacuity_reason(checker: Property, devices: Mapping[int, Any]) -> str:
+    """Ask a property why it has had nothing to check. Return "" if it gives no reason."""
+    try:
+        return str(call_guarded(checker, checker.not_judged, devices) or "")
+    except (PropertyMistake, CannotTell):  # The method may work only once a run is over.
+        return ""
 
 
 def always_exempt_devices(judge: Property) -> Mapping[int, str]:
-    """Return the devices that a property leaves out in every run of a search."""
-    with contextlib.suppress(PropertyMistake, CannotTell):
+    """Return the devices that a property skips in every run of a search, each with the reason."""
+    try:
         return dict(call_guarded(judge, judge.exempt, {}))
-    return {}
+    except (PropertyMistake, CannotTell):
+        return {}

@@ -17,11 +17,8 @@ from typing import Any
 from emulators.events.envelopes import RawEnvelope
 from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, UNKNOWN, VIOLATED, ExploreAnswer
-from emulators.explore.counterexample.schedule_replay import (
-    EndOfSchedule,
-    ScheduledRun,
-    SchedulingPolicy,
-)
+from emulators.explore.counterexample.policies import EndOfSchedule, SchedulingPolicy
+from emulators.explore.counterexample.schedule_replay import ScheduledRun
 from emulators.explore.counterexample.shrink import shortest_counterexample, shrink_random_run
 from emulators.explore.search.strategies import ProgressCallback
 from emulators.explore.search_options import SearchOptions

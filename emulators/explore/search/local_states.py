@@ -51,7 +51,7 @@ from emulators.explore.device.requests import (
     RECEIVE_NEXT,
 )
 from emulators.explore.fault_model import Faults
-from emulators.explore.monitors.property_monitors import OBSERVE, UNOBSERVED
+from emulators.explore.monitors.conditions import OBSERVE, UNOBSERVED
 from emulators.explore.search.graphs import bottom_components, nodes_not_reaching
 from emulators.explore.transition import DeviceOutput, Numbering, ScheduleStep, Transition
 from emulators.simulation.timing.untimed import RESTART_AFTER

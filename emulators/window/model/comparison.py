@@ -109,7 +109,7 @@ def _other_order(walk: Walk, broken: set[str]) -> tuple[str, list[tuple[EventRow
 
     Such a run has no clock by which to delay a message, so the model checker finds the order.
     """
-    from emulators.explore.counterexample.shrink import find_prevention_for_recording
+    from emulators.explore.counterexample.prevention import find_prevention_for_recording
 
     if walk.stepper.branch.actions:
         raise UsageError("first go to the end of the branch that `explore` saved")

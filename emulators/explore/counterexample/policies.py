@@ -1,0 +1,283 @@
+"""Scheduling policies, which take the decisions of an ordinary run in place of a random generator.
+
+An untimed run asks for every decision in the same way: it wants a number below some count. A
+policy works out what the question is about (the next action, a fault at a send, or a random draw of
+the program), answers it, and writes the answer down as a step of a schedule.
+
+The policies here repeat a schedule or a recording. `default_search` has one that decides at random.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.explore.counterexample.schedule_notation import (
+    CONSTRUCTION_STEP,
+    MessagePosition,
+    format_step,
+)
+from emulators.explore.transition import ScheduleStep
+from emulators.kernel.decisions import ReplayDiverged
+from emulators.runs.config import RunConfig
+from emulators.simulation.timing.schedule_options import (
+    HAS_WORK_CHOICES,
+    ScheduleOptions,
+    representative_draw,
+)
+from emulators.simulation.timing.untimed import FAULTS_AT_SEND, EnabledAction
+
+
+class EndOfSchedule(ReplayDiverged):
+    """Raised to end a run. If there is a message, it says which step was not possible."""
+
+
+class SchedulingPolicy:
+    """The base class of policies. It takes the decisions of one run, and records them as steps."""
+
+    def __init__(self, config: RunConfig) -> None:
+        self.bounds = (config.plan or ScheduleOptions()).bounds
+        self.in_rounds = config.type == "sync"
+        self.steps = [CONSTRUCTION_STEP]
+        """The schedule of the run so far."""
+        self.emulator: Any = None
+        """The simulation. It is None while the devices are being constructed."""
+        self.should_end: Callable[[], object] = lambda: False
+        """The run ends as soon as this returns a true value."""
+        self.wait_counts: Counter[int] = Counter()
+        """For each device, how many of its waits have ended while a message was in transit."""
+        self._prepared_decision: int | None = None
+
+    def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:
+        """Return the index in `menu` of the next action.
+
+        If `count` exceeds the length of the menu, `len(menu)` is allowed too, and means no fault.
+        """
+        raise NotImplementedError
+
+    def should_stop_device(self, stop: str, sends: int) -> bool:
+        """Return whether the running device suffers the fault `stop` at its current send.
+
+        `sends` is the number of messages that it has already sent in this step.
+        """
+        raise NotImplementedError
+
+    def draw(self, count: int) -> int:
+        """Return an integer from 0 to `count` - 1, for a random draw of the program."""
+        raise NotImplementedError
+
+    def choose_in_round(self, count: int) -> int:
+        """Take a decision in a synchronous run, and record it as a draw in a step of its own.
+
+        It may also be the choice of a message from an inbox. In rounds, the two look alike.
+        """
+        self.steps.append(ScheduleStep("draw"))
+        return self._draw_and_record(count)
+
+    def decide(self, count: int) -> int:
+        """Take the next decision of the run, a number below `count`, and record it in `steps`."""
+        # Hot path: a random run calls this for every move.
+        if self.in_rounds:
+            decision = self._prepared_decision
+            if decision is None:
+                return self.choose_in_round(count)
+            self._prepared_decision = None
+            return decision
+
+        decision_kind = self.emulator.timing.decision_kind if self.emulator is not None else ""
+        if decision_kind == "move":
+            if self.should_end():
+                raise EndOfSchedule
+            menu = self.emulator.timing.enabled
+            choice = self.choose_action(menu, count)
+            if choice < len(menu):
+                step = self._step_of(menu[choice])
+                self.steps.append(step)
+                if step.kind == "go" and any(port.inbox for port in self.emulator.running_ports()):
+                    self.wait_counts[step.device] += 1
+            return choice
+        if decision_kind in FAULTS_AT_SEND:
+            return self._decide_fault_at_send(decision_kind)
+        return self._draw_and_record(count)
+
+    def _decide_fault_at_send(self, fault: str) -> int:
+        """Return 1 if the sending device stops here, and note that in its step. Else return 0."""
+        earlier_sends = self.emulator.timing.sends_in_move - 1
+        if not self.should_stop_device(fault, earlier_sends):
+            return 0
+        self.steps[-1] = self.steps[-1]._replace(sends=earlier_sends, stop_kind=fault)
+        return 1
+
+    def _draw_and_record(self, count: int) -> int:
+        """Draw one of the few alternatives that a search tries, and add it to the current step.
+
+        Returns the number below `count` that the alternative stands for.
+        """
+        alternative = self.draw(min(count, self.bounds.most))
+        step = self.steps[-1]
+        self.steps[-1] = step._replace(draws=(*step.draws, alternative))
+        return representative_draw(alternative, count, self.bounds.most)
+
+    def limit_work(self) -> None:
+        """Limit how often a `WorkerDevice` gets work in a synchronous run, as the search does."""
+        original_draw: Callable[[int], int] = self.emulator.draw
+        work_counts: Counter[int] = Counter()
+
+        def limited_draw(count: int) -> int:
+            if count == HAS_WORK_CHOICES:
+                task = self.emulator.scheduler.current_task()
+                device = task.owner.index if task is not None else -1
+                gets_work = self.bounds.draw_work(work_counts[device], self.choose_in_round)
+                work_counts[device] += gets_work
+                # The result takes a detour through `decide`, so that a recording contains it.
+                self._prepared_decision = gets_work
+            return original_draw(count)
+
+        self.emulator.draw = limited_draw
+
+    def _step_of(self, action: EnabledAction) -> ScheduleStep:
+        """Return the step for an action of this run, in a form that another run can repeat."""
+        # Hot path: the envelopes in an inbox are plain tuples.
+        kind, device, task, chosen_serial = action
+        if chosen_serial is None:
+            return ScheduleStep(kind, device, task)
+        inbox = self.emulator.ports[device].inbox
+        chosen_sender, class_name = next(
+            (sender, cls.__name__)
+            for _, serial, sender, _, cls, _, _, _ in inbox
+            if serial == chosen_serial
+        )
+        earlier_classes = [
+            cls.__name__
+            for _, serial, sender, _, cls, _, _, _ in inbox
+            if sender == chosen_sender and serial < chosen_serial
+        ]
+        position = MessagePosition(
+            chosen_sender, len(earlier_classes), class_name, earlier_classes.count(class_name)
+        )
+        return ScheduleStep(kind, device, task, position)
+
+    def action_of(self, step: ScheduleStep) -> EnabledAction:
+        """Return the action that a step describes. Its subject is None if the message is absent."""
+        serial = None
+        if step.message is not None and step.device in self.emulator.ports:
+            serial = _find_serial(self.emulator.ports[step.device].inbox, step.message)
+        return EnabledAction(step.kind, step.device, step.task, serial)
+
+
+def _find_serial(inbox: Sequence[RawEnvelope], position: MessagePosition) -> int | None:
+    """Return the serial number of the message at a position, or None if there is none."""
+    serials = sorted(
+        serial
+        for _, serial, sender, _, cls, _, _, _ in inbox
+        if sender == position.sender and position.class_name in ("", cls.__name__)
+    )
+    index = position.index_in_class if position.class_name else position.index_in_channel
+    return serials[index] if index < len(serials) else None
+
+
+class ReplayPolicy(SchedulingPolicy):
+    """A policy that repeats the steps of a schedule, with or without rounds.
+
+    A step that is not possible is skipped, or ends the run if the policy is `strict`. A draw that
+    the schedule does not mention takes its first alternative.
+    """
+
+    def __init__(
+        self, config: RunConfig, steps: Sequence[ScheduleStep], strict: bool = False
+    ) -> None:
+        super().__init__(config)
+        self._strict = strict
+        self._remaining_steps = deque(steps)
+        self._advance()
+
+    def _advance(self) -> ScheduleStep:
+        """Make the next step of the schedule the current one, and return it."""
+        self._current_step = self._remaining_steps.popleft()
+        self._remaining_draws = iter(self._current_step.draws)
+        return self._current_step
+
+    def _reject_if_strict(self, step: ScheduleStep) -> None:
+        """End the run at a step that is not possible, unless such steps may be skipped."""
+        if self._strict:
+            raise EndOfSchedule(
+                f"its step {len(self.steps)}, {format_step(step)!r}, is not possible"
+            )
+
+    def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:
+        """Return the index in `menu` of the next step of the schedule that is possible."""
+        while self._remaining_steps:
+            step = self._advance()
+            action = self.action_of(step)
+            if action in menu:
+                return menu.index(action)
+            self._reject_if_strict(step)
+        # The draws and the fault of the last step must not apply to any later action.
+        self._current_step = CONSTRUCTION_STEP
+        self._remaining_draws = iter(())
+        return self.choose_after_schedule(menu)
+
+    def choose_after_schedule(self, menu: Sequence[EnabledAction]) -> int:
+        """End the run, because the schedule is used up. A subclass may choose an action instead."""
+        raise EndOfSchedule
+
+    def choose_in_round(self, count: int) -> int:
+        """Return the draw of the next step, or the index of its message in the inbox."""
+        while self._remaining_steps:
+            step = self._advance()
+            if step.kind == "draw":
+                break
+            index = self._index_in_inbox(step, count)
+            if index is not None:
+                self.steps.append(step)
+                return index
+            self._reject_if_strict(step)
+        return super().choose_in_round(count)
+
+    def _index_in_inbox(self, step: ScheduleStep, count: int) -> int | None:
+        """Return the index in its inbox of the message that a step receives.
+
+        Returns None if the step does not fit a choice among `count` messages.
+        """
+        if self.emulator is None or step.kind != "message":
+            return None
+        serial = self.action_of(step).subject
+        if serial is None:
+            return None
+        inbox = self.emulator.ports[step.device].inbox
+        if len(inbox) != count:
+            return None
+        return [as_envelope(envelope).serial for envelope in inbox].index(serial)
+
+    def should_stop_device(self, stop: str, sends: int) -> bool:
+        """Return whether the current step has this fault at this send."""
+        return stop == self._current_step.stop_kind and sends == self._current_step.sends
+
+    def draw(self, count: int) -> int:
+        """Return the next draw of the current step, or 0 if it has no more."""
+        return min(next(self._remaining_draws, 0), count - 1)
+
+
+class RecordedPolicy(SchedulingPolicy):
+    """A policy that repeats the decisions of a recording, in order to recover its schedule."""
+
+    def __init__(self, config: RunConfig) -> None:
+        super().__init__(config)
+        self._remaining_decisions = iter(config.decisions)
+
+    def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:
+        """Return the recorded index in `menu`."""
+        return self.draw(count)
+
+    def should_stop_device(self, stop: str, sends: int) -> bool:
+        """Return whether the device crashed or restarted at this send in the recording."""
+        return bool(self.draw(2))
+
+    def draw(self, count: int) -> int:
+        """Return which of `count` alternatives the next recorded decision stands for."""
+        decision = next(self._remaining_decisions, 0)
+        if isinstance(decision, float):
+            decision = round(decision * count)  # the inverse of `BoundedDecisions.random`
+        return min(decision, count - 1)

@@ -1,0 +1,119 @@
+"""Finds a message whose later arrival would have prevented a violation.
+
+A run that differs in one delay and goes well points at the race behind a counterexample.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import islice
+from typing import NamedTuple
+
+from emulators.explore import budget
+from emulators.explore.answer import Counterexample
+from emulators.explore.counterexample.policies import RecordedPolicy
+from emulators.explore.counterexample.schedule_replay import ScheduledRun
+from emulators.explore.counterexample.single_schedule import (
+    CONTINUATION_MOVES,
+    FairReplayPolicy,
+    answer_for_schedule,
+)
+from emulators.explore.search_options import RunChecks
+from emulators.explore.transition import ScheduleStep
+from emulators.runs.config import RunConfig
+from emulators.stand_ins.loader import ProgramCode
+
+_MAX_TRIALS = 40
+_MAX_DELAYED_MESSAGES = 12
+"""Only this many messages are candidates for a delay, counted from the end of the run."""
+
+
+class Prevention(NamedTuple):
+    """A run without a violation, and a description of how it differs from the counterexample."""
+
+    description: str
+    config: RunConfig
+
+
+class _Delay(NamedTuple):
+    """A variant of a schedule in which one message is received later."""
+
+    delayed: int
+    """The index in the original schedule of the step that receives the message."""
+    overtaking: int | None
+    """The index of the step that it now follows, or None if it is held until after the schedule."""
+    steps: Sequence[ScheduleStep]
+
+
+def find_prevention_for_recording(config: RunConfig, checks: tuple[str, ...]) -> Prevention | None:
+    """Recover the counterexample in a recording, and look for a delay that prevents it."""
+    assert config.plan is not None
+    policy = RecordedPolicy(config)
+    run_checks = RunChecks(checks)
+    run = ScheduledRun(replace(config, decisions=()), run_checks, policy, config.plan.moves)
+    example = answer_for_schedule(run.config, run_checks, run.schedule).counterexample
+    if example is None:
+        return None
+    return find_preventing_delay(example, run_checks)
+
+
+def find_preventing_delay(example: Counterexample, checks: RunChecks) -> Prevention | None:
+    """Run the counterexample with one message delayed at a time, until nothing is violated.
+
+    Returns None if none of the delays that were tried prevents the violation.
+    """
+    program = ProgramCode()
+    config = replace(example.config, decisions=())
+    original_steps = example.parsed_schedule.steps
+    messages = _describe_received_messages(example)
+    for delay in islice(_delayed_variants(original_steps), _MAX_TRIALS):
+        if budget.is_grace_over():
+            break
+        delayed_step = original_steps[delay.delayed]
+        held = delayed_step if delay.overtaking is None else None
+        policy = FairReplayPolicy(config, delay.steps, held)
+        moves = len(delay.steps) + CONTINUATION_MOVES
+        run = ScheduledRun(config, checks, policy, moves, record=True, program=program)
+        if run.violations or delay.delayed not in messages:
+            continue
+        if delay.overtaking in messages:
+            change = f"{messages[delay.overtaking]} first"
+        else:
+            change = f"{messages[delay.delayed]} later"
+        return Prevention(f"if device {delayed_step.device} receives {change}", run.replay_config())
+    return None
+
+
+def _receive_indices(steps: Sequence[ScheduleStep]) -> list[int]:
+    """Return the indices of the steps in which a message is received."""
+    return [index for index, step in enumerate(steps) if step.kind == "message"]
+
+
+def _describe_received_messages(example: Counterexample) -> dict[int, str]:
+    """Return how the counterexample describes each received message, by the index of its step."""
+    descriptions = []
+    for event in example.lines:
+        _, _, description = event.text.partition(" receives ")
+        if description:
+            descriptions.append(description)
+    indices = _receive_indices(example.parsed_schedule.steps)
+    return dict(zip(indices, descriptions, strict=False))
+
+
+def _delayed_variants(steps: Sequence[ScheduleStep]) -> Iterator[_Delay]:
+    """Yield the schedules in which one of the last messages is delayed, latest message first.
+
+    The message is moved behind each later message to the same device, and finally behind them all.
+    """
+    receives = _receive_indices(steps)
+    for delayed in reversed(receives[-_MAX_DELAYED_MESSAGES:]):
+        step = steps[delayed]
+        others = [*steps[:delayed], *steps[delayed + 1 :]]
+        for overtaking in receives:
+            if overtaking > delayed and steps[overtaking].device == step.device:
+                # In `others`, the overtaking step has moved up to the index `overtaking - 1`.
+                yield _Delay(
+                    delayed, overtaking, [*others[:overtaking], step, *others[overtaking:]]
+                )
+        yield _Delay(delayed, None, others)

@@ -1,0 +1,323 @@
+"""Conditions on the attributes of devices: invariants, goals, prunes and stages.
+
+A condition reads only a few attributes, so many states of a device look the same to it.
+`ObservedStates` numbers the combinations of values that conditions can tell apart, and a device
+reports each change of its number as an `OBSERVE` output. `ConditionMonitor` collects these numbers,
+so each condition is evaluated only once for each combination of them.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from emulators.base.errors import Unresponsive, UsageError, describe, safe_str
+from emulators.base.usage_error import closest_match
+from emulators.Device import Device
+from emulators.events.model import RawEvent
+from emulators.explore.device.code_analysis import NotComparable
+from emulators.explore.device.fingerprint import FingerprintEncoder
+from emulators.inspection.attributes import variables_of
+from emulators.properties import subjects
+from emulators.properties.property import Property
+from emulators.properties.read_tracking import subjects_read_by
+from emulators.properties.violation import Violation
+from emulators.runs.stepping.condition_expressions import ConditionExpression, Evaluation
+from emulators.runs.stepping.condition_values import MISSING, read_attribute
+
+DevicesByIndex = Mapping[int, Device]
+Predicate = Callable[[list[Any]], Any]
+"""A condition as a function. It receives the devices that have not crashed."""
+OBSERVE = "observe"
+"""The kind of output that says that the attributes which conditions read have changed."""
+UNOBSERVED = -1
+"""The number for the attributes of a device that is not constructed yet, or is gone for good."""
+
+_VARIABLE_NAMES = ("device", "devices")
+"""The variables that the text of a condition can use."""
+_VARIABLE_PATTERN = re.compile(r"\bdevices?\b")
+_PROPERTY_NAME_PATTERN = re.compile(r"\w+(=\w*)?|[^,]+\.py(:\w*)?", re.IGNORECASE)
+_MAX_VALUE_LENGTH = 60
+"""How many characters of an attribute's value a violation shows."""
+
+
+def is_property_name(text: str) -> bool:
+    """Return whether a check names one property, as ``fairness=2`` and ``safety.py:safe`` do."""
+    return _PROPERTY_NAME_PATTERN.fullmatch(text) is not None and text not in _VARIABLE_NAMES
+
+
+def is_condition(text: str) -> bool:
+    """Return whether a check is a condition on the devices, rather than the name of a property."""
+    return _VARIABLE_PATTERN.search(text) is not None and not is_property_name(text)
+
+
+class StateCondition:
+    """A condition on the devices: a text such as ``device[1].leader == 2``, or a function.
+
+    It is evaluated whenever all devices wait. An invariant has no `role`, and is triggered when it
+    is false. A ``goal``, ``prune`` or ``stage`` is triggered when it is true. A condition that
+    reads a missing attribute or a crashed device is never triggered.
+
+    Raises `UsageError` for a text that is not a condition, or names a device that does not exist.
+    """
+
+    def __init__(self, source: str | Predicate, devices: int, role: str = "") -> None:
+        self.role = role
+        self._function: Predicate | None = None
+        self._expression: ConditionExpression | None = None
+        self._found_attributes: set[str] = set()
+        self._missing_attributes: set[str] = set()
+        if not isinstance(source, str):
+            self._function = source
+            self.text = _describe_function(source)
+            return
+        self.text = source.strip()
+        self._expression = ConditionExpression(self.text, dict.fromkeys(_VARIABLE_NAMES))
+        for index in self._expression.device_indices:
+            if index not in range(devices):
+                raise UsageError(
+                    f"the condition {self.text}: there is no device {index!r}; the devices are 0 "
+                    f"to {devices - 1}"
+                )
+
+    @property
+    def attributes(self) -> list[str] | None:
+        """The names of the attributes that the condition reads, or None if it may read any."""
+        return None if self._expression is None else sorted(self._expression.attributes)
+
+    @property
+    def name(self) -> str:
+        """The name of the condition in an answer: its role, if any, and its text."""
+        return f"{self.role} {self.text}".strip()
+
+    def is_triggered(self, devices: DevicesByIndex) -> bool:
+        """Return whether an invariant is false, or any other condition is true."""
+        value = self._evaluate(devices)
+        if value is None:
+            return False
+        return value if self.role else not value
+
+    def _evaluate(self, devices: DevicesByIndex) -> bool | None:
+        """Return the value of the condition, or None if it reads something that is missing.
+
+        Raises `UsageError` if the user's code fails.
+        """
+        if self._function is not None:
+            try:
+                return bool(self._function(list(devices.values())))
+            except (Exception, SystemExit, Unresponsive) as error:
+                raise UsageError(f"the invariant {self.text}: {describe(error)}") from None
+        assert self._expression is not None
+        variables: dict[str, Callable[[], Any]] = {
+            "device": lambda: dict(devices),
+            "devices": lambda: list(devices.values()),
+        }
+        evaluation = Evaluation(variables)
+        try:
+            value = self._expression.evaluate(evaluation)
+        except (Exception, SystemExit, Unresponsive) as error:
+            raise UsageError(f"the condition {self.text}: {describe(error)}") from None
+        self._found_attributes |= evaluation.found_attributes
+        self._missing_attributes |= evaluation.unknown_attributes
+        return None if evaluation.has_missing_value else bool(value)
+
+    def describe_unknown_attribute(self, devices: Iterable[Device]) -> str:
+        """Return an error message if the condition reads an attribute that never existed, or "".
+
+        That is probably a typo, so the message suggests a similar attribute of `devices`.
+        """
+        never_found = self._missing_attributes - self._found_attributes
+        if not never_found:
+            return ""
+        name = min(never_found)
+        message = f"the condition {self.text}: nothing ever had an attribute {name!r}"
+        existing = {attribute: None for device in devices for attribute in variables_of(device)}
+        suggestion = closest_match(name, existing)
+        if suggestion:
+            message += f" (did you mean {suggestion.lstrip('_')}?)"
+        return message
+
+    def build_violation(self, devices: DevicesByIndex) -> Violation:
+        """Return the violation of the condition, with the attribute values that it has read."""
+        sentence = f"{self.text}." if self.role else f"In every state: {self.text}."
+        if self._function is not None:
+            about = subjects_read_by(self._function, devices.values())
+            return Violation(self.name, sentence, "it does not hold", about=tuple(about))
+
+        assert self._expression is not None
+        named_indices = self._expression.device_indices
+        names = sorted(self._expression.attributes)
+        descriptions = []
+        about = []
+        for index, device in devices.items():
+            if named_indices and index not in named_indices:
+                continue
+            values = _existing_attributes(device, names)
+            if values:
+                descriptions.append(f"device {index} has {_format_attributes(values)}")
+                about += [subjects.value(index, name) for name in values]
+        reason = "; ".join(descriptions) or "it does not hold"
+        return Violation(self.name, sentence, reason, about=tuple(about))
+
+
+def _describe_function(function: Predicate) -> str:
+    """Return what an answer calls a condition function: its docstring's first line, or its name."""
+    docstring = (getattr(function, "__doc__", None) or "").strip()
+    if docstring:
+        return docstring.splitlines()[0].rstrip(".")
+    return getattr(function, "__name__", "invariant")
+
+
+def _existing_attributes(device: Device, names: Iterable[str]) -> dict[str, Any]:
+    """Return the values of those named attributes that a device has."""
+    values = {name: _attribute_or_missing(device, name) for name in names}
+    return {name: value for name, value in values.items() if value is not MISSING}
+
+
+def _format_attributes(values: Mapping[str, Any]) -> str:
+    """Return a phrase such as ``leader 2, term 1``, in which long values are cut off."""
+    return ", ".join(
+        f"{name} {safe_str(repr(value))[:_MAX_VALUE_LENGTH]}" for name, value in values.items()
+    )
+
+
+def _attribute_or_missing(device: Device, name: str) -> Any:
+    """Return an attribute of a device, or `MISSING` if reading it fails in any way."""
+    try:
+        return read_attribute(device, name)
+    except (Exception, SystemExit, Unresponsive):
+        return MISSING
+
+
+class ObservedStates:
+    """Numbers the attribute values that conditions read, separately for each device."""
+
+    def __init__(self, conditions: list[StateCondition], devices: int) -> None:
+        self.conditions = conditions
+        self.inspect: Callable[[int, int], Device]
+        """Returns a device by its index and a state of its automaton, for reading only.
+
+        The transition system sets this.
+        """
+        self.states: list[list[int]] = [[] for _ in range(devices)]
+        """For each device and number, a state of the automaton in which it has these values."""
+        self._numbers: list[dict[Any, int]] = [{} for _ in range(devices)]
+        self._triggered_cache: dict[tuple[int, tuple[tuple[int, int], ...]], bool] = {}
+        self._reads_everything = any(condition.attributes is None for condition in conditions)
+        names = {name for condition in conditions for name in condition.attributes or ()}
+        self._attribute_names = sorted(names)
+
+    def number_of(self, index: int, device: Device, state: int, own: Any) -> int:
+        """Return the number for the attribute values of device `index`, which is in `state`.
+
+        `own` identifies that state. It stands in for the values if they cannot be compared.
+        """
+        try:
+            key: Any = self._encode_values(device)
+        except NotComparable:
+            key = ("opaque", own)
+        states = self.states[index]
+        number = self._numbers[index].setdefault(key, len(states))
+        if number == len(states):
+            states.append(state)
+        return number
+
+    def _encode_values(self, device: Device) -> tuple[Any, ...]:
+        """Return a key that is equal for two devices if no condition can tell them apart."""
+        encoder = FingerprintEncoder()
+        for name in self._attribute_names:
+            value = encoder.keep_alive(_attribute_or_missing(device, name))
+            # This marker distinguishes a missing attribute from any real value.
+            encoder.encode(None if value is MISSING else (name,))
+            encoder.encode(value)
+        if self._reads_everything:
+            encoder.encode(device)
+        return tuple(encoder.tokens)
+
+    def is_triggered(self, place: int, observed: Mapping[int, int]) -> bool:
+        """Return whether the condition with the index `place` is triggered.
+
+        `observed` maps the index of each device to the number for its attribute values.
+        """
+        key = (place, tuple(sorted(observed.items())))
+        result = self._triggered_cache.get(key)
+        if result is None:
+            result = self.conditions[place].is_triggered(self.devices_for(observed))
+            self._triggered_cache[key] = result
+        return result
+
+    def devices_for(self, observed: Mapping[int, int]) -> dict[int, Device]:
+        """Return, by index, devices that have the attribute values that these numbers stand for."""
+        return {
+            index: self.inspect(index, self.states[index][number])
+            for index, number in sorted(observed.items())
+        }
+
+
+class ConditionMonitor(Property):
+    """The monitor that checks all conditions, after each change or at the start of each round.
+
+    An invariant or a goal that is triggered counts as a violation.
+    """
+
+    def __init__(self, observed_states: ObservedStates, in_rounds: bool) -> None:
+        super().__init__()
+        self.observed: dict[int, int] = {}
+        """For each device, the number for its attribute values."""
+        self.crashed: set[int] = set()
+        self.pruned = False
+        """Whether a prune was triggered, so that the search does not continue from here."""
+        self.stage = 0
+        """How many stages have been reached, one after the other."""
+        self._observed_states = observed_states
+        self._in_rounds = in_rounds
+
+    def on_observe(self, event: RawEvent) -> None:
+        """Store the new attribute values of a device, or that it is gone."""
+        _, _, device, number = event
+        if number == UNOBSERVED:
+            self.observed.pop(device, None)
+            self.crashed.add(device)
+        else:
+            self.observed[device] = number
+        if not self._in_rounds:
+            self._check_conditions()
+
+    def on_round(self, event: RawEvent) -> None:
+        """Check the conditions when a round begins, because then all devices wait."""
+        if self._in_rounds:
+            self._check_conditions()
+
+    def _check_conditions(self) -> None:
+        """Evaluate the conditions, and act on each triggered one according to its role."""
+        if len(self.observed) + len(self.crashed) < self.number_of_devices:
+            return  # Some devices are not constructed yet.
+        states = self._observed_states
+        stages = [condition for condition in states.conditions if condition.role == "stage"]
+        for index, condition in enumerate(states.conditions):
+            if condition.role == "stage" and stages.index(condition) != self.stage:
+                continue  # Only the next stage can be reached.
+            if not states.is_triggered(index, self.observed):
+                continue
+            if condition.role == "stage":
+                self.stage += 1
+            elif condition.role == "prune":
+                self.pruned = True
+            elif self.violation is None:
+                self.violation = condition.build_violation(states.devices_for(self.observed))
+
+
+def describe_condition_bounds(conditions: Sequence[StateCondition], stage: int) -> Iterator[str]:
+    """Yield lines that say which states ``--prune`` and ``--stage`` have kept out of the search.
+
+    `stage` is the number of stages that were reached.
+    """
+    for condition in conditions:
+        if condition.role == "prune":
+            yield f"did not continue from states in which {condition.text}"
+    stages = [condition.text for condition in conditions if condition.role == "stage"]
+    for text in stages[:stage]:
+        yield f"continued only from the first states in which {text}"
+    if stage < len(stages):
+        yield f"the stage {stages[stage]} was never reached"

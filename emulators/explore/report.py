@@ -1,0 +1,282 @@
+"""Formats the answer of a search: as the lines that ``explore`` prints, and as JSON."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from emulators.base.errors import Failure
+from emulators.base.source_locations import SourceLocation
+from emulators.explanation.answer import Why
+from emulators.explanation.reporting import as_shown, has_chain, indented, lacks_faults
+from emulators.explore.answer import (
+    HOLDS,
+    REACHED,
+    UNKNOWN,
+    VIOLATED,
+    Counterexample,
+    EventLine,
+    ExploreAnswer,
+)
+from emulators.properties.property_verdict import GOOD, PropertyVerdict, describe_exemptions
+from emulators.properties.violation import Violation
+from emulators.runs.replay_hint import replay_hint_lines
+
+_MAX_EVENT_WIDTH = 60
+"""The text of an event is padded to at most this width, so that the source lines form a column."""
+_VIOLATION_HEADINGS = {"deadlock": "Deadlock", "no_failure": "Failed"}
+_VIOLATION_NOUNS = {"deadlock": "deadlock", "no_failure": "failure"}
+_REASON_NAMES_DEVICES = ("no_failure", "termination", "can_finish", "livelock")
+"""The properties for which the reason of a violation begins with the devices concerned."""
+
+
+def format_report(
+    answer: ExploreAnswer, with_run: bool = True, in_full: bool = False
+) -> Iterator[str]:
+    """Yield the lines that come before the verdict: the counterexample, or else the bounds.
+
+    `with_run` includes the events of the counterexample and its chain of causes. `in_full` lists
+    all events even if there is such a chain.
+    """
+    example = answer.counterexample
+    if example is not None:
+        if with_run and example.lines:
+            yield from _format_run(example, in_full)
+        why = example.why if with_run else None
+        yield from _format_violation(answer.verdict, example, why)
+        return
+
+    reasons = answer.because
+    if answer.verdict == UNKNOWN:
+        reasons = reasons[1:]  # The verdict line gives the first reason.
+        if answer.unchecked_end_properties:
+            holding = [judgement for judgement in answer.judgements if judgement.tone == GOOD]
+            yield _format_summary(answer, holding)
+    for reason in reasons:
+        yield f"  {reason}"
+    if answer.holds:
+        for hint in answer.left_out.values():
+            if hint:
+                yield f"  not tried: {hint}"
+
+
+def _format_run(example: Counterexample, in_full: bool) -> Iterator[str]:
+    """Yield the events of a counterexample, unless its chain of causes can stand in for them.
+
+    In that case only the faults are listed, and only if the chain leaves some of them out.
+    """
+    events = list(enumerate(example.lines, start=1))
+    # The reason of a livelock refers to the last moves, so the reader has to see them.
+    if in_full or example.violation.property == "livelock" or not has_chain(example.why):
+        yield "The run:"
+        yield from _format_events(events)
+        return
+    yield f"The run has {_format_count(len(events), 'event')} (see --show-all)."
+    faults = [(number, event) for number, event in events if event.is_fault]
+    if lacks_faults(example.why, len(faults)):
+        yield "  Its faults:"
+        yield from _format_events(faults)
+
+
+def _format_events(events: list[tuple[int, EventLine]]) -> Iterator[str]:
+    """Yield a line for each numbered event, and a heading wherever a new round begins."""
+    longest = max((len(event.text) for _, event in events), default=0)
+    width = min(longest, _MAX_EVENT_WIDTH)
+    current_round = 0
+    for number, event in events:
+        if event.round != current_round:
+            current_round = event.round
+            yield f"## ROUND {current_round} ##"
+        source = format_source_line(event.location)
+        yield f"  {number:3}  {event.text:{width}}  {source}".rstrip()
+
+
+def _format_violation(verdict: str, example: Counterexample, why: Why | None) -> Iterator[str]:
+    """Yield the lines that say what is wrong with a run, why, and how to see it again."""
+    violation = example.violation
+    yield from _format_headline(verdict, violation)
+    failure = _device_failure(violation)
+    chain_shows_source = why is not None and bool(why.lines)
+    if failure is not None and not chain_shows_source:
+        yield from failure.location_lines
+    if why is not None:
+        yield from indented(why.text())
+    if violation.hint:
+        yield f"  try: {violation.hint}"
+    if example.prevention:
+        yield f"This does not happen {example.prevention}."
+    if example.recording is not None:
+        yield from replay_hint_lines(example.recording, example.config.exercises, example.checks)
+
+
+def _format_headline(verdict: str, violation: Violation) -> list[str]:
+    """Return the one or two lines that name a violation, or a goal, and give its reason."""
+    name = violation.property
+    reason = violation.reason
+    if verdict == REACHED:
+        return [f"Reached: {name.removeprefix('goal ')}", f"  {reason}"]
+    if name == "deadlock":
+        return [f"Found a deadlock: {reason}"]
+    if name in _REASON_NAMES_DEVICES:
+        return [f"Found a run in which {reason}"]
+    if violation.sentence.startswith("In every state: "):
+        # The sentence of a user's condition would only repeat its name.
+        return [f"Found a run that violates {name}", f"  {reason}"]
+    return [f"Found a run that violates {name}: {violation.sentence}", f"  {reason}"]
+
+
+def _device_failure(violation: Violation) -> Failure | None:
+    """Return the failure of a device if that is the last event of the violation, or else None."""
+    if not violation.events:
+        return None
+    _, _, _, subject = violation.events[-1]
+    return subject if isinstance(subject, Failure) else None
+
+
+def format_source_line(place: SourceLocation | None) -> str:
+    """Return the file, number and text of a line of the student's code, or "" for None."""
+    if place is None:
+        return ""
+    return f"{Path(place.file).name}:{place.line}  {place.source}"
+
+
+def format_verdict(answer: ExploreAnswer) -> str:
+    """Return the last line of ``explore``: what was found, and what was left out."""
+    if answer.counterexample is not None:
+        return _format_verdict_with_example(answer, answer.counterexample)
+    if answer.verdict == VIOLATED:
+        # The violation comes from code that cannot be interrupted, so there is no run to show.
+        return f"Failed: {answer.because[0]}"
+    if answer.verdict == UNKNOWN:
+        return f"Cannot tell: {answer.because[0]}"
+    notes = [
+        describe_exemptions(*answer.judgements),
+        answer.unchecked_note,
+        _describe_untried(answer),
+    ]
+    sentences = [f"{note[0].upper()}{note[1:]}." for note in notes if note]
+    return " ".join([_format_summary(answer, answer.judgements), *sentences])
+
+
+def _format_verdict_with_example(answer: ExploreAnswer, example: Counterexample) -> str:
+    """Return the verdict line of a search that has found a violation or reached a goal."""
+    name = example.violation.property
+    if answer.verdict == REACHED:
+        return f"The goal is reached: {name.removeprefix('goal ')}"
+    if answer.todos:
+        return f"Not implemented yet: {'; '.join(answer.todos)}"
+    heading = _VIOLATION_HEADINGS.get(name, f"{name} is violated")
+    one_line_reason = " ".join(example.violation.reason.split())
+    line = f"{heading}: {one_line_reason}"
+    if example.broken_assumptions:
+        line += f"; {example.broken_assumptions}"
+    return line
+
+
+def _describe_untried(answer: ExploreAnswer) -> str:
+    """Return a clause that lists what the search has not tried, or "" if there is nothing."""
+    untried = list(answer.left_out)
+    if not untried:
+        return ""
+    if answer.verdict != HOLDS:
+        untried.insert(0, "schedules beyond the bounds above")
+    return f"{', '.join(untried[:-1])} and {untried[-1]} were not tried"
+
+
+def _format_summary(answer: ExploreAnswer, judgements: list[PropertyVerdict]) -> str:
+    """Return a sentence on how much was searched, and one for each property, good news first."""
+    is_complete = answer.verdict == HOLDS
+    holding = [
+        _describe_holding(judgement.name, is_complete)
+        for judgement in judgements
+        if judgement.tone == GOOD
+    ]
+    others = [f"{judgement}." for judgement in judgements if judgement.tone != GOOD]
+    return " ".join([f"{_describe_extent(answer)}.", *holding, *others])
+
+
+def _describe_extent(answer: ExploreAnswer) -> str:
+    """Return how much was searched, as in ``Searched everything: 20 states in 0.1 s``."""
+    if not answer.states and not answer.walks:
+        return "Found nothing wrong"
+    if answer.stop_reason or (answer.walks and answer.verdict != HOLDS):
+        extent = "a part"
+    elif answer.verdict == HOLDS:
+        extent = "everything"
+    else:
+        extent = "everything within bounds"
+    amount = format_state_count(answer.states)
+    if answer.walks:
+        amount += f" and {_format_count(answer.walks, 'random run')}"
+    return f"Searched {extent}: {amount} in {answer.seconds:.1f} s"
+
+
+def _describe_holding(name: str, is_complete: bool) -> str:
+    """Return a sentence that says that a property was not violated.
+
+    Only a complete search may claim that the property holds.
+    """
+    noun = _VIOLATION_NOUNS.get(name)
+    if noun is not None:
+        return f"No {noun}." if is_complete else f"No {noun} found."
+    return f"{name} holds." if is_complete else f"{name} is not violated."
+
+
+def format_state_count(count: int) -> str:
+    """Return a phrase such as ``1 state`` or ``2,000 states``."""
+    return _format_count(count, "state")
+
+
+def _format_count(count: int, noun: str) -> str:
+    return f"1 {noun}" if count == 1 else f"{count:,} {noun}s"
+
+
+def answer_to_json(answer: ExploreAnswer) -> dict[str, Any]:
+    """Return an answer as a dictionary that can be written as JSON."""
+    example = answer.counterexample
+    return {
+        "verdict": answer.verdict,
+        "because": answer.because,
+        "asked": answer.asked,
+        "not_tried": answer.not_tried,
+        "properties": [judgement.as_dict() for judgement in answer.judgements],
+        "tone": answer.tone,
+        "text": format_verdict(answer),
+        "strategy": answer.strategy,
+        "states": answer.states,
+        "moves": answer.moves,
+        "depth": answer.depth,
+        "walks": answer.walks,
+        "seconds": round(answer.seconds, 3),
+        "counterexample": None if example is None else _counterexample_to_json(example),
+    }
+
+
+def _counterexample_to_json(example: Counterexample) -> dict[str, Any]:
+    violation = example.violation
+    failure = _device_failure(violation)
+    location = failure.place if failure is not None else None
+    result: dict[str, Any] = {
+        "property": violation.property,
+        "sentence": violation.sentence,
+        "reason": violation.reason,
+        "hint": violation.hint,
+        **_location_to_json(location),
+        "messages": example.message_event_count,
+        "events": [
+            {"text": event.text, **_location_to_json(event.location)} for event in example.lines
+        ],
+        "change": example.prevention,
+        "schedule": example.schedule,
+        "recording": str(example.recording) if example.recording else None,
+    }
+    if not example.is_goal:
+        result["why"] = as_shown(example.why, location).as_dict()
+    return result
+
+
+def _location_to_json(location: SourceLocation | None) -> dict[str, Any]:
+    if location is None:
+        return {"file": None, "line": None}
+    return {"file": location.file, "line": location.line}

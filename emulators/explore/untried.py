@@ -1,0 +1,75 @@
+"""Lists what could happen to a program but not in a search, so that no verdict is overrated."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from emulators.explore.fault_model import FaultModel, Faults
+from emulators.explore.search.global_states import TransitionSystem
+from emulators.explore.search_options import SearchOptions
+
+_FAULT_NAMES = ("loss", "duplicate", "crash", "restart")
+"""How an algorithm declares that it survives each kind of fault, in the order of `Faults`."""
+
+
+def list_untried(
+    options: SearchOptions, fault_model: FaultModel, system: TransitionSystem
+) -> dict[str, str]:
+    """Return a short phrase for everything that a finished search has not tried, with a hint.
+
+    The hint names the option that would try it. It is "" unless that matters for this program.
+    """
+    config = options.config
+    untried = {f"numbers of devices other than {config.devices}": ""}
+
+    max_entries = system.program.bounds.work
+    if max_entries and any(automaton.is_worker for automaton in system.automata):
+        untried[f"more entries than {max_entries}"] = ""
+
+    if options.in_rounds:
+        untried["late messages"] = ""
+    elif config.fifo or (config.network is not None and config.network.fifo):
+        untried["reordered messages"] = ""
+
+    if not options.in_rounds and _has_deferred_timeouts(system):
+        untried["early timeouts"] = (
+            "timeouts and timers that expire while a message is in transit (--timeouts)"
+        )
+
+    untried.update(_untried_faults(options, fault_model))
+    if options.victims and len(options.victims) < config.devices:
+        untried["other victims"] = ""
+    return untried
+
+
+def _has_deferred_timeouts(system: TransitionSystem) -> bool:
+    """Return whether a device has a timeout, and it expired only when nothing else could happen."""
+    if system.program.early_timeouts:
+        return False
+    return any(
+        automaton.timeout_steps(state)
+        for automaton in system.automata
+        for state in automaton.states
+    )
+
+
+def _untried_faults(options: SearchOptions, fault_model: FaultModel) -> Iterator[tuple[str, str]]:
+    """Yield a phrase for what exceeds the limit of each kind of fault, with a hint or ""."""
+    must_survive = options.config.declared_algorithm.survives or ()
+    if fault_model.byzantine:
+        yield "other liars", ""
+    elif "byzantine" in must_survive:
+        yield "liars", "liars, which it must survive (--byzantine 0)"
+    else:
+        yield "liars", ""
+
+    # Each field of `Faults` is a plural noun, and also the name of a command-line option.
+    for fault, plural, limit in zip(_FAULT_NAMES, Faults._fields, fault_model.faults, strict=True):
+        if limit:
+            phrase = f"more {plural} than {limit}"
+            user_set_limit = getattr(options.faults, plural) != 0
+            yield phrase, "" if user_set_limit else f"{phrase} (--{plural} {limit + 1})"
+        elif fault in must_survive and not options.in_rounds:
+            yield plural, f"{plural}, which it must survive (--{plural} 1)"
+        else:
+            yield plural, ""
