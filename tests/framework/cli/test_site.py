@@ -51,6 +51,13 @@ def written(tmp_path, monkeypatch):
     return write
 
 
+def test_the_site_of_one_lecture_has_that_lecture_and_its_template(written):
+    files = written("--lectures", 0)
+    course = json.loads(files["course.json"])
+    assert [lecture["number"] for lecture in course["lectures"]] == [0]
+    assert "exercises/demo.py" in files
+
+
 @pytest.mark.slow
 def test_the_site_has_every_lecture_and_lists_each_of_its_files(written, tmp_path):
     files = written()
