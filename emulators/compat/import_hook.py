@@ -1,7 +1,13 @@
 """Import hook that keeps the module paths and names of earlier releases working.
 
-It follows the three tables in `emulators.base.former_names`. A module that is in none of them is
-imported as usual.
+It follows the three tables in `emulators.base.former_names`:
+
+- `FORMER` maps a module that no longer exists to its successors, which have taken over its names.
+- `MOVED` does the same for a module that still exists, but has given up some of its names.
+- `RENAMED` maps the former names in a module, or those of its classes' members, to current ones.
+
+A module that is in none of them is imported as usual. The others get their former names only after
+they have run, so a circular import of a former name does not work.
 """
 
 import sys
@@ -82,9 +88,11 @@ def _add_former_names(module: ModuleType) -> None:
     """Let a module look up the names that it lacks, and give its classes their former members."""
     namespace = vars(module)
     short_name = module.__name__.removeprefix(_PREFIX)
+    # Not earlier: Python asks a new module for attributes that it does not have yet, and each such
+    # question would search the tables.
     namespace.setdefault("__getattr__", _NameLookup(short_name, namespace).find)
     for former_name, current_name in RENAMED.get(short_name, {}).items():
-        if "." in former_name:
+        if "." in former_name:  # `Class.member`; the lookup above handles the other rows
             class_name, member = former_name.split(".")
             setattr(namespace[class_name], member, _FormerMember(current_name))
 
@@ -117,7 +125,10 @@ class _NameLookup:
         raise AttributeError(f"module {_PREFIX + self._short_name!r} has no attribute {name!r}")
 
     def _is_found_by_python(self, name: str) -> bool:
-        """Return whether the name is a special one, or a submodule that is yet to be imported."""
+        """Return whether the name is a special one, or a submodule that is yet to be imported.
+
+        Such a name is left to Python, even if a successor of the module has the same name.
+        """
         folders = self._namespace.get("__path__", [])
         return name.startswith("__") or PathFinder.find_spec(name, folders) is not None
 

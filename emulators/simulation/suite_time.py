@@ -60,7 +60,7 @@ _RUNNING_PARTS = (
     "grading/runs.py",
     "stand_ins/loader.py",
 )
-"""The parts that a case enters to have the program run. Their time is not the suite's."""
+"""The parts that a test case calls in order to run the program. Their time is not the suite's."""
 
 suite_totals = array("d", [0.0, 0.0])
 """The CPU time and the real time that suites have used in this process. It is an array, so that a
@@ -91,7 +91,7 @@ def calls_suite(function: _Function) -> _Function:
 
 
 def runs_program(function: _Function) -> _Function:
-    """Decorator: the function has the program run, so its time is not that of a calling suite."""
+    """Decorator: the function runs the program, so its time is not charged to a calling suite."""
     _runners_of_programs.add(function.__code__)
     return function
 

@@ -49,6 +49,8 @@ _MAX_STALL_TIMEOUT = 10.0
 """Real seconds without progress after which code is interrupted, however little CPU it has used."""
 _CHECK_INTERVAL = 0.25
 """Real seconds between two checks of a run's progress."""
+_MIN_CPU_SECONDS_OF_KNOWN_LOOP = _CHECK_INTERVAL / 2
+"""CPU seconds without progress after which a loop that was endless before is interrupted again."""
 _SAMPLES_PER_CHECK = 5
 """How often the time of a suite is sampled from one check to the next."""
 _ALARM_TIMEOUT = 15.0
@@ -207,7 +209,7 @@ class Watchdog:
         _monitor.start_if_needed()
 
     def check(self) -> float:
-        """Interrupt the run if it has stalled for too long, and return for how many seconds it has.
+        """Interrupt the run if it has stalled for too long. Return the stall's length in seconds.
 
         Time that goes to the user or to a test suite does not count as a stall of the run.
         """
@@ -257,7 +259,7 @@ class Watchdog:
         if has_timed_out or memory_growth() > MAX_MEMORY_GROWTH:
             _endless_loops.update(self._recent_stacks)
             return True
-        return stack in _endless_loops and cpu_seconds >= _CHECK_INTERVAL / 2
+        return stack in _endless_loops and cpu_seconds >= _MIN_CPU_SECONDS_OF_KNOWN_LOOP
 
     def _interrupt(self) -> None:
         """Raise `Unresponsive` in the student's code, or give up if that has failed too often."""

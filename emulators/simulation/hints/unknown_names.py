@@ -39,7 +39,11 @@ _ADDRESS_ATTRIBUTES = ("source", "destination")
 _MIN_SIMILARITY = 0.8
 _MIN_ANAGRAM_SIMILARITY = 0.7
 _MIN_SIMILARITY_TO_INIT = 0.75
+
 _MIN_ANAGRAM_LENGTH = 4
+"""A shorter name is not taken for another one with its letters swapped."""
+_PREFIX_LENGTH = 3
+"""Names of the medium are suggested if they begin with this many letters of a missing one."""
 
 
 def hint_for_name(line: FailingLine, name: str) -> str:
@@ -199,7 +203,8 @@ def _hint_for_medium_attribute(name: str) -> str:
     public_names = [other for other in vars(Medium) if not other.startswith("_")]
     if hint := _suggest_spelling(name, public_names):
         return hint
-    same_prefix = [other for other in public_names if other[:3] == name[:3]]
+    prefix = name[:_PREFIX_LENGTH]
+    same_prefix = [other for other in public_names if other[:_PREFIX_LENGTH] == prefix]
     return f"the medium has {listed(same_prefix)}" if same_prefix else ""
 
 

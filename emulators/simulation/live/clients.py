@@ -122,6 +122,7 @@ class ClientController(Observer):
 
     def _check_run_allows(self, name: str, request: ClientRequest, port: Port) -> None:
         """Raise `UsageError` if a request needs a live run, or one that has not started yet."""
+        # A workload that `needs_restart` can only be made live from the beginning of its run.
         only_live = request.only_live or (request.must_precede_run and self._workload.needs_restart)
         if not self.is_manual and (only_live or self._is_client(port)):
             raise NeedsLiveRun(f"{name} needs the automatic clients switched off: type live")
@@ -214,6 +215,7 @@ class ClientController(Observer):
 
         self._clients_to_stop.add(port.index)
         if port.main_task is not None and not port.main_task.started:
+            # The client has not run yet, so there is no operation to wait for.
             self._open_operations.discard(port.index)
             self._take_over(port)
         elif port.index not in self._open_operations:  # otherwise `on_respond` takes it over

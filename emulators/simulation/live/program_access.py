@@ -31,7 +31,7 @@ def _namespaces_defining(device: object, name: str) -> Iterator[dict[str, Any]]:
 
 def defines(device: object, name: str) -> bool:
     """Return whether the program of a device has a class or a constant with this name."""
-    return any(_namespaces_defining(device, name))
+    return next(_namespaces_defining(device, name), None) is not None
 
 
 def defined(device: object, name: str) -> Any:
@@ -49,7 +49,7 @@ def set_constant(device: object, name: str, value: object) -> None:
 
 
 def _do_nothing(*args: object, **kwargs: object) -> None:
-    """Replaces a method that `mute` has switched off."""
+    """Stand in for a method that `mute` has switched off."""
 
 
 def mute(owner: object, *methods: str) -> None:

@@ -29,7 +29,7 @@ def _refuse_second_entry(device: Any) -> str:
 ENTER_REQUEST = ClientRequest(
     lambda device: None, words="enter the critical section", refuses=_refuse_second_entry
 )
-"""The request that every `WorkerDevice` accepts. It takes effect when that next checks for work."""
+"""The request that every `WorkerDevice` accepts. It takes effect at the next check for work."""
 
 
 def accepted_requests(device: object, workload: Workload) -> dict[str, ClientRequest]:

@@ -41,6 +41,7 @@ def _scheduled_timers(run: Simulation) -> Iterator[RunningTimeout]:
         duration = getattr(timer, "duration", 0)
         if port is None or port.main_task is None or not duration:
             continue
+        # A timer without a callback ends a wait, which the device's call stack describes.
         code_objects = (_code_of(callbacks[timer]),) if timer in callbacks else _call_stack(port)
         yield RunningTimeout(port.index, due - duration, due, code_objects)
 

@@ -67,7 +67,8 @@ class UserActions:
         self._require_clock("cannot be live")
         if self.live_run is not None and self.live_run.is_active:
             raise UsageError("the run is already live")
-        if action.step and run.workload().needs_restart and not self.clients.is_manual:
+        is_after_beginning = action.step > 0
+        if is_after_beginning and run.workload().needs_restart and not self.clients.is_manual:
             raise UsageError("this run can only be live from its beginning")
 
         run.timing.handle_user_action(action.step)
