@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any
 
-from emulators.kernel.time_units import DEFAULT_LATENCY
+from emulators.base.time_units import DEFAULT_LATENCY
 from emulators.Medium import Medium
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.event_timing import EventTiming

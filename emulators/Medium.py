@@ -8,10 +8,10 @@ from typing import Any
 from emulators.base.blame import calls_program
 from emulators.base.errors import StudentError
 from emulators.base.phrases import describe_type
+from emulators.base.time_units import ROUND, TICKS_PER_SECOND
 from emulators.EmulatorStub import EmulatorStub
 from emulators.inspection.legacy_syntax import CallableList
 from emulators.kernel.drifting_clock import DriftingClock
-from emulators.kernel.time_units import ROUND, TICKS_PER_SECOND
 from emulators.MessageStub import MessageStub
 
 _ROUNDS_PER_SECOND = TICKS_PER_SECOND // ROUND

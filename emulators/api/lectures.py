@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     )
     from emulators.base.cannot_tell import CannotTell, Missing
     from emulators.base.errors import StudentError
+    from emulators.base.time_units import ROUND, Limits, seconds, ticks
     from emulators.base.usage_error import UsageError
     from emulators.course.declaration import (
         Algorithm,
@@ -44,7 +45,6 @@ if TYPE_CHECKING:
     from emulators.events.model import Event
     from emulators.inspection.legacy_syntax import index_for
     from emulators.inspection.tolerant_readers import attribute, index_of, parts, required, table
-    from emulators.kernel.time_units import ROUND, Limits, seconds, ticks
     from emulators.properties.factories import Declared, PropertyFactory, configured
     from emulators.properties.property import Property, frozen, when_quiet
     from emulators.properties.sharing import SharingProperty

@@ -36,6 +36,7 @@ from emulators.api.lazy_exports import lazy_exports
 
 if TYPE_CHECKING:
     from emulators.AsyncEmulator import AsyncEmulator
+    from emulators.base.time_units import Limits, seconds
     from emulators.base.usage_error import UsageError
     from emulators.bootstrap.dependencies import ensure
     from emulators.bootstrap.hashing import fix_hashes
@@ -51,7 +52,6 @@ if TYPE_CHECKING:
     from emulators.events.model import Trace
     from emulators.export.saved_run import save_run
     from emulators.kernel.scheduler import Scheduler
-    from emulators.kernel.time_units import Limits, seconds
     from emulators.runs.config import RunConfig
     from emulators.runs.stepping.run_in_steps import in_steps
     from emulators.scenarios.network import Network

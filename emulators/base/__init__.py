@@ -1,4 +1,4 @@
-"""Foundations that all layers share: errors, input limits and file handling.
+"""Foundations that all layers share: errors, limits, units of time and file handling.
 
 Start reading at `errors`.
 
@@ -9,6 +9,7 @@ Start reading at `errors`.
 - `cannot_tell`: the exception for a check that reaches no verdict.
 - `files` and `file_cache`: atomic writes, temporary folders, and cached facts about files.
 - `phrases` and `spreadsheet_cells`: formatting text for people and for spreadsheets.
-- `positions`: positional arguments for keyword-only dataclass fields.
+- `time_units`: the units of virtual time, and the limits of a run.
+- `positional_fields`: positional arguments for keyword-only dataclass fields.
 - `former_names`: where the modules and names of earlier releases are today.
 """

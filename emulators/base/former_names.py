@@ -9,6 +9,7 @@ FORMER = {
     "bank.messages": "course.bank_nodes",
     "bank.node": "course.bank_nodes",
     "bank.observer": "course.bank_nodes",
+    "base.positions": "base.positional_fields",
     "base.remembered": "base.file_cache",
     "blame": "base.blame",
     "browser": "website",
@@ -299,11 +300,12 @@ FORMER = {
     "inspection.syntax": "inspection.syntax_trees",
     "kernel.carrier": "kernel.coroutines",
     "kernel.choices": "kernel.decisions",
-    "kernel.clock": "kernel.time_units",
+    "kernel.clock": "base.time_units",
     "kernel.tasks": "kernel.scheduler",
     "kernel.this_thread": "kernel.thread_state",
+    "kernel.time_units": "base.time_units",
     "legacy_syntax": "inspection.legacy_syntax",
-    "limits": "kernel.time_units",
+    "limits": "base.time_units",
     "monitor.actions": "monitor.lost_token_recovery",
     "monitor.endpoint": "monitor.zeromq_sockets",
     "monitor.errors": "monitor.distributed_monitor",
@@ -668,7 +670,7 @@ MOVED = {
     "simulation.hints.failing_line": "inspection.attributes inspection.syntax_trees base.errors",
     "simulation.stepping_emulator": "scenarios.actions",
     "simulation.timing": "simulation.timing.interface",
-    "simulation.timing.event_timing": "kernel.time_units",
+    "simulation.timing.event_timing": "base.time_units",
     "simulation.timing.untimed": "simulation.timing.schedule_options",
     "stand_ins": "stand_ins.from_source",
     "stand_ins.loader": "stand_ins.built_ins stand_ins.output_capture",
@@ -779,6 +781,9 @@ RENAMED = {
     },
     "base.spreadsheet_cells": {
         "harmless": "escape_formula",
+    },
+    "base.time_units": {
+        "LATENCY": "DEFAULT_LATENCY",
     },
     "base.usage_error": {
         "missing_folder": "missing_folder_error",
@@ -1601,9 +1606,6 @@ RENAMED = {
     "kernel.thread_state": {
         "in_this_thread": "thread_state",
         "repeats_first_release": "is_replaying_first_release",
-    },
-    "kernel.time_units": {
-        "LATENCY": "DEFAULT_LATENCY",
     },
     "monitor.distributed_monitor": {
         "State": "SerializableState",

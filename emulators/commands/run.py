@@ -9,6 +9,7 @@ from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE, command
 from emulators.bootstrap.progress import Progress
@@ -19,7 +20,6 @@ from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
 from emulators.events.log_files import LogFileWriter
 from emulators.events.text_output import ConsolePrinter
-from emulators.kernel.time_units import seconds
 from emulators.properties.guard import raise_first_mistake
 from emulators.runs.config import DEFAULT_CHECKS, NO_CHECKS, REAL_PROCESS_TYPES, RunConfig
 from emulators.runs.default_checks import with_default_checks

@@ -12,6 +12,7 @@ The lectures themselves are in a course's `lectures` folder (docs/how-to/courses
 - Tracking the files that a result depends on: `used_files`.
 """
 
+from emulators.base.time_units import Limits
 from emulators.course import importing as importing  # installs the import hook
 from emulators.course.declaration import (
     Algorithm,
@@ -23,7 +24,6 @@ from emulators.course.declaration import (
     Picture,
     Score,
 )
-from emulators.kernel.time_units import Limits
 
 __all__ = [
     "Algorithm",

@@ -13,6 +13,7 @@ from contextlib import contextmanager, suppress
 from functools import cache, cached_property
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.time_units import Limits
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap import course_folders as folders
 from emulators.bootstrap.file_locations import PROVIDED_COURSE_DIR
@@ -23,7 +24,6 @@ from emulators.course.importing import (
     import_declaration,
 )
 from emulators.inspection.device_classes import docstring_title, find_algorithms
-from emulators.kernel.time_units import Limits
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -142,12 +142,12 @@ class Course(Mapping[int, Lecture]):
         """Return the paths of a lecture's watch.toml and watch.json; None without a declaration.
 
         They are inside a declaration that is a folder. Next to one that is a single file, they are
-        prefixed with its name, as in ``lecture4.watch.toml``.
+        prefixed with its name, as in ``lecture42.watch.toml``.
         """
         file = self._declaration_file(number)
         if not file:
             return None
-        # "lecture4.py" becomes "lecture4.", and "lecture4/__init__.py" becomes "lecture4/".
+        # "lecture42.py" becomes "lecture42.", and "lecture42/__init__.py" becomes "lecture42/".
         prefix = file.removesuffix("py").removesuffix("__init__.")
         return _path(f"{prefix}watch.toml"), _path(f"{prefix}watch.json")
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from types import MappingProxyType, ModuleType
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.kernel.time_units import Limits
+from emulators.base.time_units import Limits
 
 if TYPE_CHECKING:
     from pathlib import Path

@@ -6,8 +6,8 @@ import re
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
 
+from emulators.base.time_units import Limits
 from emulators.course.declaration import Algorithm, Assumptions, Command, Lecture, Measure, Picture
-from emulators.kernel.time_units import Limits
 from emulators.scenarios.corners import NO_MIX, Corner
 from emulators.scenarios.fault_kinds import MODEL_FAULTS
 

@@ -36,7 +36,7 @@ sys.meta_path.append(LectureFinder())
 
 
 def declaration_module_name(file: str) -> str:
-    """Return the module name for a declaration's file, such as ``lectures.lecture4``."""
+    """Return the module name for a declaration's file, such as ``lectures.lecture42``."""
     path = file.removesuffix(f"{os.sep}__init__.py").removesuffix(".py")
     return f"{LECTURES_FOLDER}.{os.path.basename(path)}"
 

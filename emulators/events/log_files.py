@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
-from emulators.kernel.time_units import seconds
 
 
 class LogLine(str):

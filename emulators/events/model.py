@@ -10,8 +10,8 @@ from collections.abc import Callable, Iterator
 from itertools import compress, islice
 from typing import Any, NamedTuple
 
+from emulators.base.time_units import seconds
 from emulators.events.envelopes import Envelope, as_envelope, new_tuple, open_envelope
-from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 

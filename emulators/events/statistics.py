@@ -12,10 +12,10 @@ from collections.abc import Iterable
 from enum import Enum
 from typing import Any
 
+from emulators.base.time_units import seconds
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import Observer, RawEvent
 from emulators.inspection.attributes import variables_of
-from emulators.kernel.time_units import seconds
 
 _FIXED_SIZES: dict[type, int] = {bool: 1, int: 8, float: 8, complex: 16, type(None): 1}
 """The number of bytes that a value of each type is assumed to take in a message."""

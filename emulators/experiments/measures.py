@@ -14,6 +14,7 @@ from functools import cached_property
 from numbers import Real
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
 from emulators.course.declaration import Measure, MeasuredRun
 from emulators.course.layout import LectureLayout
@@ -26,7 +27,6 @@ from emulators.experiments.device_numbers import (
 )
 from emulators.experiments.meters import CausalChainMeter, EntryCostMeter, RequestMeter
 from emulators.inspection.attributes import has_static_attribute
-from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 
 if TYPE_CHECKING:

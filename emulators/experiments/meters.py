@@ -5,9 +5,9 @@ The handlers are on the hot path, so they unpack events as plain tuples.
 
 from __future__ import annotations
 
+from emulators.base.time_units import seconds
 from emulators.events.envelopes import Envelope
 from emulators.events.model import Observer, RawEvent
-from emulators.kernel.time_units import seconds
 
 
 class RequestMeter(Observer):

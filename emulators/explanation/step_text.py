@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 
 from emulators.base.phrases import replace_unprintable
+from emulators.base.time_units import seconds
 from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
 from emulators.events.model import MESSAGE_KINDS
 from emulators.events.text_output import (
@@ -30,7 +31,6 @@ from emulators.explanation.line_text import change_text, message_text
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.snapshots import ABSENT, snapshot, text_of
 from emulators.explanation.watched_values import WatchedValue
-from emulators.kernel.time_units import seconds
 from emulators.properties import subjects
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 

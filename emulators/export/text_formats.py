@@ -11,8 +11,8 @@ import json
 from collections.abc import Iterator
 from typing import Any
 
+from emulators.base.time_units import seconds
 from emulators.export.event_table import UNREAD, unread_messages
-from emulators.kernel.time_units import seconds
 
 _NEITHER = {"send", "duplicate", "delay"}
 """Events that are no line of a sequence diagram: the arrow stands where the message arrives."""

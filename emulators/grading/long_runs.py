@@ -11,7 +11,7 @@ from collections import Counter
 from dataclasses import replace
 from math import ceil, inf
 
-from emulators.kernel.time_units import ROUND, seconds
+from emulators.base.time_units import ROUND, seconds
 from emulators.runs.config import RunConfig
 
 FREE = 5_000

@@ -5,6 +5,6 @@ It knows nothing about devices, messages or networks. Start reading at `schedule
 - `scheduler`: tasks, timers, and the loop that runs them.
 - `coroutines`: how a function is suspended and resumed.
 - `decisions`: the sources of all nondeterministic choices, such as a seed or a recording.
-- `time_units` and `drifting_clock`: virtual time, and clocks that deviate from it.
+- `drifting_clock`: hardware clocks that deviate from virtual time.
 - `thread_state`: which run is active in the calling thread.
 """

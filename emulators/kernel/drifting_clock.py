@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from emulators.kernel.time_units import seconds, ticks
+from emulators.base.time_units import seconds, ticks
 
 _RATE_SCALE = 10**12
 """Rates are fixed-point integers with this scale, so that readings are exact on every computer."""

@@ -31,6 +31,7 @@ from heapq import heappop, heappush, heappushpop
 from typing import Any, Protocol
 
 from emulators.base.blame import calls_program
+from emulators.base.time_units import NEVER, seconds, ticks
 from emulators.kernel.coroutines import (
     Coroutine,
     CoroutineBackend,
@@ -41,7 +42,6 @@ from emulators.kernel.coroutines import (
 from emulators.kernel.decisions import DecisionSource, ReplayDiverged
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.thread_state import thread_state
-from emulators.kernel.time_units import NEVER, seconds, ticks
 
 _allocate = object.__new__
 

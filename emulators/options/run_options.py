@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from emulators.kernel.time_units import DEFAULT_LATENCY
+from emulators.base.time_units import DEFAULT_LATENCY
 from emulators.options import values
 from emulators.options.declaration import PathOption, option
 

@@ -16,11 +16,11 @@ from typing import Any
 
 import msgspec
 
+from emulators.base.time_units import seconds
 from emulators.events.causality import CLOCKED_KINDS
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
 from emulators.events.recording import RecordingLine, encode_lines, event_to_line
 from emulators.kernel.decisions import Decision
-from emulators.kernel.time_units import seconds
 from emulators.processes.real_time_scheduler import NEVER
 
 

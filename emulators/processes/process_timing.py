@@ -9,10 +9,10 @@ from functools import partial
 from typing import Any
 
 from emulators.base.errors import StudentError
+from emulators.base.time_units import ticks
 from emulators.events.copies import all_immutable, copy_fields, message_fields
 from emulators.events.envelopes import RawEnvelope
 from emulators.inspection.attributes import has_slots_or_is_frozen
-from emulators.kernel.time_units import ticks
 from emulators.MessageStub import MessageStub
 from emulators.processes.separate_memory import IsolatedDeviceFactory
 from emulators.processes.transport import MAX_FRAME_BYTES

@@ -14,9 +14,9 @@ from collections.abc import Callable
 from heapq import heappop
 from typing import Protocol
 
+from emulators.base.time_units import TICKS_PER_SECOND, seconds
 from emulators.kernel.decisions import Decision, DecisionSource, InterceptedDecisions
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle, _do_nothing
-from emulators.kernel.time_units import TICKS_PER_SECOND, seconds
 
 NEVER = 1 << 52
 """The ticks of a wait that does not end, or of a message that does not arrive: 142 years."""

@@ -15,10 +15,10 @@ import msgspec
 
 from emulators.base.errors import Failure, StudentError
 from emulators.base.source_locations import location_of_function
+from emulators.base.time_units import seconds
 from emulators.events.envelopes import RawEnvelope
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import seconds
 from emulators.processes.codec import Codec, MalformedMessage, NotSerializable
 from emulators.processes.history import DeviceHistory
 from emulators.processes.process_timing import LOST_LATENCY, ProcessTiming

@@ -13,7 +13,7 @@ from typing import Any
 
 import msgspec
 
-from emulators.kernel.time_units import seconds
+from emulators.base.time_units import seconds
 from emulators.processes.codec import MalformedMessage
 from emulators.processes.transport import FrameTransport, MessageFrame
 

@@ -11,10 +11,10 @@ from functools import partial
 from heapq import heapify
 from typing import Any, NamedTuple
 
+from emulators.base.time_units import DEFAULT_LATENCY, ticks
 from emulators.events.envelopes import Envelope, RawEnvelope
 from emulators.events.model import CALL, RawEvent
 from emulators.kernel.decisions import Decision, InterceptedDecisions, Seeded
-from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
 from emulators.MessageStub import MessageStub
 from emulators.processes.process_timing import LOST_LATENCY, ProcessTiming
 from emulators.processes.real_time_scheduler import NEVER

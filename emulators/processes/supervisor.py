@@ -22,10 +22,10 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from emulators.base.errors import Failure, UsageError
+from emulators.base.time_units import seconds, ticks
 from emulators.events.log_files import make_log_line
 from emulators.events.model import RawEvent
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.time_units import seconds, ticks
 from emulators.processes import pipe_messages as pipes
 from emulators.processes.child_process import make_socket_folder
 from emulators.processes.separate_memory import derive_seed

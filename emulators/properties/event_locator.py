@@ -19,12 +19,12 @@ from emulators.base.source_locations import (
     is_library_file,
     never_provided,
 )
+from emulators.base.time_units import seconds
 from emulators.events.model import (
     MESSAGE_KINDS,
     Observer,
     RawEvent,
 )
-from emulators.kernel.time_units import seconds
 from emulators.properties.describe_events import describe_event
 
 EventOrigin = tuple[int, tuple[tuple[CodeType, int], ...]]

@@ -10,12 +10,12 @@ from collections import deque
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
+from emulators.base.time_units import seconds
 from emulators.events.copies import all_immutable
 from emulators.events.model import CHANGE, QUIET, AnyEvent, RawEvent, as_event
 from emulators.inspection.attributes import IMMUTABLE_TYPES, variables_of
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.thread_state import thread_state
-from emulators.kernel.time_units import seconds
 from emulators.properties.guard import PropertyGuard
 from emulators.properties.mistakes import is_user_defined, user_callback_code
 from emulators.properties.property_interface import PropertyInterface

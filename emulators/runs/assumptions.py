@@ -15,9 +15,9 @@ from itertools import islice
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import devices
+from emulators.base.time_units import seconds, ticks
 from emulators.course.declaration import NO_LECTURE, Assumptions
 from emulators.events.model import Observer, Trace, is_step_event
-from emulators.kernel.time_units import seconds, ticks
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel, build_failure_model
 from emulators.scenarios.actions import LINK_BASE, Action, partition_sides

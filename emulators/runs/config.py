@@ -15,8 +15,9 @@ from typing import TYPE_CHECKING, Any
 from emulators.base import input_limits
 from emulators.base.errors import UsageError
 from emulators.base.file_cache import cached_while_files_unchanged
-from emulators.base.positions import allow_positional_fields
+from emulators.base.positional_fields import allow_positional_fields
 from emulators.base.source_locations import display_path
+from emulators.base.time_units import ROUND, Limits, seconds
 from emulators.base.usage_error import missing_folder_error
 from emulators.course.catalog import current_course, default_exercises_folder
 from emulators.course.declaration import NO_LECTURE, Algorithm, Lecture
@@ -28,7 +29,6 @@ from emulators.course.property_registry import (
 from emulators.inspection.device_classes import docstring_title
 from emulators.kernel.decisions import Decision, DecisionSource, PrescribedThenRandom
 from emulators.kernel.scheduler import Scheduler
-from emulators.kernel.time_units import ROUND, Limits, seconds
 from emulators.options.run_options import ConfigOptions
 from emulators.runs.schedule import (
     EmulatorFactory,

@@ -22,13 +22,13 @@ from typing import Any, BinaryIO
 from emulators.base.blame import framework_failure
 from emulators.base.errors import Failure, UsageError
 from emulators.base.source_locations import SourceLocation, location_of_frame
+from emulators.base.time_units import Limits
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.Device import lingers, serves
 from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import ConsolePrinter
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import Limits
 from emulators.processes import pipe_messages as pipes
 from emulators.processes.child_process import (
     die_with_parent,

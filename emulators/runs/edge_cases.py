@@ -12,9 +12,9 @@ from dataclasses import replace
 from typing import Any
 
 from emulators.base.phrases import listed
+from emulators.base.time_units import Limits
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.course.declaration import Assumptions
-from emulators.kernel.time_units import Limits
 from emulators.runs.config import RunConfig
 from emulators.runs.program import constant_of
 from emulators.scenarios.corners import NO_MIX, STANDARD_CORNERS, Corner

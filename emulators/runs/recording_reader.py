@@ -15,9 +15,9 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import UsageError
 from emulators.base.files import temporary_folder
+from emulators.base.time_units import seconds
 from emulators.course.catalog import default_exercises_folder
 from emulators.kernel.decisions import Decision
-from emulators.kernel.time_units import seconds
 from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.prepared_run import prepared, replay_silently
 from emulators.runs.recording_header import config_of, find_program, require_recorded_program

@@ -15,6 +15,7 @@ from typing import Any, NoReturn
 
 import msgspec
 
+from emulators.base.time_units import seconds
 from emulators.events.canonical_json import NON_FINITE_NAMES
 from emulators.events.model import Observer, RawEvent
 from emulators.events.recording import RecordingLine, encode_lines, event_to_line
@@ -26,7 +27,6 @@ from emulators.kernel.decisions import (
     ReplayDiverged,
     Replayed,
 )
-from emulators.kernel.time_units import seconds
 
 _EXCEPTION_NAME = re.compile(r"([A-Z]\w*)(:|$)")
 """Matches the class at the start of a failure's text, as in ``KeyError: 3``."""

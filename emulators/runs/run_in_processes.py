@@ -21,6 +21,7 @@ from typing import Any, BinaryIO
 from emulators.base import input_limits
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter, temporary_folder
+from emulators.base.time_units import DEFAULT_LATENCY, ticks
 from emulators.bootstrap.virtualenv import format_pip_command
 from emulators.Device import Device
 from emulators.events.log_files import LogFileWriter
@@ -31,7 +32,6 @@ from emulators.events.statistics import Statistics
 from emulators.events.text_output import supports_color
 from emulators.kernel.decisions import ReplayDiverged, Seeded, draw_seed
 from emulators.kernel.scheduler import Scheduler
-from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
 from emulators.processes import pipe_messages as pipes
 from emulators.processes.history import GlobalHistory
 from emulators.processes.history_files import HistoryJournal, HistoryPart, write_history_part

@@ -7,10 +7,10 @@ from dataclasses import replace
 from typing import Any
 
 from emulators.base.errors import UsageError, describe
+from emulators.base.time_units import DEFAULT_LATENCY
 from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
-from emulators.kernel.time_units import DEFAULT_LATENCY
 from emulators.runs.config import RunConfig
 from emulators.scenarios.network import Network, without_timing
 from emulators.stand_ins.loader import Loader

@@ -13,8 +13,8 @@ from dataclasses import MISSING, Field, field, fields
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.input_limits import MAX_DURATION, MAX_NUMBER
+from emulators.base.time_units import ROUND, ticks
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.kernel.time_units import ROUND, ticks
 
 if TYPE_CHECKING:
     from typing_extensions import Self

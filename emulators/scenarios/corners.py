@@ -7,7 +7,7 @@ from random import Random
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
-from emulators.kernel.time_units import Limits
+from emulators.base.time_units import Limits
 
 LONG_BACKLOG = "long_backlog"
 SHORT_BACKLOG = "short_backlog"

@@ -8,8 +8,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from emulators.base.time_units import ROUND
 from emulators.kernel.decisions import DecisionSource
-from emulators.kernel.time_units import ROUND
 from emulators.scenarios.config_table import (
     TIME_FORMAT_HELP,
     ConfigTable,

@@ -15,9 +15,9 @@ from typing import TYPE_CHECKING, Any, Protocol
 from emulators.base import phrases
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure
 from emulators.base.source_locations import SourceLocation, is_framework_file, is_library_file
+from emulators.base.time_units import NEVER, ticks
 from emulators.events.envelopes import as_envelope
 from emulators.kernel.scheduler import Scheduler, Task
-from emulators.kernel.time_units import NEVER, ticks
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
 
 if TYPE_CHECKING:

@@ -21,11 +21,11 @@ from emulators.base.source_locations import (
     location_of_frame,
     location_of_function,
 )
+from emulators.base.time_units import ticks
 from emulators.Device import explain_missing_init
 from emulators.events.envelopes import open_envelope
 from emulators.events.model import INTERNAL_ERROR
 from emulators.kernel.scheduler import Scheduler
-from emulators.kernel.time_units import ticks
 from emulators.simulation.hints.error_hints import hint_for_error
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port

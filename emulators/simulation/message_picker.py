@@ -10,9 +10,9 @@ from __future__ import annotations
 
 from heapq import heapify
 
+from emulators.base.time_units import ROUND
 from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import ROUND
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
 from emulators.simulation.timing.round_timing import RoundTiming

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, TypeVar, cast
 
+from emulators.base.time_units import seconds, ticks
 from emulators.kernel.thread_state import thread_state
-from emulators.kernel.time_units import seconds, ticks
 from emulators.scenarios import corners
 
 _Value = TypeVar("_Value")

@@ -10,10 +10,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, Protocol
 
+from emulators.base.time_units import ROUND, ticks
 from emulators.Device import lingers, serves
 from emulators.events.envelopes import Envelope
 from emulators.events.model import Observer, RawEvent
-from emulators.kernel.time_units import ROUND, ticks
 
 if TYPE_CHECKING:
     from emulators.kernel.scheduler import Scheduler

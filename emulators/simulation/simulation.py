@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.errors import Failure, StudentError, UsageError
 from emulators.base.source_locations import ProvidedCodeTest, SourceLocation, never_provided
+from emulators.base.time_units import Limits, ticks
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.events.envelopes import Envelope, RawEnvelope, as_envelope
@@ -22,7 +23,6 @@ from emulators.kernel.coroutines import CoroutineBackend
 from emulators.kernel.decisions import Seeded, draw_seed
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.scheduler import Scheduler
-from emulators.kernel.time_units import Limits, ticks
 from emulators.Medium import CallMedium, Medium
 from emulators.MessageStub import MessageStub
 from emulators.options.run_options import ConfigOptions

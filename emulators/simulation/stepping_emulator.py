@@ -15,9 +15,9 @@ from math import inf
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import UsageError
+from emulators.base.time_units import DEFAULT_LATENCY, ROUND
 from emulators.events.envelopes import Envelope
 from emulators.events.model import RawEvent
-from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND
 from emulators.Medium import Medium
 from emulators.MessageStub import MessageStub
 from emulators.simulation.message_picker import MessagePicker

@@ -11,8 +11,8 @@ import datetime as dt
 import time as real_time
 from typing import Any
 
+from emulators.base.time_units import TICKS_PER_SECOND, seconds
 from emulators.kernel.scheduler import active_scheduler
-from emulators.kernel.time_units import TICKS_PER_SECOND, seconds
 
 EPOCH = 1_704_067_200
 """Date on which every run begins, in seconds since 1970: 2024-01-01 00:00:00 UTC."""

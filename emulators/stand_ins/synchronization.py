@@ -14,8 +14,8 @@ from types import CellType, FunctionType
 from typing import Any
 
 from emulators.base.errors import StudentError
+from emulators.base.time_units import seconds, ticks
 from emulators.kernel.scheduler import Scheduler, Task, active_scheduler
-from emulators.kernel.time_units import seconds, ticks
 
 
 class _Waiter:

@@ -11,8 +11,8 @@ from collections.abc import Callable
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.time_units import ticks
 from emulators.events.envelopes import RawEnvelope
-from emulators.kernel.time_units import ticks
 from emulators.runs.failure_model import FailureModel
 
 if TYPE_CHECKING:

@@ -16,8 +16,8 @@ from collections.abc import Hashable
 from random import Random
 from typing import TYPE_CHECKING
 
+from emulators.base.time_units import ticks
 from emulators.events.envelopes import RawEnvelope
-from emulators.kernel.time_units import ticks
 from emulators.runs.failure_model import FailureModel
 from emulators.stress.calibration import Calibration
 

@@ -17,8 +17,8 @@ from itertools import product
 from math import ceil
 from random import Random
 
+from emulators.base.time_units import NEVER, ROUND, seconds, ticks
 from emulators.events.model import RawEvent
-from emulators.kernel.time_units import NEVER, ROUND, seconds, ticks
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Fault

@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.base.phrases import listed
+from emulators.base.time_units import seconds
 from emulators.events.envelopes import ForgedEnvelope, RawEnvelope, as_envelope
 from emulators.events.model import Observer, RawEvent
 from emulators.events.text_output import format_device_index
 from emulators.kernel.scheduler import Resumable, Task
-from emulators.kernel.time_units import seconds
 from emulators.properties.describe_events import describe_event, describe_message
 from emulators.runs.config import RunConfig
 from emulators.scenarios.attack import Attack

@@ -7,9 +7,9 @@ from typing import Any, NamedTuple
 
 from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
+from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import has_chain, indented, lacks_faults
-from emulators.kernel.time_units import seconds
 from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel

@@ -11,9 +11,9 @@ from collections.abc import Callable
 from random import Random
 from typing import TYPE_CHECKING
 
+from emulators.base.time_units import ticks
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import RawEvent, as_event
-from emulators.kernel.time_units import ticks
 from emulators.runs.failure_model import FailureModel
 from emulators.simulation.faults.adversary import Adversary
 from emulators.stress.calibration import Calibration

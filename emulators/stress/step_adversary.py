@@ -30,9 +30,9 @@ from dataclasses import replace
 from random import Random
 from typing import TYPE_CHECKING
 
+from emulators.base.time_units import ticks
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.model import Observer, RawEvent
-from emulators.kernel.time_units import ticks
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack, AttackStep

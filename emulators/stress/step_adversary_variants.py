@@ -8,9 +8,9 @@ from dataclasses import replace
 from random import Random
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.base.time_units import ticks
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.model import RawEvent
-from emulators.kernel.time_units import ticks
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import AttackStep
 from emulators.stress.byzantine.collusion import CollusionStrategy, add_byzantine_devices

@@ -11,8 +11,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from random import Random
 
+from emulators.base.time_units import ticks
 from emulators.course.declaration import NO_LECTURE
-from emulators.kernel.time_units import ticks
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import AttackStep
 from emulators.stress.calibration import Calibration

@@ -23,9 +23,9 @@ from math import ceil, inf
 from random import Random
 from typing import NamedTuple
 
+from emulators.base.time_units import ROUND, seconds, ticks
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import RawEvent
-from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.simulation.faults.adversary import Adversary

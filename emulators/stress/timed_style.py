@@ -12,7 +12,7 @@ from collections.abc import Collection
 from random import Random
 from typing import NamedTuple
 
-from emulators.kernel.time_units import ticks
+from emulators.base.time_units import ticks
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.fault_kinds import FAULT_KINDS, MODEL_FAULTS
 

@@ -8,8 +8,8 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from emulators.base.time_units import seconds
 from emulators.events import causality
-from emulators.kernel.time_units import seconds
 from emulators.visualization.description import STEPS, EventRow, is_step_row
 from emulators.visualization.partitions import Groups, Partition, groups_in, partition_of
 

@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.time_units import Limits
 from emulators.grading.mutants import Mutant
-from emulators.kernel.time_units import Limits
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator

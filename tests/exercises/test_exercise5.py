@@ -10,10 +10,10 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.time_units import Limits
 from emulators.Device import Device
 from emulators.events.model import Trace
 from emulators.grading.mutants import Mutant, mutants
-from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
 from exercises.exercise5 import (
     BasicMulticast,

@@ -10,10 +10,10 @@ from typing import Any
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.time_units import Limits
 from emulators.Device import Device
 from emulators.events.model import Trace
 from emulators.events.recording import encode_lines, event_to_line
-from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
 from emulators.stand_ins.loader import Loader
 from emulators.SyncEmulator import SyncEmulator

@@ -5,11 +5,11 @@ from __future__ import annotations
 import random
 from typing import Any
 
+from emulators.base.time_units import Limits
 from emulators.Device import WorkerDevice
 from emulators.events.model import Event
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler
-from emulators.kernel.time_units import Limits
 from emulators.runs.stepping.stepper import Stepper
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.visualization.narration.state import States

@@ -23,9 +23,9 @@ if __name__ == "__main__":
     ensure()
 
 from emulators.AsyncEmulator import AsyncEmulator  # noqa: E402
+from emulators.base.time_units import Limits  # noqa: E402
 from emulators.Device import Device  # noqa: E402
 from emulators.events.model import Trace  # noqa: E402
-from emulators.kernel.time_units import Limits  # noqa: E402
 from emulators.MessageStub import MessageStub  # noqa: E402
 
 DEVICES, STEPS, SEED = 3, 4, 6

@@ -12,13 +12,13 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from emulators.base.errors import UsageError, safe_str
+from emulators.base.time_units import seconds
 from emulators.bootstrap.progress import Progress
 from emulators.cli.stepping.step_printer import Teller
 from emulators.cli.stepping.step_why import Answers
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.events.text_output import byzantine_sender_note
 from emulators.export.saved_run import left_out_of_watch, save_run
-from emulators.kernel.time_units import seconds
 from emulators.properties.describe_events import describe_event
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action

@@ -7,8 +7,8 @@ wrong in such a run, but it was never meant to survive one.
 
 from __future__ import annotations
 
+from emulators.base.time_units import DEFAULT_LATENCY, ticks
 from emulators.course.declaration import NO_LECTURE
-from emulators.kernel.time_units import DEFAULT_LATENCY, ticks
 from emulators.runs.config import RunConfig
 from emulators.simulation.timing.event_timing import ROUND_WAIT_RANGE
 

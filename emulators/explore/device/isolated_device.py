@@ -32,6 +32,7 @@ from emulators.base.blame import (
 )
 from emulators.base.errors import StudentError, describe
 from emulators.base.source_locations import SourceLocation, location_of_frames
+from emulators.base.time_units import ROUND, seconds, ticks
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.events.copies import copy_message_fields
@@ -78,7 +79,6 @@ from emulators.kernel.scheduler import (
     activate_scheduler,
     set_active_scheduler,
 )
-from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.device_lifecycle import stable_attributes
 from emulators.simulation.port import check_message, run_device

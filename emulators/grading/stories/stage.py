@@ -10,10 +10,10 @@ from random import Random
 from typing import Any, NoReturn, TypeVar
 
 from emulators.base.phrases import listed
+from emulators.base.time_units import seconds as in_seconds
 from emulators.Device import Device
 from emulators.events.model import Event
 from emulators.grading.stories.story_runner import STORY, StoryRunner
-from emulators.kernel.time_units import seconds as in_seconds
 from emulators.properties.read_tracking import subjects_read_by
 from emulators.properties.subjects import Subject, Subjects, as_subjects, ignored
 from emulators.properties.violation import Violation

@@ -11,11 +11,11 @@ from contextlib import contextmanager
 from dataclasses import replace
 from typing import Any, NoReturn
 
+from emulators.base.time_units import seconds
 from emulators.Device import Device
 from emulators.events.model import Event, RawEvent, as_event
 from emulators.kernel.coroutines import GreenletBackend, Killed
 from emulators.kernel.thread_state import thread_state
-from emulators.kernel.time_units import seconds
 from emulators.properties.mistakes import (
     PROPERTY_ERRORS,
     mistake_at_definition,

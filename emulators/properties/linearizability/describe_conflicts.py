@@ -6,7 +6,7 @@ import textwrap
 from collections import defaultdict
 from collections.abc import Hashable, Iterable, Sequence
 
-from emulators.kernel.time_units import ROUND, seconds
+from emulators.base.time_units import ROUND, seconds
 from emulators.operations import Invocation
 from emulators.properties.linearizability.history import Operation, initial_write, value_key
 from emulators.properties.linearizability.search import is_read_write_register

@@ -6,10 +6,10 @@ from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from types import MethodType
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.time_units import Limits
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import CALL, AnyEvent, RawEvent
 from emulators.inspection.attributes import variables_of
-from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices, listed

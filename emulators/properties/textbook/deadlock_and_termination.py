@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from emulators.base.time_units import ROUND
 from emulators.Device import serves
 from emulators.events.model import AnyEvent, RawEvent
-from emulators.kernel.time_units import ROUND
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices, wait_or_waits
 from emulators.properties.property import Property

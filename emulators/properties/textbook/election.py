@@ -6,9 +6,9 @@ from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.cannot_tell import Missing
+from emulators.base.time_units import ROUND
 from emulators.events.model import AnyEvent
 from emulators.inspection.tolerant_readers import attribute, required
-from emulators.kernel.time_units import ROUND
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices
 from emulators.properties.property import Property

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING
 
+from emulators.base.time_units import ROUND
 from emulators.events.model import AnyEvent, RawEvent
-from emulators.kernel.time_units import ROUND
 from emulators.properties import subjects as about
 from emulators.properties.property import Property
 from emulators.properties.slowest_message import longest_way

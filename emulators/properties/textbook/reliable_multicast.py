@@ -11,9 +11,9 @@ from collections import Counter
 from collections.abc import Callable, Collection, Hashable
 from typing import TYPE_CHECKING
 
+from emulators.base.time_units import ROUND
 from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.events.model import CALL, AnyEvent, Event, RawEvent, as_event
-from emulators.kernel.time_units import ROUND
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices
 from emulators.properties.property import Property, frozen

@@ -12,11 +12,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Unresponsive, UsageError, describe
+from emulators.base.time_units import seconds
 from emulators.base.usage_error import closest_match
 from emulators.events.envelopes import Envelope
 from emulators.events.model import Event
 from emulators.inspection.attributes import variables_of
-from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.runs.stepping.condition_expressions import ConditionExpression, Evaluation
 from emulators.runs.stepping.condition_values import MISSING

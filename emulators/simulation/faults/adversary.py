@@ -14,10 +14,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.time_units import ticks
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
 from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
-from emulators.kernel.time_units import ticks
 from emulators.scenarios.actions import Scalar, is_recordable, partition_sides
 from emulators.scenarios.attack import Cue, Fault, MessageName, PartPath
 from emulators.simulation.faults.cues import cued_method

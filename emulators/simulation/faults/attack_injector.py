@@ -19,9 +19,9 @@ from functools import cached_property, partial
 from math import ceil
 from typing import Any
 
+from emulators.base.time_units import NEVER, ROUND, seconds, ticks
 from emulators.events.envelopes import ForgedEnvelope, RawEnvelope, as_envelope
 from emulators.events.model import RawEvent
-from emulators.kernel.time_units import NEVER, ROUND, seconds, ticks
 from emulators.scenarios.attack import Attack, Cue, Fault, ForgedMessage, MessageName
 from emulators.scenarios.message_parts import replace_part
 from emulators.simulation.faults import cues

@@ -12,10 +12,10 @@ from functools import partial
 from heapq import heapify
 from typing import TYPE_CHECKING, Protocol
 
+from emulators.base.time_units import seconds, ticks
 from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
 from emulators.kernel.scheduler import Resumable, Scheduler
-from emulators.kernel.time_units import seconds, ticks
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port

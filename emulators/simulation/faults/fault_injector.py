@@ -16,9 +16,9 @@ from functools import partial
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any, Protocol
 
+from emulators.base.time_units import NEVER, ROUND, Limits
 from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Scheduler
-from emulators.kernel.time_units import NEVER, ROUND, Limits
 from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.byzantine_table import Byzantine
 from emulators.scenarios.config_table import DeviceChoice, TimeSpec, is_in_rounds, to_ticks

@@ -14,9 +14,9 @@ from heapq import heapify
 from inspect import signature
 
 from emulators.base.errors import UsageError
+from emulators.base.time_units import ROUND, ticks
 from emulators.events.envelopes import Envelope, RawEnvelope, as_envelope
 from emulators.events.model import RawEvent
-from emulators.kernel.time_units import ROUND, ticks
 from emulators.scenarios.actions import LINK_BASE, Action, combine_partitions, partition_sides
 from emulators.scenarios.attack import Cue
 from emulators.scenarios.message_parts import iter_message_parts, replace_part

@@ -15,8 +15,8 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from emulators.base.phrases import listed
+from emulators.base.time_units import seconds
 from emulators.kernel.scheduler import Scheduler, Task
-from emulators.kernel.time_units import seconds
 from emulators.simulation.observers import Observers
 
 SwitchChooser = Callable[[int, bool], int | None]

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from emulators.base.phrases import devices, wait_or_waits
-from emulators.kernel.time_units import NEVER, ROUND, Limits, seconds, ticks
+from emulators.base.time_units import NEVER, ROUND, Limits, seconds, ticks
 from emulators.simulation.simulation import Simulation
 
 MAX_UNATTENDED_TIME = ticks(20)

@@ -11,8 +11,8 @@ from types import FunctionType
 from typing import Any
 
 from emulators.base.cannot_tell import Missing
+from emulators.base.time_units import ROUND, seconds
 from emulators.inspection.attributes import PROGRAM, author_of
-from emulators.kernel.time_units import ROUND, seconds
 from emulators.stand_ins.threads import tasks_running_methods_of
 
 

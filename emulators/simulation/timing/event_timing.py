@@ -16,9 +16,9 @@ from collections.abc import Callable, Collection
 from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
+from emulators.base.time_units import DEFAULT_LATENCY, ROUND, TICKS_PER_SECOND, seconds, ticks
 from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import DEFAULT_LATENCY, ROUND, TICKS_PER_SECOND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing, with_arrival_time, zero_latency

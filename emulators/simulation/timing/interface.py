@@ -12,9 +12,9 @@ from collections.abc import Callable, Collection
 from heapq import heapify
 from typing import TYPE_CHECKING, Any, Protocol
 
+from emulators.base.time_units import seconds
 from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Scheduler, Task
-from emulators.kernel.time_units import seconds
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
 

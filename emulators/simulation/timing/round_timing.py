@@ -19,10 +19,10 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.base.blame import OLD_RELEASE_BUG_HINT, calls_program
 from emulators.base.errors import Failure, PollingError, Unresponsive
+from emulators.base.time_units import ROUND, seconds, ticks
 from emulators.Device import Device
 from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
-from emulators.kernel.time_units import ROUND, seconds, ticks
 from emulators.MessageStub import MessageStub
 from emulators.simulation.diagnostics import describe_last_message
 from emulators.simulation.port import Port

@@ -16,11 +16,11 @@ from itertools import count
 from typing import Any, NamedTuple
 
 from emulators.base.blame import calls_program
+from emulators.base.time_units import ROUND
 from emulators.Device import Device
 from emulators.events.envelopes import RawEnvelope, as_envelope
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
-from emulators.kernel.time_units import ROUND
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.network import without_timing
 from emulators.simulation.faults.thread_switches import ThreadNames

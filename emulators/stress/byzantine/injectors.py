@@ -6,9 +6,9 @@ from collections import deque
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
+from emulators.base.time_units import ROUND, ticks
 from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
 from emulators.events.model import Observer, RawEvent
-from emulators.kernel.time_units import ROUND, ticks
 from emulators.scenarios.attack import AttackStep, Fault, ForgedMessage, MessageName
 from emulators.simulation.faults.attack_injector import AttackInjector
 from emulators.simulation.faults.message_forger import MessageForger

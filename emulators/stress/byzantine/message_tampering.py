@@ -11,8 +11,8 @@ from itertools import islice
 from random import Random
 from typing import Any, NamedTuple
 
+from emulators.base.time_units import ROUND
 from emulators.events.envelopes import RawEnvelope
-from emulators.kernel.time_units import ROUND
 from emulators.scenarios.actions import Scalar
 from emulators.scenarios.attack import Fault, MessageName, PartPath
 from emulators.scenarios.message_parts import SCALAR_TYPES, iter_message_parts

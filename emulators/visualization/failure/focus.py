@@ -9,8 +9,8 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
 
+from emulators.base.time_units import ROUND
 from emulators.events.model import CHANNEL_FAULT_KINDS
-from emulators.kernel.time_units import ROUND
 from emulators.visualization.description import EventRow, Focus
 
 MOST_ROWS, MOST_LANES = 24, 8

@@ -11,13 +11,13 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from emulators.base.time_units import seconds
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.course.declaration import Picture
 from emulators.course.layout import LectureLayout
 from emulators.Device import WorkerDevice
 from emulators.events.model import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_step_event
 from emulators.kernel.scheduler import Resumable, Task
-from emulators.kernel.time_units import seconds
 from emulators.Medium import Medium
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from emulators.kernel.time_units import seconds
+from emulators.base.time_units import seconds
 from emulators.runs.stepping.breakpoints import parse_mark_name
 from emulators.visualization.mark_search import coming_steps, new_marks
 from emulators.window.model.run_controller import Walk

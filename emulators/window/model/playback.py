@@ -13,7 +13,7 @@ from typing import NamedTuple
 from PyQt6.QtCore import QElapsedTimer, QObject, Qt, QTimer
 from PyQt6.QtWidgets import QApplication
 
-from emulators.kernel.time_units import NEVER, TICKS_PER_SECOND, seconds
+from emulators.base.time_units import NEVER, TICKS_PER_SECOND, seconds
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import signal
 

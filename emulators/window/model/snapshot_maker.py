@@ -7,8 +7,8 @@ from itertools import takewhile
 
 from msgspec.structs import replace
 
+from emulators.base.time_units import NEVER
 from emulators.explanation.answer import Why
-from emulators.kernel.time_units import NEVER
 from emulators.runs.config import OWN_CLOCKS_LABEL
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action

@@ -13,7 +13,7 @@ from PyQt6.QtCore import QEasingCurve, QPointF, Qt, QVariantAnimation
 from PyQt6.QtGui import QFont, QPainter, QPaintEvent, QTransform, QWheelEvent
 from PyQt6.QtWidgets import QApplication, QStyle, QWidget
 
-from emulators.kernel.time_units import ROUND
+from emulators.base.time_units import ROUND
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import lanes_at
 from emulators.visualization.network.board import Boards

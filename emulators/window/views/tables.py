@@ -20,7 +20,7 @@ from PyQt6.QtCore import (
 from PyQt6.QtGui import QColor
 from PyQt6.QtWidgets import QComboBox, QHBoxLayout, QLabel, QVBoxLayout, QWidget
 
-from emulators.kernel.time_units import seconds
+from emulators.base.time_units import seconds
 from emulators.visualization.description import DeviceView, EventRow
 from emulators.visualization.sentences import words_of
 from emulators.window.model.session import NONE, Session

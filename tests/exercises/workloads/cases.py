@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from emulators.kernel.time_units import NEVER, ticks
+from emulators.base.time_units import NEVER, ticks
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepping.run_in_steps import config_of_branch

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from types import SimpleNamespace
 from typing import Any
 
+from emulators.base.time_units import ROUND
 from emulators.course.property_registry import choose_properties
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import RawEvent, as_event
-from emulators.kernel.time_units import ROUND
 from emulators.MessageStub import MessageStub
 from emulators.properties.factories import make_properties
 from emulators.properties.property import Property

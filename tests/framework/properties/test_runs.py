@@ -2,8 +2,8 @@
 
 import pytest
 
+from emulators.base.time_units import Limits
 from emulators.Device import Device, WorkerDevice
-from emulators.kernel.time_units import Limits
 from emulators.MessageStub import MessageStub
 from tests.framework.making import both, run
 from tests.framework.properties.histories import asked

@@ -8,8 +8,8 @@ from types import SimpleNamespace
 
 import pytest
 
+from emulators.base.time_units import ROUND
 from emulators.course.property_registry import available_properties
-from emulators.kernel.time_units import ROUND
 from emulators.properties.guard import PropertyGuard
 from emulators.properties.property import Property
 from emulators.properties.textbook.reliable_multicast import Delivered, Grouped

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.kernel.time_units import Limits
+from emulators.base.time_units import Limits
 from emulators.runs.run import RunConfig, in_steps
 from emulators.stand_ins.loader import Loader
 from emulators.SyncEmulator import SyncEmulator

@@ -3,7 +3,7 @@ from statistics import mean, stdev
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
-from emulators.kernel.time_units import ROUND, ticks
+from emulators.base.time_units import ROUND, ticks
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, device, run

@@ -15,10 +15,10 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.time_units import Limits
 from emulators.Device import Device
 from emulators.kernel.decisions import Recording, Replayed, Seeded
 from emulators.kernel.scheduler import Scheduler
-from emulators.kernel.time_units import Limits
 from emulators.scenarios.network import Network
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from emulators.api.scripts import RunConfig, UsageError, in_steps
+from emulators.base.time_units import seconds
 from emulators.Device import Device
-from emulators.kernel.time_units import seconds
 from emulators.runs.verdict import verdict_of
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.visualization.lookahead import Lookahead, result_so_far

@@ -6,8 +6,8 @@ import time
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.time_units import Limits
 from emulators.Device import Device, WorkerDevice
-from emulators.kernel.time_units import Limits
 from emulators.SteppingEmulator import SteppingEmulator
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, device, run

@@ -4,8 +4,8 @@ import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import UsageError
+from emulators.base.time_units import ROUND, Limits
 from emulators.Device import Device
-from emulators.kernel.time_units import ROUND, Limits
 from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator

@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.time_units import Limits
 from emulators.Device import Device
-from emulators.kernel.time_units import Limits
 from emulators.scenarios.network import Network
 from emulators.SyncEmulator import SyncEmulator
 from tests.framework.making import Note, both, device, run

@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.time_units import seconds
 from emulators.Device import Device
-from emulators.kernel.time_units import seconds
 from emulators.properties.textbook.deadlock_and_termination import Termination
 from emulators.requests import reply, request
 from emulators.scenarios.network import Network

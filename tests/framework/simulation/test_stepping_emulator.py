@@ -8,10 +8,10 @@ from hypothesis import strategies as st
 
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import UsageError
+from emulators.base.time_units import Limits
 from emulators.Device import Device, WorkerDevice
 from emulators.events.model import Trace
 from emulators.kernel.decisions import Seeded
-from emulators.kernel.time_units import Limits
 from emulators.runs.run import RunConfig, prepared
 from emulators.simulation.timing.schedule_options import ScheduleOptions
 from emulators.simulation.timing.untimed import UntimedScheduler, create_untimed_emulator

@@ -3,8 +3,8 @@
 import pytest
 
 from emulators.AsyncEmulator import AsyncEmulator
+from emulators.base.time_units import Limits
 from emulators.kernel.scheduler import _started_coroutines
-from emulators.kernel.time_units import Limits
 from tests.framework.command_line import command
 from tests.framework.making import both, loaded, run
 from tests.framework.stand_ins.within import program

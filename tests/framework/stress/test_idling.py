@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
+from emulators.base.time_units import seconds
 from emulators.course.declaration import NO_LECTURE
-from emulators.kernel.time_units import seconds
 from emulators.properties.mistakes import PropertyMistake
 from emulators.runs.run import RunConfig
 from emulators.stand_ins.loader import ProgramCode

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from emulators.base.time_units import ticks
 from emulators.course.declaration import NO_LECTURE
 from emulators.events.model import Trace
 from emulators.events.recording_reader import Recorded
-from emulators.kernel.time_units import ticks
 from emulators.runs.run import RunConfig, config_of, prepared
 from emulators.scenarios.attack import Attack
 from emulators.simulation.faults.adversary import Adversary

@@ -5,7 +5,7 @@ import math
 import pytest
 from PyQt6.QtCore import Qt
 
-from emulators.kernel.time_units import ROUND
+from emulators.base.time_units import ROUND
 from emulators.runs.run import RunConfig
 from tests.framework.window.acting import choose, device, right_click
 from tests.framework.window.walking import SOLUTIONS, go_to, press, sending, settled, wait, window
