@@ -208,6 +208,7 @@ class Adversary(Observer):
     def _message_name(self, event: Any) -> MessageName:
         """Return the name of the message in an event. Raises `TypeError` for any other value."""
         match event:
+            # An event is a tuple of its kind, time, device and subject.
             case tuple((kind, _, _, envelope)) if kind in MESSAGE_KINDS:
                 return self._injector.message_names[as_envelope(envelope).serial]
         raise TypeError("a message is given as the event in which it is sent or received")

@@ -122,7 +122,7 @@ class AttackInjector:
         return any(self.faults[number].lasts is not None for number in self._end_actions)
 
     def open_faults(self, kind: str) -> list[int]:
-        """Return the numbers of the "hold" or "cut" faults, by `kind`, that have not ended."""
+        """Return the numbers of the faults of one kind, "hold" or "cut", that have not ended."""
         return [number for number in self._open_faults if self.faults[number].kind == kind]
 
     # -- planning
@@ -188,7 +188,7 @@ class AttackInjector:
     def end_at(self, time: int) -> None:
         """Cut the run off as soon as everything that is due at `time` has happened."""
         self._settings = self._settings._replace(end=time)
-        stop = partial(self._scheduler.stop, "moves")
+        stop = partial(self._scheduler.stop, "moves")  # as when a schedule runs out of moves
         self._scheduler.call_first_at(time + 1, _RANK_BEFORE_FAULTS, stop)
 
     # -- the beginning and the healing of the attack
@@ -310,7 +310,7 @@ class AttackInjector:
 
     @cached_property
     def _early_timeouts(self) -> EarlyTimeouts:
-        """Created on first use, because it adds an observer that most runs do not need."""
+        """The helper for "time_out" faults. It is created lazily, because it adds an observer."""
         return EarlyTimeouts(self._simulation)
 
     def _record_thread_switch(self, device: int, point: int, duration: int) -> None:
@@ -411,7 +411,9 @@ class AttackInjector:
         fault = self.faults[number]
 
         def new_value(old_value: Any) -> Any:
-            return fault.value if fault.kind == "change" else old_value[:-1]
+            if fault.kind == "change":
+                return fault.value
+            return old_value[:-1]  # "shorten" drops the last item
 
         arrives, serial, sender, destination, cls, fields, is_plain, sent = envelope
         try:

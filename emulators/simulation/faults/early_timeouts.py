@@ -147,6 +147,7 @@ class EarlyTimeouts(Observer):
             remaining = self._ticks_until_wakeup(port)
             if remaining is None or port.ticks_ahead + remaining > max_ticks_ahead:
                 self._finish(port.index)
+                # The user's limit started out exactly `MAX_CLOCK_ADVANCE` ahead of the clock.
                 has_advanced = max_ticks_ahead != port.ticks_ahead + MAX_CLOCK_ADVANCE
                 if is_by_user and remaining is not None:
                     limit = seconds(MAX_CLOCK_ADVANCE)

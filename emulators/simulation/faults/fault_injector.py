@@ -111,7 +111,7 @@ class Channel:
     def transmit(self, envelope: RawEnvelope, is_copied: bool = False) -> None:
         """Send a message through the channel, which may duplicate, lose, corrupt or delay it.
 
-        `is_copied` says that the message has just been duplicated, and must not be so again.
+        `is_copied` is set for a duplicate and its original, so that neither is duplicated again.
         """
         behavior = self.behavior
         draw_random = self.draw_random
@@ -268,7 +268,10 @@ class FaultInjector:
         return int(chosen)
 
     def _add_byzantine_device(self, byzantine: Byzantine) -> None:
-        """Make a device Byzantine, with a behavior that alters its messages or by another class."""
+        """Make a device Byzantine, as a scenario asks.
+
+        Either it gets a built-in behavior that alters its messages, or it runs another class.
+        """
         index = self.resolve_device(byzantine.device)
         behavior = byzantine.create_liar(index, self.number_of_devices, self.choices)
         if behavior is not None:
@@ -382,7 +385,8 @@ class FaultInjector:
 
     def _counts_rounds(self, time: TimeSpec) -> bool:
         """Return whether the run is synchronous, and a time of the scenario is given in rounds."""
-        return self.simulation.in_rounds and is_in_rounds(time, True)
+        in_rounds = self.simulation.in_rounds
+        return in_rounds and is_in_rounds(time, in_rounds)
 
     def schedule_at(self, time: int, action: FaultCallback) -> None:
         """Schedule the beginning or the end of a fault for a time in ticks."""
@@ -455,7 +459,7 @@ class FaultInjector:
         self.start_partition(sides)
 
     def heal(self, split: ActivePartition) -> None:
-        """End a partition, and deliver the held messages that no other partition blocks."""
+        """End the partition `split`, and deliver the held messages that no other one blocks."""
         if split not in self._partitions:  # the user has already healed it
             return
         self._partitions.remove(split)
@@ -488,7 +492,10 @@ class FaultInjector:
         return envelopes
 
     def remove_held(self, serial: int) -> tuple[Port, RawEnvelope] | None:
-        """Remove a held message, and return its destination's port with it. None if not held."""
+        """Remove a held message, and return the port of its destination and its envelope.
+
+        Return None if no message with this serial number is held back.
+        """
         if serial in self.held_by_serial:
             envelope = self.held_by_serial.pop(serial)
             return self.simulation.ports[as_envelope(envelope).destination], envelope

@@ -43,12 +43,12 @@ class Interventions:
         self._reopen = reopen
         self._rules: list[Action] = []
         self._holds: dict[int, tuple[Action, RawEnvelope]] = {}
-        """The messages that the user holds back, by serial number, each after the cause."""
+        """The cause and the envelope of each message that the user holds back, by serial number."""
 
     # -- messages
 
     def take_message(self, serial: int) -> tuple[Port, RawEnvelope]:
-        """Take a message out of the network, and return its destination's port with it.
+        """Take a message out of the network. Return the port of its destination and its envelope.
 
         If the user was holding it back, the messages that waited behind it move on.
         """
@@ -87,9 +87,8 @@ class Interventions:
         for _, _, _, raw in reversed(self._sent):  # newest first, in case it has been changed
             envelope = Envelope(*raw)
             if envelope.serial == action.subject:
-                held_messages = self._held_messages
-                duplicate = self._run.duplicate_message(int(envelope.destination), envelope)
-                held_messages.forward(duplicate)
+                destination = int(envelope.destination)
+                self._held_messages.forward(self._run.duplicate_message(destination, envelope))
                 return
         raise UsageError(f"message {action.subject} has not been sent")
 
@@ -139,7 +138,7 @@ class Interventions:
                 self._held_messages.forward(self._recall_message(later_serial))
 
     def release(self, action: Action) -> None:
-        """Release one held message or, without a subject, all of them and the rules that hold."""
+        """Release one held message. Without a subject, release all, and end the "hold" rules."""
         if action.subject:
             if action.subject not in self._holds:
                 raise UsageError(f"you are not holding back message {action.subject}")
@@ -153,7 +152,7 @@ class Interventions:
 
     @cached_property
     def _held_messages(self) -> HeldMessages:
-        """Created on first use, because it needs a fault injector, which a run may not have."""
+        """The store of held messages. It is created lazily, because it needs a fault injector."""
         return HeldMessages(self._injector, self._injector.transmit)
 
     def _intercept_messages(self) -> None:
@@ -231,7 +230,7 @@ class Interventions:
         if action.seconds is not None:
             restart_time = self._schedule_end(action, lambda: self._injector.recover(port))
             self._injector.crash(port, back=lambda: restart_time)
-        elif self._run.third_release:  # in its recordings, a crash loses no messages
+        elif self._run.third_release:  # in recordings of early releases, a crash loses no messages
             self._run.lifecycle.crash_and_continue(port)
         else:
             self._injector.crash(port, back=None)

@@ -178,7 +178,7 @@ class MessageForger(Observer):
         if forgery.like is None:
             fields: dict[str, Any] = dict(addresses)  # they come first, as in a real message
             for path, value in forgery.parts:
-                if len(path) == 1:
+                if len(path) == 1:  # a whole field, and not a part of one
                     fields[str(path[0])] = value
             return fields | addresses  # the parts must not override them
 

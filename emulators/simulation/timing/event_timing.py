@@ -127,8 +127,8 @@ class EventTiming(Timing):
             simulation.limits = limits._replace(time=seconds(time_limit))
             self.scheduler.deadline = max(time_limit, now)
 
-        # The first release moved the picked message to the front here, which affects the heap's
-        # order. Its recordings depend on that.
+        # The first release moved the message that the user had picked to the front, by letting it
+        # arrive at -1. Its recordings depend on the resulting order. No message has the serial 0.
         front_serial = simulation.picked_serial if simulation.first_release else 0
         for port in simulation.ports.values():
             envelopes = port.inbox + port.arriving
@@ -138,7 +138,7 @@ class EventTiming(Timing):
                 arrives = -1 if as_envelope(envelope).serial == front_serial else now
                 port.inbox.append(with_arrival_time(envelope, arrives))
             heapify(port.inbox)
-            port.polled_at = -1
+            port.polled_at = -1  # as if it had never been polled
 
     def hand_over(self) -> None:
         """Wake the tasks that wait for a message, so that they go on under the next model."""
@@ -182,8 +182,10 @@ class EventTiming(Timing):
         """Wait for a message from one of `sources`; messages from others stay in the inbox."""
         task = port.current_task()
         while (message := port.receive_from(sources)) is None:
-            envelopes = map(as_envelope, port.inbox)
-            arrivals = [envelope.arrives for envelope in envelopes if envelope.sender in sources]
+            arrivals = []
+            for arrives, _, sender, _, _, _, _, _ in port.inbox:  # hot path: plain tuples
+                if sender in sources:
+                    arrivals.append(arrives)
             self._park(port, task, min(arrivals, default=None))
             if self.simulation.timing is not self and not self.simulation.first_release:
                 # Another timing model has taken over during the wait.

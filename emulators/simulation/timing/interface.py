@@ -168,7 +168,7 @@ class Timing:
         raise NotImplementedError
 
     def draw(self, count: int) -> int:
-        """Return a random integer below `count`, with which a worker decides on its work."""
+        """Return a random integer below `count`, for when a `WorkerDevice` works and how long."""
         return self.scheduler.choices.below(count)
 
     def timeout_clock(self) -> int:

@@ -14,7 +14,7 @@ from functools import partial
 from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.events.envelopes import RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle
@@ -191,7 +191,7 @@ class StepTiming(EventTiming):
             self._sent_by_serial[serial] = envelope
             port.arriving.append(envelope)
         self._sends_until_crash -= 1
-        if self._sends_until_crash == 0:
+        if self._sends_until_crash == 0:  # in a step without a crash, the count is negative
             sender_port = self.simulation.ports[sender]
             self.simulation.lifecycle.crash_after_send(partial(self._crash, sender_port))
 
@@ -313,9 +313,13 @@ class StepTiming(EventTiming):
         """Put a message at the end of an inbox, or a duplicate if it is no longer in transit.
 
         Nothing happens unless a message with this serial number was sent to this device.
+        `earliest_arrival` is a lower bound for its time of arrival, which orders the inbox.
         """
         envelope = self._sent_by_serial.get(serial)
-        if envelope is None or as_envelope(envelope).destination != port.index:
+        if envelope is None:
+            return
+        _, _, _, destination, _, _, _, _ = envelope  # hot path: a plain tuple
+        if destination != port.index:
             return
         if envelope in port.arriving:
             self._remove_from_channel(port, envelope)
@@ -323,8 +327,8 @@ class StepTiming(EventTiming):
             envelope = self.simulation.duplicate_message(port.index, envelope)
 
         arrives = earliest_arrival
-        for queued in port.inbox:
-            arrives = max(arrives, as_envelope(queued).arrives + 1)
+        for other_arrival, _, _, _, _, _, _, _ in port.inbox:
+            arrives = max(arrives, other_arrival + 1)
         arrives = min(arrives, self.scheduler.now)  # it has to be receivable at once
         heappush(port.inbox, with_arrival_time(envelope, arrives))
 
@@ -332,11 +336,12 @@ class StepTiming(EventTiming):
         """Take a message out of transit. On a FIFO channel, those that it overtakes are lost."""
         position = port.arriving.index(envelope)
         del port.arriving[position]
-        sender = as_envelope(envelope).sender
+        _, _, sender, _, _, _, _, _ = envelope  # hot path: a plain tuple
         if not self.simulation.is_fifo_channel(sender, port.index):
             return
         for earlier in port.arriving[:position]:
-            if as_envelope(earlier).sender == sender:
+            _, _, earlier_sender, _, _, _, _, _ = earlier
+            if earlier_sender == sender:
                 port.arriving.remove(earlier)
                 self.simulation.record_loss(port.index, earlier, "on its way")
 
@@ -351,7 +356,10 @@ class StepTiming(EventTiming):
 
 
 def _is_possible(step: AttackStep, port: Port) -> bool:
-    """Return whether a device can take a step: a restart if it is down, and otherwise the rest."""
+    """Return whether a device can take a step.
+
+    A device that is down can only restart, and any other device can do everything except that.
+    """
     if port.device is None:
         return False
     is_down = port.ended and port.main_task is None

@@ -280,7 +280,8 @@ class RoundTiming(Timing):
     def _count_long_sleepers(self) -> int:
         """Count the devices that sleep for so long that the others go on without them.
 
-        A long sleep is remembered, so that it still counts when little of it is left.
+        A long sleep is remembered, so that it still counts when little of it is left. None counts
+        if no device waits for the next round, or in a recording of the first release.
         """
         if not self.waiting_tasks or self.simulation.first_release:
             return 0
@@ -303,7 +304,10 @@ class RoundTiming(Timing):
         return True
 
     def _report_endless_round(self, overrun_seconds: float) -> None:
-        """Report where the devices are that hold up the round. A single one gets the blame."""
+        """Report which devices hold up the round, and where in their code they are.
+
+        If there is only one, the failure is attributed to that device.
+        """
         simulation = self.simulation
         finished_tasks = self._finished_tasks()
         late_ports = [

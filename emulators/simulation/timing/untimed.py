@@ -90,7 +90,7 @@ class UntimedScheduler(Scheduler):
         self.tasks_by_owner: dict[Any, list[Task]] = {}
         self.wait_reasons: dict[Task, str] = {}
         self.switch_offers: dict[Any, tuple[Task, str]] = {}
-        """For each owner whose latest task stopped at a switch point: it, and what it does next."""
+        """By owner, the last task to run and its next action, if it stopped at a switch point."""
         self.alarms: list[_Alarm] = []
         """The timers of all owners, the earliest first."""
         super().__init__(choices)
@@ -344,7 +344,7 @@ class UntimedTiming(EventTiming):
         return actions
 
     def _numbered_tasks(self, port: Port) -> list[tuple[int, Task]]:
-        """Return the living tasks of a device, oldest first, each after its number.
+        """Return the living tasks of a device as pairs of number and task, oldest first.
 
         As in a search, the main task has the number 0, even though a thread that the constructor
         has started is older. The threads are numbered from 1.
@@ -545,7 +545,7 @@ class UntimedTiming(EventTiming):
         """Decide whether the sending device has one of the `FAULTS_AT_SEND` now."""
         if not self._allows_device_fault(FAULTS_AT_SEND[decision_kind], port):
             return False
-        return bool(self._draw_decision(decision_kind, 2))
+        return self._draw_decision(decision_kind, alternatives=2) != 0  # 0 means no fault
 
     def _suspend_for_fault(self, decision_kind: str, port: Port) -> None:
         """Suspend the sending task for good, and leave it to `_make_move` to inject the fault."""
@@ -565,7 +565,7 @@ class UntimedTiming(EventTiming):
         if count != HAS_WORK_CHOICES:
             return super().draw(count)
         task = self.scheduler.current_task()
-        index = -1 if task is None else task.owner.index
+        index = -1 if task is None else task.owner.index  # -1 for all code outside a task
         work_so_far = self.work_counts.get(index, 0)
         new_work = self.options.bounds.draw_work(work_so_far, super().draw)
         self.work_counts[index] = work_so_far + new_work
