@@ -116,7 +116,11 @@ class ExploreAnswer:
     todos: list[str] = field(default_factory=list)
     """The unfinished parts of the exercise that the search has reached."""
     stop_reason: str = ""
-    """What stopped the search early, if anything did."""
+    """What stopped the search early, or "" if nothing did.
+
+    It is a limit (``depth``, ``states``, ``history``, ``time`` or ``memory``), ``interrupted`` for
+    Ctrl-C, or ``gone`` if a process of the search was killed.
+    """
     completed_runs: int = 0
     """How often the search has seen the end of a run."""
     end_properties: list[str] = field(default_factory=list)
@@ -169,6 +173,7 @@ class ExploreAnswer:
             self.verdict = UNKNOWN
             self.because = [f"not implemented yet: {text}" for text in self.todos]
         elif self.stop_reason in ("interrupted", "gone") and not self.moves and not self.walks:
+            # The first reason reads "<cause>: all schedules of 0 moves".
             cause, _, _ = self.because[0].partition(":")
             self.verdict = UNKNOWN
             self.because[0] = f"nothing was searched: {cause}"
@@ -234,6 +239,7 @@ class ExploreAnswer:
 
     def weaken_if_vacuous(self) -> None:
         """Change a positive verdict to `UNKNOWN` if no chosen property had anything to check."""
+        # `no_failure` is part of every search, whatever the user has chosen.
         chosen = [judgement for judgement in self.judgements if judgement.name != "no_failure"]
         outcomes = {judgement.outcome for judgement in chosen}
         if self.holds and outcomes == {NOTHING_TO_JUDGE}:

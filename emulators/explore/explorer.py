@@ -299,7 +299,8 @@ class Explorer:
     def _search_once(self, options: SearchOptions) -> tuple[SearchStrategy, ExploreAnswer]:
         """Search under the current abstraction, and return the finished search and its answer."""
         strategy = ParallelSearch if options.jobs > 1 else _STRATEGIES[options.strategy]
-        system = self.system = self._build_system(options)
+        system = self._build_system(options)
+        self.system = system
         with contextlib.closing(system), suppress_output(), watchdog.Watchdog(self):
             checker = StateChecker(system, self._quiescent_checks)
             search = strategy(checker, options, self.on_progress)
@@ -320,6 +321,7 @@ class Explorer:
             violation, final_transitions = checker.build_violation(name, last_state)
             return self._confirm_violation(search, path + final_transitions, violation)
         if LIVELOCK in options.checks and not result.stop_reason:
+            # This phase has no depth or frontier to report, only a number of states.
             livelock = find_livelock(checker, lambda states: self.on_progress(states, 0, 0))
             if livelock is not None:
                 path, violation = livelock
@@ -364,6 +366,7 @@ class Explorer:
         stop_reason = search.result.stop_reason
 
         if stop_reason == "history":
+            # Some device could be compared only by its history, so its states never repeated.
             return ExploreAnswer(UNKNOWN, [_STOP_DESCRIPTIONS[stop_reason], *opaque_devices])
         # These searches have not covered all schedules of any particular length.
         is_unfinished_dfs = strategy == "dfs" and stop_reason not in ("", "depth")
@@ -477,7 +480,10 @@ def _load_program(options: SearchOptions) -> _LoadedProgram:
 
 
 def _needs_single_steps(options: SearchOptions) -> bool:
-    """Return whether the options need every internal step of a device as a separate transition."""
+    """Return whether the options need every internal step of a device as a separate transition.
+
+    For example, a timeout may expire between two such steps, and a livelock may consist of them.
+    """
     return options.timeouts or options.strategy in ("random", "pct") or LIVELOCK in options.checks
 
 
@@ -509,7 +515,7 @@ def _copy_statistics(search: SearchStrategy, answer: ExploreAnswer) -> None:
 
 
 def _describe_doubts(search: SearchStrategy) -> list[str]:
-    """Return the reasons, if any, why it proves nothing that a search has found no violation."""
+    """Return the reasons, if any, why finding no violation proves nothing in this search."""
     doubts = []
     if search.symmetry is not None:
         doubts.append(search.symmetry.describe_asymmetry())

@@ -55,7 +55,7 @@ class Faults(NamedTuple):
         return any(self)
 
     def after(self, fault: str) -> Faults:
-        """Return the faults that are left after one of a kind."""
+        """Return the faults that are left after one `fault`, such as ``lose``, has happened."""
         remaining = list(self)
         if fault in FAULT_STEP_KINDS:
             remaining[FAULT_STEP_KINDS.index(fault)] -= 1

@@ -73,8 +73,9 @@ def _promises_to_skip(promises: list[str], obstacle: str) -> dict[str, str]:
 def _describe_obstacle(answer: ExploreAnswer) -> str:
     """Return why a search with fewer promises might give a better answer, or "" if it would not."""
     if answer.delay_warning:
-        return ""
+        return ""  # `run_search` deals with this by searching in rounds.
     if answer.todos:
+        # An unfinished program cannot be expected to keep its promises.
         example = answer.counterexample
         if example is not None and example.violation.property not in _ALWAYS_CHECKED:
             return _UNFINISHED

@@ -112,7 +112,8 @@ class _SendWatcher(Observer):
 
     def on_send(self, event: RawEvent) -> None:
         """Store the time of the event, and check the time budget of the search."""
-        _, self.last_send_time, _, _ = event
+        _, time, _, _ = event
+        self.last_send_time = time
         if budget.is_grace_over() and self.stop_run is not None:
             self.stop_run("interrupted")
 
@@ -133,7 +134,8 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
         return replace(answer, unchecked_end_properties=[])
 
     # Reaching the limit does not prove that the devices never terminate: they may be counting in
-    # silence, or the search may have seen them end.
+    # silence, or the search may have seen them end. A run is silent if it sent nothing in its
+    # second half, although its devices were not all waiting.
     emulator = result.emulator
     is_silent = last_send_time * 2 < emulator.scheduler.now and not emulator.standstill
     was_seen_to_end = answer.completed_runs > 0 and not answer.stop_reason
@@ -157,7 +159,7 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
 
 
 def _needs_ordinary_run(config: RunConfig, answer: ExploreAnswer) -> bool:
-    """Return whether a run could decide a property of the end that the search has left open."""
+    """Return whether an ordinary run could decide an end-of-run property that is still open."""
     has_byzantine_devices = bool(fixed_byzantine_devices(config.network, config.devices))
     if not answer.end_properties or has_byzantine_devices or answer.interrupted:
         return False

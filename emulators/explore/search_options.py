@@ -240,13 +240,13 @@ class SearchOptions:
 
     @property
     def replay_checks(self) -> RunChecks:
-        """The checks for a run that replays a counterexample."""
-        untimed = []
+        """The checks for a run that replays a counterexample: all that do not need a clock."""
+        checks = []
         for check in self.run_properties:
             name, _, _ = check.partition("=")
             if name not in self.skipped_properties:
-                untimed.append(check)
-        return RunChecks(tuple(untimed), tuple(self.conditions()))
+                checks.append(check)
+        return RunChecks(tuple(checks), tuple(self.conditions()))
 
     @property
     def random_run_checks(self) -> RunChecks:

@@ -92,7 +92,11 @@ class Transition(NamedTuple):
         )
 
     def has_effect(self, local: int, shared: int) -> bool:
-        """Return whether the transition changes anything, starting from these two states."""
+        """Return whether the transition changes anything in the state where it starts.
+
+        `local` and `shared` are the numbers of the device's local state and of the values of the
+        shared variables before the transition.
+        """
         return (
             self.target != local
             or self.messages != ()
@@ -147,6 +151,7 @@ class Abstraction(NamedTuple):
     follows_counting_loops: bool = False
     """Whether the search follows such a count along one path, as the verdict depends on its end."""
     symmetric: bool = True
+    """Whether the devices named in ``--symmetric`` may be treated as interchangeable."""
     inspects_devices: bool = False
     """Whether a property reads the attributes of devices."""
 
@@ -209,7 +214,7 @@ class BoundedDecisions:
         return self._below(self._float_count) / self._float_count
 
     def bits(self, count: int) -> int:
-        """Return an integer of `count` bits."""
+        """Return one of a few integers of `count` bits."""
         return self._below(1 << count)
 
     def between(self, low: int, high: int) -> Callable[[], int]:

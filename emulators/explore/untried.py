@@ -22,7 +22,7 @@ def list_untried(
     config = options.config
     untried = {f"numbers of devices other than {config.devices}": ""}
 
-    max_entries = system.program.bounds.work
+    max_entries = system.program.bounds.work  # how often a worker enters its critical section
     if max_entries and any(automaton.is_worker for automaton in system.automata):
         untried[f"more entries than {max_entries}"] = ""
 
@@ -43,7 +43,7 @@ def list_untried(
 
 
 def _has_deferred_timeouts(system: TransitionSystem) -> bool:
-    """Return whether a device has a timeout, and it expired only when nothing else could happen."""
+    """Return whether devices have timeouts that the search let expire only as a last resort."""
     if system.program.early_timeouts:
         return False
     return any(
@@ -54,7 +54,10 @@ def _has_deferred_timeouts(system: TransitionSystem) -> bool:
 
 
 def _untried_faults(options: SearchOptions, fault_model: FaultModel) -> Iterator[tuple[str, str]]:
-    """Yield a phrase for what exceeds the limit of each kind of fault, with a hint or ""."""
+    """Yield a pair for each kind of fault: a phrase for what was not tried, and a hint or "".
+
+    The output calls Byzantine devices "liars".
+    """
     must_survive = options.config.declared_algorithm.survives or ()
     if fault_model.byzantine:
         yield "other liars", ""
@@ -68,7 +71,8 @@ def _untried_faults(options: SearchOptions, fault_model: FaultModel) -> Iterator
         if limit:
             phrase = f"more {plural} than {limit}"
             user_set_limit = getattr(options.faults, plural) != 0
-            yield phrase, "" if user_set_limit else f"{phrase} (--{plural} {limit + 1})"
+            hint = "" if user_set_limit else f"{phrase} (--{plural} {limit + 1})"
+            yield phrase, hint
         elif fault in must_survive and not options.in_rounds:
             yield plural, f"{plural}, which it must survive (--{plural} 1)"
         else:

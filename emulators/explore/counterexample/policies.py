@@ -126,6 +126,7 @@ class SchedulingPolicy:
         work_counts: Counter[int] = Counter()
 
         def limited_draw(count: int) -> int:
+            # The draw of whether a device has work is recognized by its number of alternatives.
             if count == HAS_WORK_CHOICES:
                 task = self.emulator.scheduler.current_task()
                 device = task.owner.index if task is not None else -1
@@ -168,7 +169,10 @@ class SchedulingPolicy:
 
 
 def _find_serial(inbox: Sequence[RawEnvelope], position: MessagePosition) -> int | None:
-    """Return the serial number of the message at a position, or None if there is none."""
+    """Return the serial number of the message at a position, or None if there is none.
+
+    Only the messages from the position's sender count and, if it names a class, only of that class.
+    """
     serials = sorted(
         serial
         for _, serial, sender, _, cls, _, _, _ in inbox
@@ -273,7 +277,7 @@ class RecordedPolicy(SchedulingPolicy):
 
     def should_stop_device(self, stop: str, sends: int) -> bool:
         """Return whether the device crashed or restarted at this send in the recording."""
-        return bool(self.draw(2))
+        return bool(self.draw(2))  # The decision is 0 for "no" and 1 for "yes".
 
     def draw(self, count: int) -> int:
         """Return which of `count` alternatives the next recorded decision stands for."""

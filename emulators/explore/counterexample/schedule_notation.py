@@ -133,6 +133,7 @@ class _ScheduleBuilder:
             elif step.kind == "draw" and not self._in_rounds:
                 self._merge_into_last_step(step)
             elif step.kind == "draw" or not self._in_rounds:
+                # In rounds, every device takes its turn, so only its draws are decisions.
                 self.steps.append(step)
 
     def _add_message_step(self, step: ScheduleStep) -> None:

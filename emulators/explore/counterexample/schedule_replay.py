@@ -18,9 +18,7 @@ from emulators.course.unchanged_code import UnchangedCode
 from emulators.events.model import CHANNEL_FAULT_KINDS, MESSAGE_KINDS, Observer, RawEvent
 from emulators.explore.answer import Counterexample, EventLine
 from emulators.explore.counterexample.policies import EndOfSchedule, ReplayPolicy, SchedulingPolicy
-from emulators.explore.counterexample.schedule_notation import (
-    StepSchedule,
-)
+from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.explore.device.counted_rounds import describe_excessive_delay
 from emulators.explore.monitors.conditions import DevicesByIndex
 from emulators.explore.monitors.property_monitors import NoFailure
@@ -35,9 +33,7 @@ from emulators.runs.config import RunConfig, program_digest
 from emulators.runs.prepared_run import Run, prepared
 from emulators.runs.untolerated_faults import describe_untolerated_faults
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
-from emulators.simulation.timing.schedule_options import (
-    ScheduleOptions,
-)
+from emulators.simulation.timing.schedule_options import ScheduleOptions
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 

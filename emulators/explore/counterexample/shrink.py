@@ -56,8 +56,8 @@ def shrink_path(
 ) -> tuple[list[Transition], GlobalState]:
     """Shrink the path through `states`, which ends in a violation of the property `name`.
 
-    A path that `is_shortest` already is only regrouped. Returns the transitions of the new path,
-    including those that construct the devices, and its last state.
+    If `is_shortest` is set, no step can be left out, so the steps are only regrouped. Returns the
+    transitions of the new path, including those that construct the devices, and its last state.
     """
     system = judge.system
     initial_state = states[0]
@@ -65,6 +65,7 @@ def shrink_path(
     followed_count = 0
 
     def replay(variant: list[Transition]) -> Trial[Transition] | None:
+        """Follow a variant. If it still violates the property, return its size and its path."""
         nonlocal followed_count
         followed_count += len(variant)
         if followed_count > _MAX_FOLLOWED_TRANSITIONS:

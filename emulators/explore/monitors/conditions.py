@@ -96,7 +96,8 @@ class StateCondition:
         value = self._evaluate(devices)
         if value is None:
             return False
-        return value if self.role else not value
+        is_invariant = not self.role
+        return not value if is_invariant else value
 
     def _evaluate(self, devices: DevicesByIndex) -> bool | None:
         """Return the value of the condition, or None if it reads something that is missing.
@@ -211,7 +212,8 @@ class ObservedStates:
     def number_of(self, index: int, device: Device, state: int, own: Any) -> int:
         """Return the number for the attribute values of device `index`, which is in `state`.
 
-        `own` identifies that state. It stands in for the values if they cannot be compared.
+        `own` is a key that identifies that state. It stands in for the values if they cannot be
+        compared. For a new number, `state` is stored as an example of a state with these values.
         """
         try:
             key: Any = self._encode_values(device)

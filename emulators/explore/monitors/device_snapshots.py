@@ -130,13 +130,13 @@ class VisibleState:
 
     def fork(self) -> VisibleState:
         """Return an independent copy."""
-        copied = object.__new__(VisibleState)
+        copied = object.__new__(VisibleState)  # skips `__init__`, as every attribute is set below
         for name, value in vars(self).items():
             setattr(copied, name, value.copy() if isinstance(value, (dict, set)) else value)
         return copied
 
     def state_key(self) -> Hashable:
-        """Return a key that is equal for equal states."""
+        """Return a hashable key by which the search recognizes equal states."""
         in_transit = +self._in_transit  # The unary plus drops the counts that are not positive.
         return (
             self._all_constructed,

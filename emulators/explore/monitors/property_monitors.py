@@ -35,7 +35,7 @@ _KINDS_WITH_MESSAGE_NUMBER = ("send", "receive", "undeliverable", "lose", "dupli
 
 
 class NoFailure(Property):
-    """The property that is always checked: no device fails, and no two enter at the same time."""
+    """The property that is always checked: no device fails, and mutual exclusion holds."""
 
     name = "no_failure"
     sentence = "No device fails."
@@ -97,6 +97,7 @@ class PropertyMonitors:
         self.caller = PropertyCaller(chosen, abstraction)
         self._quiet_listeners = [checker.name for checker in chosen if handlers_for(checker, QUIET)]
         self.may_count_rounds = any(self.caller.is_sealed(checker) for checker in chosen)
+        """Whether a property's state may change even in a round in which no device acts."""
         self.has_end_checks = any(type(checker).end is not Property.end for checker in chosen)
         self.message_table = MessageTable()
         self.observed_states = ObservedStates(conditions, devices)
@@ -135,6 +136,7 @@ class PropertyMonitors:
 
         self._begin(properties, devices)
         self.vacuity = VacuityTracker(chosen)
+        # This stores the initial state, which gets the number 0.
         self._number_of([self.caller.fork(checker) for checker in properties], visible_state)
 
     def _begin(self, properties: list[Property], devices: int) -> None:
@@ -145,7 +147,11 @@ class PropertyMonitors:
                 self.caller.call(checker, checker.begin, {}, devices)
 
     def state_after(self, number: int, observed: Observations) -> int:
-        """Return the number of the state to which the `observed` events lead from `number`."""
+        """Return the number of the state to which the `observed` events lead from `number`.
+
+        The first time, copies of the properties handle the events. Their time is always 0, because
+        a search has no clock.
+        """
         successor = self.successors.get((number, observed))
         if successor is not None:
             return successor
