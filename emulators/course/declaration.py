@@ -363,7 +363,7 @@ class Lecture(NamedTuple):
     """
     script: Callable[[str], int] | None = None
     """A function that returns how many devices the text of `--script` needs. The exercise receives
-    that text as `RUNNER_SCRIPT`.
+    that text as `SCRIPT`.
     """
     commands: Mapping[str, Command] = _EMPTY
     """The commands that the lecture adds, by name."""

@@ -100,7 +100,7 @@ class MessageCatalog:
 
     def address_fields(self, kind: str, fields: dict[str, Any]) -> dict[PartPath, str]:
         """Return the fields that always hold an address, each with "sender" or "destination"."""
-        ends = {}
+        ends: dict[PartPath, str] = {}
         for path, _ in iter_message_parts(fields):
             if len(path) != 1:  # only top-level fields are tracked
                 continue
