@@ -148,11 +148,13 @@ class ZeroMQTransport:
                 self._gatekeeper.forget(index)
                 self._outgoing.pop(index).close()
             self._addresses[index] = address
-            self._outgoing[index] = self._open_outgoing(index, address)
+            self._open_outgoing(index, address)
 
-    def _open_outgoing(self, index: int, address: str) -> zmq.Socket[bytes]:
+    def _open_outgoing(self, index: int, address: str) -> None:
         """Create and connect the socket that sends to device `index`."""
         socket = self._create_socket(zmq.PUSH, address)
+        # Store it before anything can fail: `close` would wait forever for a socket that it missed.
+        self._outgoing[index] = socket
         socket.sndhwm = _MAX_QUEUED_FRAMES
         if self._keys is not None:
             socket.curve_serverkey = self._keys.public[index].encode()
@@ -160,7 +162,6 @@ class ZeroMQTransport:
             socket.curve_publickey = self._keys.public[self._index].encode()
         self._gatekeeper.watch(index, socket)
         socket.connect(address)
-        return socket
 
     # -- frames
 
@@ -294,6 +295,7 @@ class _Gatekeeper:
         self._on_key_mismatch = on_key_mismatch
         self._disconnected: set[int] = set()
         self._monitors: dict[int, zmq.Socket[bytes]] = {}  # only the thread uses them
+        self._monitor_count = 0
         self._context = context
         self._control = context.socket(zmq.PAIR)
         self._control.linger = 0
@@ -305,7 +307,10 @@ class _Gatekeeper:
 
     def watch(self, index: int, socket: zmq.Socket[bytes]) -> None:
         """Start to watch the socket that sends to device `index`."""
-        address = f"inproc://monitor-{index}-{id(socket)}"
+        # ZeroMQ closes a socket in the background, so the address of an earlier monitor for this
+        # device may still be in use. Each monitor therefore gets a new number.
+        self._monitor_count += 1
+        address = f"inproc://monitor-{self._monitor_count}"
         events = zmq.EVENT_HANDSHAKE_SUCCEEDED | zmq.EVENT_DISCONNECTED | _HANDSHAKE_FAILED
         socket.monitor(address, events)
         self._control.send_multipart([b"watch", str(index).encode(), address.encode()])

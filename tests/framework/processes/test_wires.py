@@ -199,6 +199,15 @@ def test_without_keys_an_address_that_others_reach_is_refused(monkeypatch):
         ZeroMQTransport(0, "tcp://127.0.0.1:*")
 
 
+def test_a_device_that_restarts_at_a_new_address_is_reached_there(made):
+    sender = made(ZeroMQTransport(0, "tcp://127.0.0.1:*"))
+    receivers = [made(ZeroMQTransport(1, "tcp://127.0.0.1:*")) for _ in range(2)]
+    for receiver in receivers * 100:  # ZeroMQ closes the old socket in the background: a race
+        sender.connect({1: receiver.address})
+        assert sender.send(1, b"hello")
+        assert taken(receiver, 1) == [(0, b"hello")]
+
+
 def test_with_keys_a_device_speaks_for_itself_only(made):
     pairs = [[key.decode() for key in zmq.curve_keypair()] for _ in range(3)]
     public = [one for one, _ in pairs]
