@@ -114,7 +114,7 @@ class DistributedMonitor(Generic[S]):
         self._stopping = False  # the background thread should end
         self._subscribers_checked_at = 0.0
         self._absence_warning_at = monotonic() + _ABSENCE_WARNING_DELAY
-        self._finished = threading.Event()
+        self._finished = threading.Event()  # `die` need not wait any longer
         self._thread_state = threading.local()
         self._sockets = MonitorSockets(index, addresses, keys)
         self._algorithm = Algorithm(
@@ -130,7 +130,7 @@ class DistributedMonitor(Generic[S]):
                 retransmit=min(0.25, detection / 4),
                 presume=presume_dead,
             ),
-            deaf=True,
+            deaf=True,  # a frame that is published before a process has subscribed is lost to it
         )
         self._thread = threading.Thread(target=self._serve, name=f"monitor {index}", daemon=True)
         self._thread.start()

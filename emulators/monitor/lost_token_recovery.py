@@ -5,7 +5,7 @@ The living process with the lowest index then starts a poll. As in Paxos (Lampor
 has a ballot number that no other process uses and that is larger than all known ones. A process
 that replies promises to reject tokens of lower epochs, and reports the newest token state that it
 knows. The poll is decided when all living processes have replied, or a majority has and the
-detection time is over:
+detection time is over (`_has_enough_replies` has the exact rule):
 
 - If a process holds the token, and nobody knows a newer one, it continues in the new epoch.
 - Otherwise the polling process regenerates the token in the new epoch, from the newest state.
@@ -37,11 +37,11 @@ from emulators.monitor.mutual_exclusion_messages import (
     TokenState,
 )
 
-# The solution of lecture 14 imports Note, Send and Timing from this module.
+# `Send` is not used here, but exercise solutions import it from this module.
 from emulators.monitor.protocol_actions import Note, ProtocolAction, Send, Timing  # noqa: F401
 
 _EPOCH_SHIFT = 20
-"""The bits of a token's age above this many are its epoch."""
+"""A token's epoch is its age without this many low bits."""
 
 
 def epoch_of(body_or_age: TokenState | int) -> int:
@@ -229,11 +229,11 @@ class TokenRecovery:
         self._try_to_decide(now)
 
     def on_recovery_reply(self, answer: RecoveryReply, now: float) -> None:
-        """Handle another process's reply to our poll for the lost token."""
+        """Handle another process's reply to our poll. A reply to an earlier poll is ignored."""
         if self._replies is None or answer.ballot != self.promised_ballot:
             return
         if answer.promised_ballot > self.promised_ballot:
-            self._promise(answer.promised_ballot, now)
+            self._promise(answer.promised_ballot, now)  # a poll with a higher ballot beats ours
         elif epoch_of(answer.body) >= self.promised_ballot - 1:
             # Ordinary use can carry a token into the next epoch, so the ballot needs a larger lead.
             self.promised_ballot = epoch_of(answer.body) + 1
@@ -337,7 +337,7 @@ class TokenRecovery:
 
     def on_recovery_request(self, census: RecoveryRequest, now: float) -> None:
         """Reply to another process's poll, and reject tokens from before its ballot from now on."""
-        self._protocol.give_up_initial_token()
+        self._protocol.give_up_initial_token()  # a poll shows that a token has been in use
         if census.ballot > self.promised_ballot:
             self._promise(census.ballot, now)
         self._protocol.publish(self._make_reply(census.ballot), census.sender)

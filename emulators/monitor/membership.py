@@ -1,7 +1,8 @@
 """What one process of a monitor knows about the others: which are alive, silent or dead.
 
 A member is a process that uses this library and is not dead. A foreign process is a third-party
-program that knows only requests and tokens. It sends no heartbeats, so its silence means nothing.
+program that knows only requests and tokens. It sends no heartbeats, so it may be silent and still
+have the token. Only the optional timeout `presume` takes its silence for death.
 """
 
 from __future__ import annotations

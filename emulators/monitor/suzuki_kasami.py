@@ -402,8 +402,8 @@ class Protocol:
         return already_queued + newcomers
 
     def _pass_token_to_waiter(self, now: float) -> bool:
-        """Send the token to the first waiting process that can take it. Return whether one did."""
-        if self.recovery.is_pending:
+        """Send the token to the first waiting process that can take it. Return whether it went."""
+        if self.recovery.is_pending:  # the token must stay until the poll for it is decided
             return False
         for index in self._waiting_processes():
             if self.peers.may_receive_token(index, now):
@@ -457,7 +457,7 @@ class Protocol:
         if self.holds and body.age > self.newest.age:
             self.drop_stale_token()
         self.newest = body
-        self.rn = list(map(max, self.rn, body.ln))
+        self.rn = list(map(max, self.rn, body.ln))  # whatever was served was also requested
         # A queued process has an open request, even if that request never reached us.
         for index in body.queue:
             open_request = min(body.ln[index] + 1, MAX_FIELD_VALUE)
@@ -473,7 +473,7 @@ class Protocol:
     def take_regenerated_token(self, body: TokenState) -> None:
         """Become the holder of a token with the state `body`, which begins a new epoch."""
         self.newest = body
-        self.rn = list(map(max, self.rn, body.ln))
+        self.rn = list(map(max, self.rn, body.ln))  # whatever was served was also requested
         self.holds = True
         self._request_sent_at = None
         self._unconfirmed = None

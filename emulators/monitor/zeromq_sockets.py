@@ -236,7 +236,7 @@ class MonitorSockets:
         """Wait at most `timeout` seconds, and return the frames and deaths since the last call."""
         ready = self._wait_for_sockets(timeout)
         if self._wakeup_receiver.fileno() in ready:
-            self._wakeup_receiver.recv(4096)
+            self._wakeup_receiver.recv(4096)  # discard what `wake` has sent
         if self._zap_socket in ready:
             self._authenticate_peers(self._zap_socket)
         events: list[FrameArrived | ProcessDied] = []
@@ -275,7 +275,7 @@ class MonitorSockets:
         for header, *_ in self._drain(link.event_socket):
             event = int.from_bytes(header[:2], "little")  # the type of event, in 16 bits
             link.needs_probing = event == self._zmq.EVENT_DISCONNECTED
-            link.probe_deadline = 0.0
+            link.probe_deadline = 0.0  # the first probe is due at once
             if not link.needs_probing:
                 link.close_probe()
 
@@ -333,7 +333,8 @@ class MonitorSockets:
             else:
                 status = [b"400", b"unknown key"]
                 log.warning("refused a process at %s: its key is not known", address.decode())
-            zap_socket.send_multipart([version, request_id, *status, b"", b""])
+            user_id = metadata = b""
+            zap_socket.send_multipart([version, request_id, *status, user_id, metadata])
 
     # -- closing
 

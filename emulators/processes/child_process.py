@@ -25,7 +25,9 @@ _MAX_OPEN_FILES = 10_240
 """The number of open files that macOS lets a process ask for."""
 _CREATION_FLAGS = getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", 0)
 """On Windows, a separate process group keeps Ctrl-C away from a child."""
-_STDIN, _STDOUT, _STDERR = range(3)
+_STDIN = 0
+_STDOUT = 1
+_STDERR = 2
 _PR_SET_PDEATHSIG = 1
 """The option of Linux's prctl that sets the signal a process gets when its parent dies."""
 
@@ -45,9 +47,9 @@ def available_cores() -> int:
     """Return the number of processor cores that this process may use."""
     if IN_BROWSER:  # a browser cannot start processes
         return 1
-    get_affinity = getattr(os, "sched_getaffinity", None)
+    get_affinity = getattr(os, "sched_getaffinity", None)  # Windows and macOS lack it
     if get_affinity is not None:
-        return len(get_affinity(0))
+        return len(get_affinity(0))  # 0 means this process
     return os.cpu_count() or 1
 
 

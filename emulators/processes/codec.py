@@ -231,7 +231,7 @@ class Codec:
     def _pack_scalar(self, value: Any) -> Any:
         """Return a scalar unchanged, unless it is too large an integer or not valid UTF-8."""
         if type(value) is int and not _MIN_MSGPACK_INT <= value <= _MAX_MSGPACK_INT:
-            byte_count = value.bit_length() // 8 + 1
+            byte_count = value.bit_length() // 8 + 1  # with space for the sign bit
             return Ext(_BIG_INT, value.to_bytes(byte_count, "big", signed=True))
         if type(value) is str:
             try:
@@ -335,6 +335,7 @@ class Codec:
 
     def _read_tuple_subclass(self, data: memoryview) -> Any:
         """Decode an instance of a subclass of tuple, such as a named tuple."""
+        # A dictionary of attributes follows the items only if the instance has any.
         class_name, items, *optional = self._read_list(data)
         cls = self._classes.class_named(class_name)
         # Only a named tuple has `_fields`. Any other subclass can have any length.

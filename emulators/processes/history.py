@@ -141,7 +141,7 @@ class HistoryEntry:
     device: int
     incarnation: int
     position: float
-    """The index in the history, which breaks ties in time. A restart lies between two."""
+    """The index in the history, which breaks ties in time. A restart gets a half index."""
     decision: Decision | None = None
     line: RecordingLine | None = None
     """The event as a line of a recording, or None for a decision."""

@@ -211,8 +211,9 @@ def join_history_parts(
     for device in range(header.devices):
         if device not in path_by_device:
             raise UsageError(f"the part of device {device} is missing")
+    # The run is "done" only if it is on every machine.
     ended = next((part.ended for part in parts if part.ended != "done"), "done")
-    histories = {(part.index, 0): part.pieces for part in parts}
+    histories = {(part.index, 0): part.pieces for part in parts}  # each is incarnation 0
     return header, ended, histories
 
 

@@ -23,6 +23,8 @@ from emulators.simulation.timing.event_timing import EventTiming
 LOST_LATENCY = -1
 """The latency that marks a message as lost."""
 
+_CLOCK_READ_SECONDS = 0.0001
+"""How long a device pauses when it reads the clock."""
 _MAX_MESSAGE_BYTES = MAX_FRAME_BYTES - (1 << 20)
 """The size of the largest message, which leaves space for the rest of its frame."""
 
@@ -39,7 +41,7 @@ class ProcessTiming(EventTiming):
         self.codecs = devices.codecs
         self.outgoing_bytes = b""
         """The message that is being sent, as `pack` has encoded it."""
-        self.scheduler.clock_read_duration = ticks(0.0001)
+        self.scheduler.clock_read_duration = ticks(_CLOCK_READ_SECONDS)
         simulation.graph = devices.graph
         simulation.serializer = self
 

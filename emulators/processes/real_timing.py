@@ -70,7 +70,7 @@ class ProcessSetup:
     on_end: Callable[[], object] = lambda: None
     """Called when the `run` method of the device has ended."""
     before_waiting: Callable[[], object] = lambda: None
-    """Called before each wait."""
+    """Called before each wait, and when a task has ended."""
 
     def build(
         self, number_of_devices: int, kind: IsolatedDeviceFactory, **options: Any
@@ -294,7 +294,7 @@ class RealTiming(ProcessTiming):
         try:
             frame = _decode_frame(data)
             self._check_frame(sender, frame)
-            if frame.number > 0:  # a message, because greetings have no number
+            if frame.number > 0:  # a message, because a greeting has the number 0
                 message = frame.message
                 self._deliver(sender, frame.number, frame.sent, frame.delay, message, frame.clock)
             elif self._setup.rendezvous is None:
@@ -354,7 +354,8 @@ class SenderFaults:
         self._random = rng.random
         self._network = network
         self._index = index
-        self._draw_latency = network.latency.make_sampler(rng, False) if network.latency else None
+        latency = network.latency
+        self._draw_latency = latency.make_sampler(rng, in_rounds=False) if latency else None
 
     def draw_loss(self) -> bool:
         """Draw whether the next message is lost."""

@@ -57,7 +57,7 @@ def make_replay_emulator(
     `kind` constructs the devices. With `in_steps`, the result is a `SteppingEmulator`. `lives`,
     `end` and `fifo` go to `ReplayedTiming`, and `options` to the emulator.
     """
-    options.pop("latency", None)
+    options.pop("latency", None)  # the recording has the latency of each message
     can_duplicate = network is not None and network.duplicate > 0
 
     def make_timing(simulation: Simulation) -> ReplayedTiming:
@@ -172,9 +172,9 @@ class ReplayedTiming(ProcessTiming):
         scheduler = self.scheduler
         choices = Seeded(self.simulation.seed + step)
         scheduler.choices = choices
-        # Waits now take exactly as long as requested: int(ticks) is ticks, and int() is 0.
-        scheduler.actual_duration = int
-        self.round_duration = int
+        # Waits now take as long as requested, and the wait for the next round takes no time.
+        scheduler.actual_duration = int  # the scheduler's default, which returns its argument
+        self.round_duration = lambda: 0
         min_latency, max_latency = DEFAULT_LATENCY
         self.latency = choices.between(ticks(min_latency), ticks(max_latency))
         self.poll_duration = choices.between(*POLL_DELAY_RANGE)
@@ -224,7 +224,9 @@ class ReplayedTiming(ProcessTiming):
 
     def should_duplicate(self) -> bool:
         """Return whether the recording has a duplicate of the message that is being sent."""
-        return self._can_duplicate and bool(self.scheduler.choices.below(2))
+        if not self._can_duplicate:  # then the real run has logged no decision
+            return False
+        return bool(self.scheduler.choices.below(2))  # recorded as 0 or 1
 
     def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
         """Send the packed message, decoded with the classes of the receiver's own exercise."""

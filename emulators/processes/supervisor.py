@@ -112,10 +112,10 @@ def plan_crashes(network: Network, devices: int, seed: int) -> Iterator[PlannedC
         return int(device)
 
     for crash in network.crashes:
-        crash_time = seconds(to_ticks(crash.at, False))
+        crash_time = seconds(to_ticks(crash.at, in_rounds=False))
         recovery_time = None
         if crash.recovery is not None:
-            recovery_time = crash_time + seconds(to_ticks(crash.recovery, False))
+            recovery_time = crash_time + seconds(to_ticks(crash.recovery, in_rounds=False))
         keeps_storage = crash.storage == "stable"
         yield PlannedCrash(choose_index(crash.device), crash_time, recovery_time, keeps_storage)
 

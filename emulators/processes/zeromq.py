@@ -106,7 +106,7 @@ class ZeroMQTransport:
         """Create a socket with the options for an address, without binding or connecting it."""
         socket = self._context.socket(socket_type)
         socket.linger = 0
-        socket.ipv6 = "[" in address
+        socket.ipv6 = "[" in address  # an IPv6 address is written in brackets
         # On one machine, heartbeats would only make a slow device lose the frames in transit.
         if not is_loopback(address):
             socket.heartbeat_ivl = _HEARTBEAT_INTERVAL_MS
@@ -371,14 +371,14 @@ class _Gatekeeper:
             monitor = self._monitors.pop(index)
             poller.unregister(monitor)
             monitor.close(linger=0)
-        orders.send(b"")
+        orders.send(b"")  # the confirmation
         return True
 
     def _handle_connection_event(self, index: int, monitor: zmq.Socket[bytes]) -> None:
         """Read an event of the connection to device `index`, and report it if it is a change."""
         event = zmq.utils.monitor.recv_monitor_message(monitor)["event"]
         if event & _HANDSHAKE_FAILED:
-            if self._index_by_key:
+            if self._index_by_key:  # without keys, the failure has another cause
                 self._on_key_mismatch(index)
             return
         is_lost = event == zmq.EVENT_DISCONNECTED
