@@ -42,9 +42,10 @@ class ResourceBudget:
         self._memory_at_start = peak_memory()
 
     def run_timed(self, work: Callable[[Any], object], argument: object) -> int:
-        """Time `work(argument)` as a sample, and return the number of calls that it represents.
+        """Time one call of `work(argument)`, and charge the budget for a batch of such calls.
 
-        The caller should take the next sample after that many calls. Raises `BudgetExhausted`.
+        Return the size of the batch, which is smaller for slow calls. The caller should time
+        another call after that many. Raises `BudgetExhausted` if the time or the memory is used up.
         """
         start = perf_counter()
         work(argument)

@@ -115,7 +115,8 @@ def _remove_route(text: str) -> str:
     content = _SINGLE_FIELD.sub(r"\1", match["content"].strip())
     if not content:
         return short_name
-    # A name such as `PingMessage` is left out, unless the content looks like a mere tuple.
-    if type_name.endswith("Message") and not content.startswith("("):
+    # A name such as `PingMessage` is left out, unless that would leave only a bare tuple.
+    is_bare_tuple = content.startswith("(")
+    if type_name.endswith("Message") and not is_bare_tuple:
         return content
     return f"{short_name} {content}"

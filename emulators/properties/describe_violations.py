@@ -34,7 +34,11 @@ def devices_mentioned_in(sentence: str) -> list[int]:
 def format_verdicts(
     judgements: Iterable[PropertyVerdict], witness: EventLocator, liars: Collection[int] = ()
 ) -> Iterator[str]:
-    """Yield the lines of a report: whether each property holds, and the details if it does not."""
+    """Yield the lines of a report: whether each property holds, and the details if it does not.
+
+    `witness` knows the round and the line of code of each event. `liars` are the Byzantine devices,
+    which are marked.
+    """
     for verdict in judgements:
         if verdict.violation is not None:
             yield from format_violation(verdict.violation, witness, liars)
@@ -56,7 +60,8 @@ def format_violation(
 ) -> Iterator[str]:
     """Yield the lines that report a violation: the reason, the events, and the hint.
 
-    `chain` has additional lines that explain its causes. They come before the hint.
+    `witness` knows the round and the line of code of each event. `liars` are the Byzantine devices,
+    which are marked. `chain` has additional lines on the causes, which come before the hint.
     """
     if violation.property == "deadlock":
         yield "deadlock:"
@@ -75,7 +80,11 @@ def format_violation(
 def verdict_as_dict(
     judgement: PropertyVerdict, witness: EventLocator, liars: Collection[int] = ()
 ) -> dict[str, Any]:
-    """Return a verdict as a dictionary for JSON, including the events of its violation."""
+    """Return a verdict as a dictionary for JSON, including the events of its violation.
+
+    `witness` knows the round and the line of code of each event. `liars` are the Byzantine devices,
+    which are marked.
+    """
     events = judgement.violation.events if judgement.violation else ()
     event_dicts = [_event_as_dict(event, witness, liars) for event in events]
     return {**judgement.as_dict(), "events": event_dicts}

@@ -67,6 +67,7 @@ class _SharingGroup(dict[str, list[_Subscription]]):
     wants_names = True
 
     def __init__(self, leader: SharingInterface) -> None:
+        # The dispatcher treats the group as a guard, and every guard must have a property.
         self.checker = PropertyInterface()  # a placeholder that is never violated
         self._leader = leader
         self._guards: list[GuardInterface] = []
@@ -105,7 +106,10 @@ class _SharingGroup(dict[str, list[_Subscription]]):
                     guard.note_violation(event.device if event.kind == CHANGE else None)
 
     def record_error(self, error: BaseException, method: object) -> None:
-        """Pass an exception from the leader's `follow` to all members, which all depend on it."""
+        """Pass an exception from the leader's `follow` to all members, which all depend on it.
+
+        `method` is ignored: it is the group's own `dispatch`, so `follow` is reported instead.
+        """
         for guard in self._guards:
             guard.record_error(error, self._leader.follow)
 
@@ -132,6 +136,7 @@ class Dispatcher:
         self._run = run
         self._watches = watches
         self.event_counts: dict[str, int] = {CHANGE: 0}
+        # By kind of event: the handlers that take a raw tuple, and those that take an `Event`.
         self._raw_subscriptions: dict[str, list[_Subscription]] = defaultdict(list)
         self._named_subscriptions: dict[str, list[_Subscription]] = defaultdict(list)
         self._watching_guards: list[_WatchingGuard] = []
@@ -158,12 +163,15 @@ class Dispatcher:
             self._listen_to(kind)
         self._is_watching = True
         self._run.scheduler.after_step.append(self._after_step)
-        return RunWatcher(self._run, self._dispatch_change, None, self._watches)
+        return RunWatcher(
+            self._run, on_change=self._dispatch_change, on_quiet=None, watches=self._watches
+        )
 
     def subscribe(self, guard: GuardInterface, kind: str, method: Callable[[Any], object]) -> None:
         """Call `method`, a handler of the guard's property, with each event of one kind."""
         if kind != CHANGE:  # Changes come from the watcher, not from the run.
             self._listen_to(kind)
+        # Some handlers take an `Event` with named fields, and the others take a raw tuple.
         subscriptions = self._named_subscriptions if guard.wants_names else self._raw_subscriptions
         subscriptions[kind].append((method, guard.checker, guard))
 
@@ -182,7 +190,8 @@ class Dispatcher:
     ) -> RunWatcher:
         """Watch the devices on behalf of a guard, and return the shared watcher.
 
-        `on_change` is called with each change. Pass None if the handler is subscribed directly.
+        `on_change` is called with each change. Pass None if the property gets its changes through
+        `subscribe` instead.
         """
         self._watching_guards.append(_WatchingGuard(guard, on_change))
         return self.watcher
@@ -213,14 +222,15 @@ class Dispatcher:
         """Let the watcher inspect the event's device, and then call the subscribed handlers."""
         if self._is_watching:
             try:
-                self.watcher.handle_event(event, None)
+                self.watcher.handle_event(event, None)  # no callback: the handlers are called below
             except PROPERTY_ERRORS as error:
                 self._stop_watching(error)
         kind, _, _, _ = event  # hot path
         self.event_counts[kind] += 1
         subscriptions = self._raw_subscriptions[kind]
         if named := self._named_subscriptions[kind]:
-            event = as_event(event)  # A named event is a tuple, so it serves raw handlers too.
+            # These handlers need an `Event`. It is a named tuple, so it suits the others too.
+            event = as_event(event)
             subscriptions = subscriptions + named if subscriptions else named
         for method, checker, guard in subscriptions:
             try:
@@ -251,13 +261,13 @@ class Dispatcher:
             thread_state.active = previous_state
 
     def _call_change_handlers(self, event: Event) -> None:
-        """Call each subscribed `on_change` with copies of the devices, and with no run active.
+        """Call each subscribed `on_change`, letting it see copies of the devices but not the run.
 
-        The caller must restore `thread_state.active`.
+        The copies are provided through `thread_state.active`, which the caller must restore.
         """
         devices = None
         for method, checker, guard in self._named_subscriptions[CHANGE]:
-            # A property may have modified its copies, so the next one gets new ones.
+            # Copies are made on demand. If a property got any, it may have modified them.
             if devices is None or devices.copies:
                 devices = DeviceCopies(self.watcher.indices, self.watcher.snapshot)
                 thread_state.active = (None, None, devices)  # no scheduler and no emulator
@@ -270,7 +280,7 @@ class Dispatcher:
                 guard.note_violation(event.device)
 
     def _stop_watching(self, error: BaseException) -> None:
-        """Give up the watcher after an error, and pass that to each guard that depends on it."""
+        """Stop using the watcher after an error in it, and tell each guard that needs it."""
         self._is_watching = False
         for guard, _ in self._watching_guards:
-            guard.record_error(error, None)
+            guard.record_error(error, method=None)

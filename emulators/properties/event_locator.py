@@ -53,7 +53,10 @@ class EventLocator(Observer):
         self._file_roles: dict[str, str] = {}  # Keyed by file, because hashing code is slow.
         for kind in _KINDS_WITH_LOCATION:
             setattr(self, f"on_{kind}", self._make_listener())
-        self.on_end = self.on_invoke = self.on_respond = self.on_refuse = self._record_round
+        self.on_end = self._record_round
+        self.on_invoke = self._record_round
+        self.on_respond = self._record_round
+        self.on_refuse = self._record_round
 
     def _make_listener(self) -> Callable[[RawEvent], None]:
         """Return the listener for one kind of event. A subclass overrides it to record less."""
@@ -96,7 +99,7 @@ class EventLocator(Observer):
     def format_time(self, event: RawEvent) -> str:
         """Return the time of an event as text: ``round 5`` or ``0.31 s``."""
         round_number, _ = self._origins.get(_event_key(event), _UNKNOWN_ORIGIN)
-        if round_number:
+        if round_number:  # Rounds count from 1, so 0 means that the event has no known round.
             return f"round {round_number}"
         _, time, _, _ = event
         return f"{seconds(time):.6g} s"
@@ -136,7 +139,7 @@ def _event_key(event: RawEvent) -> Hashable:
     """Return a key that identifies an event, and is the same for copies of the event."""
     kind, time, device, subject = event
     if kind in MESSAGE_KINDS:
-        serial = subject[1]  # Hot path: the envelope is a plain tuple.
+        serial = subject[1]  # `Envelope.serial`. On this hot path, the envelope is a plain tuple.
         return kind, device, serial
     if kind in ("call", "log"):  # A device may have several of these at the same time.
         return kind, time, device, repr(subject)

@@ -85,6 +85,7 @@ class SingleThreadOutput(io.TextIOBase):
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
         self._owner_thread = get_ident()
+        # Python would crash if this stream were freed while the stuck code is printing to it.
         self._keep_alive.append(self)
 
     def write(self, text: str) -> int:

@@ -67,7 +67,10 @@ def describe_untolerated_action(config: RunConfig, action: Action) -> str:
 
 
 def _needs_timely_messages(declared: Algorithm) -> bool:
-    """Return whether an algorithm tolerates no delay at all. `assumptions` checks other bounds."""
+    """Return whether an algorithm tolerates no delay at all.
+
+    If it tolerates delays up to a bound, the module `assumptions` checks that bound instead.
+    """
     return declared.in_rounds or "delay" not in (declared.survives or ())
 
 
@@ -138,7 +141,8 @@ def _faults_in_scenario(network: Network) -> Iterator[str]:
 def _faults_in_attack(attack: Attack, byzantine_devices: Collection[int]) -> Iterator[str]:
     """Yield the name of each fault that an adversary injected.
 
-    Tampering with the messages of a Byzantine device is part of its behavior, and does not count.
+    A crash counts as "restart" if the device comes back. Tampering with the messages of a Byzantine
+    device is part of its behavior, and does not count.
     """
     for position, fault in enumerate(attack.faults):
         if fault.kind == "crash":
@@ -146,7 +150,8 @@ def _faults_in_attack(attack: Attack, byzantine_devices: Collection[int]) -> Ite
                 later.kind == "restart" and later.device == fault.device
                 for later in attack.faults[position:]
             )
-            yield "restart" if fault.lasts is not None or restarts_later else "crash"
+            has_duration = fault.lasts is not None
+            yield "restart" if has_duration or restarts_later else "crash"
             continue
         fault_kind = FAULT_BY_ATTACK[fault.kind]
         is_byzantine = fault.message is not None and fault.message.sender in byzantine_devices
@@ -156,7 +161,8 @@ def _faults_in_attack(attack: Attack, byzantine_devices: Collection[int]) -> Ite
 
 def _faults_with_own_clocks(config: RunConfig, statistics: Statistics) -> Iterator[str]:
     """Yield the names of the faults of a run in which each device has its own clock."""
-    yield "delay"
+    yield "delay"  # Without a common clock, any message may be late.
+    # After a crash, the lost messages may be just those that were sent to the crashed device.
     if statistics.lost and not statistics.crashes:
         yield "loss"
     if statistics.duplicated:

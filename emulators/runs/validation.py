@@ -32,9 +32,11 @@ def validate_config(config: RunConfig) -> None:
     path = exercise_file(config)
     validate_options(config)
     source = input_limits.read_bytes(path, "exercise file")
-    if _last_valid_file != (path, source, config.algorithm):
+    # A series of runs uses the same file each time, and need not check it again.
+    current_file = (path, source, config.algorithm)
+    if current_file != _last_valid_file:
         _validate_file(config, path, source)
-        _last_valid_file = (path, source, config.algorithm)
+        _last_valid_file = current_file
     config.chosen_properties(config.checks)  # raises for an unknown property
 
 
@@ -96,16 +98,18 @@ def _validate_option(config: RunConfig, option: Option) -> None:
     if option.is_default(value):
         return
 
-    # `not_for` has a single entry for all types that use real processes.
+    # `not_for` lists the unsuitable types. It has one entry for all that use real processes.
     network_type = REAL_PROCESSES if config.type in REAL_PROCESS_TYPES else config.type
     if network_type in option.not_for:
         if network_type == REAL_PROCESSES:
-            needed = "a simulated network"
+            required_network = "a simulated network"
         else:
-            needed = "another type of network"
+            required_network = "another type of network"
         suitable_types = [name for name in ("sync", "async") if name not in option.not_for]
         arguments = " ".join(option.to_arguments(value))
-        raise UsageError(f"{arguments} needs {needed}: choose --type {' or '.join(suitable_types)}")
+        raise UsageError(
+            f"{arguments} needs {required_network}: choose --type {' or '.join(suitable_types)}"
+        )
 
     if option.check is not None:
         problem = option.check(value, config)

@@ -57,21 +57,23 @@ def _format_nested(value: Any, parents: tuple[object, ...], max_length: int) -> 
     cls: Any = type(value)
     if isinstance(value, Enum):
         return f"{cls.__name__}.{value.name}"
-    if cls.__repr__ is not object.__repr__:
-        return _format_collection(value, parents, max_length)
+    has_custom_repr = cls.__repr__ is not object.__repr__
+    if has_custom_repr:
+        return _format_collection_or_repr(value, parents, max_length)
     if isinstance(value, MessageStub):
         return safe_str(value)
     return _format_object(value, parents, max_length)
 
 
-def _format_collection(value: Any, parents: tuple[object, ...], max_length: int) -> str:
+def _format_collection_or_repr(value: Any, parents: tuple[object, ...], max_length: int) -> str:
     """Format a dictionary, list, tuple or set item by item, and any other value with `repr`."""
     cls = type(value)
     if cls is not dict and cls not in _BRACKETS:
         return repr(value)
     max_items = max_length // len(_SEPARATOR)  # Each item takes at least a separator.
     if len(value) > max_items:
-        value = cls(islice(value.items() if cls is dict else value, max_items))
+        all_items = value.items() if cls is dict else value
+        value = cls(islice(all_items, max_items))
     contents = value.values() if cls is dict else value
     if _is_too_deep_or_cyclic(value, parents) or _are_all_scalars(contents):
         return repr(value)

@@ -84,19 +84,25 @@ def verdict_of(result: Result) -> RunVerdict:
     If the user acted in the run, it also names their open requests and the assumptions they broke.
     """
     verdict = _base_verdict(result)
-    if not result.config.actions or result.todos or result.departure:
+    is_unfinished_or_diverged = bool(result.todos or result.departure)
+    if not result.config.actions or is_unfinished_or_diverged:
         return verdict
     from emulators.runs.assumptions import describe_broken_assumptions
 
     verdict = _with_open_requests(verdict, result)
-    note = describe_broken_assumptions(result.config, result.emulator, verdict.tone == BAD)
+    has_failed = verdict.tone == BAD
+    note = describe_broken_assumptions(result.config, result.emulator, has_failed=has_failed)
     if not note:
         return verdict
     return replace(verdict, notes=[*verdict.notes, note], assumption_note=note)
 
 
 def _with_open_requests(verdict: RunVerdict, result: Result) -> RunVerdict:
-    """Add a note for each request of the user that is unfinished. Such a run is not `GOOD`."""
+    """Add a note for each request of the user that is unfinished.
+
+    Unless the verdict already reports a worse problem, these notes come first, the tone becomes
+    `OPEN`, and "Finished" becomes "Not finished".
+    """
     notes = []
     if not _is_cut_short(result) and result.ended != "interrupted":
         notes = [
@@ -116,7 +122,11 @@ def _with_open_requests(verdict: RunVerdict, result: Result) -> RunVerdict:
 
 
 def _base_verdict(result: Result) -> RunVerdict:
-    """Return a verdict whose headline is the problem that most likely caused the others."""
+    """Return a verdict whose headline is the problem that most likely caused the others.
+
+    The likeliest causes are tested first. A violation that is stored in a replayed recording ranks
+    high, and any other violation comes last.
+    """
     todos = _unfinished_parts(result)
     judgements = judgements_of(result, todos)
     violated = _violated_properties(judgements)
@@ -129,20 +139,21 @@ def _base_verdict(result: Result) -> RunVerdict:
         return RunVerdict(BAD, "The replay departs from its recording", violation_notes, judgements)
 
     untolerated = _describe_untolerated(result.config, result, violated)
-    model_notes = [untolerated] if untolerated else []
+    fault_notes = [untolerated] if untolerated else []
     if _recorded_violation(result, judgements) is not None:
-        return _violation_verdict(result, judgements, model_notes)
+        return _violation_verdict(result, judgements, fault_notes)
     if todos:
         return _unfinished_verdict(result, judgements, todos)
     if result.failures and result.failures[0].problem != DEADLOCK_PROBLEM:
-        notes = violation_notes + model_notes
+        notes = violation_notes + fault_notes
         return RunVerdict(BAD, _describe_failure(result), notes, judgements, "Ended with an error")
     if result.failures or is_deadlock(result):
-        return _deadlock_verdict(result, judgements, violation_notes, model_notes)
+        return _deadlock_verdict(result, judgements, violation_notes, fault_notes)
     if violated:
-        return _violation_verdict(result, judgements, model_notes)
+        return _violation_verdict(result, judgements, fault_notes)
     # Although nothing went wrong, a user who injected a fault wants to know if it is untolerated.
-    return _no_violation_verdict(result, judgements, model_notes if result.config.actions else [])
+    has_user_acted = bool(result.config.actions)
+    return _no_violation_verdict(result, judgements, fault_notes if has_user_acted else [])
 
 
 def _list_violations(violated: Sequence[PropertyVerdict]) -> list[str]:
@@ -167,29 +178,29 @@ def _deadlock_verdict(
     result: Result,
     judgements: Sequence[PropertyVerdict],
     violation_notes: Sequence[str],
-    model_notes: Sequence[str],
+    fault_notes: Sequence[str],
 ) -> RunVerdict:
     """Return the verdict of a run that ended in a deadlock, whether or not a failure reports it.
 
-    `violation_notes` name the other violated properties, and `model_notes` the faults that the
+    `violation_notes` name the other violated properties, and `fault_notes` the faults that the
     algorithm is not meant to survive.
     """
     setbacks = _describe_setbacks(result)
     if result.failures:
         headline = _describe_failure(result)
-        notes = [*setbacks, *violation_notes, *model_notes]
+        notes = [*setbacks, *violation_notes, *fault_notes]
     else:
         headline = f"Deadlock: {_describe_waiting_devices(result)}"
-        notes = [*setbacks, *model_notes]
+        notes = [*setbacks, *fault_notes]
     return RunVerdict(BAD, headline, notes, judgements, "No device can continue", setbacks)
 
 
 def _violation_verdict(
-    result: Result, judgements: Sequence[PropertyVerdict], model_notes: Sequence[str]
+    result: Result, judgements: Sequence[PropertyVerdict], fault_notes: Sequence[str]
 ) -> RunVerdict:
     """Return the verdict of a run that violated a property, as in "Finished, but ...".
 
-    `model_notes` name the faults of the run that the algorithm is not meant to survive.
+    `fault_notes` name the faults of the run that the algorithm is not meant to survive.
     """
     violated = _violated_properties(judgements)
     main = _recorded_violation(result, judgements) or violated[0]
@@ -208,37 +219,37 @@ def _violation_verdict(
         notes.append(f"also violated: {listed(other_names)}")
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
-    notes += model_notes
+    notes += fault_notes
 
     headline = f"{outcome}, {conjunction} {reason}"
     return RunVerdict(BAD, headline, notes, judgements, _without_limit_hint(outcome), setbacks)
 
 
 def _no_violation_verdict(
-    result: Result, judgements: Sequence[PropertyVerdict], model_notes: Sequence[str]
+    result: Result, judgements: Sequence[PropertyVerdict], fault_notes: Sequence[str]
 ) -> RunVerdict:
     """Return the verdict of a run with neither a failure nor a violation.
 
-    `model_notes` name the faults of the run that the algorithm is not meant to survive.
+    `fault_notes` name the faults of the run that the algorithm is not meant to survive.
     """
     outcome = _describe_outcome(result)
     short_outcome = _without_limit_hint(outcome)
     is_unfinished = outcome.startswith(_NOT_FINISHED)
     setbacks = _describe_setbacks(result) if is_unfinished else []
     if not judgements:
-        notes = [*setbacks, f"nothing was checked ({_why_unchecked(result.config)})", *model_notes]
-        return RunVerdict(OPEN, outcome, notes, (), short_outcome, setbacks)
+        notes = [*setbacks, f"nothing was checked ({_why_unchecked(result.config)})", *fault_notes]
+        return RunVerdict(OPEN, outcome, notes, outcome_text=short_outcome, setback_notes=setbacks)
 
     good_first = sorted(judgements, key=lambda judgement: judgement.tone != GOOD)
     blocked = [judgement for judgement in judgements if judgement.outcome == BLOCKED]
     if blocked:
         notes = [str(judgement) for judgement in good_first if judgement.outcome != BLOCKED]
-        return RunVerdict(OPEN, f"Blocked: {blocked[0].detail}", [*notes, *model_notes], judgements)
+        return RunVerdict(OPEN, f"Blocked: {blocked[0].detail}", [*notes, *fault_notes], judgements)
 
     notes = setbacks + [str(judgement) for judgement in good_first]
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
-    notes += model_notes
+    notes += fault_notes
     all_hold = all(judgement.tone == GOOD for judgement in judgements)
     is_good = all_hold and not is_unfinished and not _is_cut_short(result)
     tone = GOOD if is_good else OPEN
@@ -276,8 +287,8 @@ def _describe_untolerated(
 def _blameless_fault_events(result: Result, violated: Sequence[PropertyVerdict]) -> set[str]:
     """Return the kinds of fault events that cannot have made a run go wrong.
 
-    These first happened after the earliest violation or failure. A timeout is also blameless if it
-    moved no clock ahead.
+    A kind is blameless if it first happened after the earliest violation or failure. Timeouts are
+    also blameless if none of them had any effect.
     """
     if _ran_in_processes(result):
         return set()
@@ -293,6 +304,7 @@ def _blameless_fault_events(result: Result, violated: Sequence[PropertyVerdict])
     blameless: set[str] = set()
     if problem_times:
         blameless.update(fault_log.kinds_first_seen_after(min(problem_times)))
+    # When the user makes a device time out early, its clock is set ahead of the others.
     if not any(port.ticks_ahead for port in result.emulator.ports.values()):
         blameless.add("timeout")
     return blameless
@@ -337,8 +349,8 @@ def _describe_setbacks(result: Result, waiting: Collection[int] | None = None) -
 def judgements_of(result: Result, todos: Sequence[str]) -> list[PropertyVerdict]:
     """Return the verdict of each property on the run so far. `todos` are its unfinished parts.
 
-    A violation that is stored in the run's recording comes first. If it applies, it replaces the
-    verdict of the property with the same name.
+    If the run replays a recording with a stored violation (`config.finding`), the verdict for that
+    comes first. If the violation applies, it replaces the verdict of the property with its name.
     """
     adjuster = _JudgementAdjuster(result, todos)
     judgements = [guard.verdict() for guard in result.emulator.properties]
@@ -362,6 +374,7 @@ class _JudgementAdjuster:
         self._has_todos = bool(todos)
         self._is_deadlock = is_deadlock(result)
         config = result.config
+        # In a live run the user replaces the automatic clients, so some properties do not apply.
         self._waived_names = config.workload().waived_properties if config.is_live else ()
 
     def adjust(self, judgement: PropertyVerdict) -> PropertyVerdict:
@@ -370,6 +383,7 @@ class _JudgementAdjuster:
         if base_name in self._waived_names and judgement.tone != GOOD:
             return _not_judged(judgement, CLIENTS_OFF_REASON)
 
+        # The run may have ended in a deadlock that the property itself has not noticed.
         if judgement.name == "deadlock" and self._is_deadlock and not self._has_todos:
             violation = judgement.violation
             if violation is None:
@@ -379,6 +393,7 @@ class _JudgementAdjuster:
                 judgement, outcome=VIOLATED, detail=violation.reason, violation=violation
             )
 
+        # Neither an excusable violation nor a success means anything if the program is broken.
         if self._may_excuse(judgement.violation):
             reason = self._why_program_is_broken() or self._why_run_is_incomplete()
         elif judgement.tone == GOOD:
@@ -388,13 +403,18 @@ class _JudgementAdjuster:
         return _not_judged(judgement, reason) if reason else judgement
 
     def _may_excuse(self, violation: Violation | None) -> bool:
-        """Return whether a violation is to be ignored if the program or the run is incomplete."""
+        """Return whether a violation may be due only to an unfinished program or an incomplete run.
+
+        This is considered for default checks, which the user did not ask for, and for the replay of
+        an attack that stops early.
+        """
         if violation is None:
             return False
         config = self._result.config
         is_truncated_attack = config.attack is not None and _is_cut_short(self._result)
-        is_lenient = config.uses_default_checks or is_truncated_attack
-        return is_lenient and (self._has_todos or violation.at_end)
+        if not config.uses_default_checks and not is_truncated_attack:
+            return False
+        return self._has_todos or violation.at_end
 
     def _why_program_is_broken(self) -> str:
         """Return the reason if the program is unfinished or a device failed, or an empty string."""
@@ -422,7 +442,10 @@ def _not_judged(judgement: PropertyVerdict, reason: str) -> PropertyVerdict:
 def _recorded_violation(
     result: Result, judgements: Sequence[PropertyVerdict]
 ) -> PropertyVerdict | None:
-    """Return the violation stored in the run's recording, if there is one and it still applies."""
+    """Return the verdict for the violation stored in the run's recording (`config.finding`).
+
+    Return None if no violation is stored, or if it does not apply to this run.
+    """
     if result.config.finding is None:
         return None
     recorded = judgements[0]  # `judgements_of` puts it first
@@ -467,8 +490,8 @@ def is_deadlock(result: Result) -> bool:
     if emulator.stopped_by != "moves" or result.failures:
         return False
 
-    # This run replays the moves of a search, which has no clock. It stops as soon as devices wait
-    # for a free critical section with no message in flight, and so before a deadlock is detected.
+    # This run replayed the moves of a search, and stopped before it could detect a deadlock. It is
+    # in one if devices wait for a critical section that is free, and no message is in flight.
     section = emulator.critical_section
     has_waiters = section.requests is not None and section.requests.has_waiters
     is_stalled = has_waiters and not section.inside and not emulator.statistics.in_flight
@@ -482,7 +505,11 @@ def _ran_in_processes(result: Result) -> bool:
 
 
 def _is_cut_short(result: Result) -> bool:
-    """Return whether a run stopped only because the moves of a search, or its steps, ran out."""
+    """Return whether a run stopped before its end, because there was no more to replay.
+
+    Either it has used up the moves that a search recorded, or it is a stepped run that has not
+    reached its last step.
+    """
     has_ended = getattr(result.emulator, "ended", True)  # only a stepping emulator has `ended`
     return result.emulator.stopped_by == "moves" or not has_ended
 
@@ -502,7 +529,10 @@ def _unfinished_parts(result: Result) -> list[str]:
 
 
 def untouched_parts(config: RunConfig) -> list[str]:
-    """Describe each part of the algorithm that is unchanged from a template without `todo`s."""
+    """Describe each part of the algorithm that the student has left as it is in the template.
+
+    This finds the unfinished parts of templates that do not mark them with a call of `todo`.
+    """
     try:
         parts = open_parts(exercise_file(config), config.algorithm)
         return [description for description in parts if UNTOUCHED in description]
@@ -523,13 +553,15 @@ def _describe_outcome(result: Result) -> str:
         amount = f"{int(amount):,}"
     option = _LIMIT_OPTIONS[unit.split()[0]]
     config = result.config
-    must_end = config.must_end or "termination" in config.promises
-    stopped = f"{_NOT_FINISHED}: stopped" if must_end and not config.is_live else "Stopped"
+    promises_to_end = config.must_end or "termination" in config.promises
+    # A live run waits for the user's requests, so it is not expected to end by itself.
+    should_have_ended = promises_to_end and not config.is_live
+    stopped = f"{_NOT_FINISHED}: stopped" if should_have_ended else "Stopped"
     return f"{stopped} after {amount} {unit} ({option} sets another limit)"
 
 
 def _without_limit_hint(outcome: str) -> str:
-    """Remove the parenthesis in which `_describe_outcome` names the option for a limit."""
+    """Remove a hint such as "(--max-time sets another limit)" from the end of an outcome."""
     return outcome.partition(" (")[0]
 
 
@@ -556,5 +588,5 @@ def _describe_failure(result: Result) -> str:
 
 def _describe_waiting_devices(result: Result) -> str:
     """Return a phrase such as "devices 0 and 2 wait forever"."""
-    waiting = result.emulator.standing
-    return f"{devices(waiting)} {wait_or_waits(waiting)} forever"
+    unfinished_devices = result.emulator.standing
+    return f"{devices(unfinished_devices)} {wait_or_waits(unfinished_devices)} forever"

@@ -23,9 +23,9 @@ from emulators.stand_ins.loader import Loader
 _ALWAYS_WATCHED_RUNS = 3
 _RUN_INTERVAL = 3
 _EARLY_STEPS = 30
-_LATER_INTERVAL = 13
+_LATE_INTERVAL_FACTOR = 13
 """After the early steps, checks are 13 times rarer. A prime does not keep step with a round."""
-_SIZE_PER_STEP = 200
+_ITEMS_COMPARED_PER_STEP = 200
 """How many items may be compared for each step, on average."""
 _MAX_INSPECTED_MESSAGES = 100
 
@@ -77,20 +77,25 @@ class _RunSample:
     """
 
     def __init__(self) -> None:
+        # Both are keyed by the settings that a series of similar runs has in common.
         self._run_counts: Counter[object] = Counter()
         self._first_seeds: dict[object, int | None] = {}
 
     def should_watch(self, config: RunConfig) -> bool:
-        """Count a run, and return whether to watch it."""
+        """Count a run, and return whether to watch it.
+
+        Runs with similar settings form a series. We watch its first few runs, later ones at a
+        fixed interval, and all runs with the same seed as the first.
+        """
         has_scenario = bool(config.network)
         series = (config.algorithm, config.type, config.checks, config.limits, has_scenario)
         self._run_counts[series] += 1
-        # A case repeats its seeds for each story, scenario and size, and each may reach other code.
+        # A test case repeats its seeds for each of its variants, and each may reach other code.
         first_seed = self._first_seeds.setdefault(series, config.seed)
         if config.seed == first_seed:
             return True
-        number = self._run_counts[series]
-        return number <= _ALWAYS_WATCHED_RUNS or number % _RUN_INTERVAL == 0
+        run_count = self._run_counts[series]
+        return run_count <= _ALWAYS_WATCHED_RUNS or run_count % _RUN_INTERVAL == 0
 
 
 class _Watcher(Observer):
@@ -120,10 +125,11 @@ class _Watcher(Observer):
             for watched in self._watched
             if watched.snapshot.size or watched.variable.short_name in variables.assigned_names
         ]
+        # The more there is to compare, the more steps pass between two checks.
         size = sum(watched.snapshot.size for watched in self._likely_to_change)
-        self._interval = 1 + size // _SIZE_PER_STEP
+        self._interval = 1 + size // _ITEMS_COMPARED_PER_STEP
         self._step_count = 0
-        self._next_check = 0
+        self._next_check_step = 0
         self._message_count = 0
 
     def attach_to(self, run: Simulation) -> None:
@@ -134,11 +140,14 @@ class _Watcher(Observer):
             run.scheduler.after_step.append(self._after_step)
 
     def on_send(self, event: RawEvent) -> None:
-        """Flag a message field that holds a closure, which is shared rather than copied."""
+        """Flag a message field that holds a closure, which is shared rather than copied.
+
+        This is a hot path, so only the first messages of a run are inspected.
+        """
         self._message_count += 1
         if self._message_count > _MAX_INSPECTED_MESSAGES:
             return
-        _, _, _, envelope = event  # the hot path
+        _, _, _, envelope = event
         _, _, _, _, message_class, fields, _, _ = envelope
         if FunctionType in map(type, fields.values()):
             for name, value in fields.items():
@@ -146,13 +155,13 @@ class _Watcher(Observer):
                     self._changed.add(f"{message_class.__name__}.{name}")
 
     def _after_step(self, item: object) -> None:
-        """Check the likely variables every so many steps, and more often early in the run."""
+        """Every few steps, and more often at first, check the variables likely to change."""
         self._step_count += 1
-        if self._step_count >= self._next_check:
+        if self._step_count >= self._next_check_step:
             interval = self._interval
             if self._step_count >= _EARLY_STEPS:
-                interval *= _LATER_INTERVAL
-            self._next_check = self._step_count + interval
+                interval *= _LATE_INTERVAL_FACTOR
+            self._next_check_step = self._step_count + interval
             self._record_changes(self._likely_to_change)
 
     def _at_end(self) -> None:

@@ -59,11 +59,13 @@ def _possible_callees(function: FunctionType, factory: Any) -> list[Any]:
 
 
 def complete_member_list(initial: Any, copies: Mapping[int, Any]) -> None:
-    """If constructors have added only their own index to a list or set, give everyone all indices.
+    """Give every device the complete list or set of members, if the variable is one.
 
-    `initial` is the value before any constructor ran, and `copies` has each device's copy as its
-    constructor left it. All are changed in place. Anything else that a constructor adds may be the
-    device's input, and stays with it.
+    A list of members starts out empty, and constructors add only their own index to it. Any other
+    variable is left alone, because what a constructor adds may be its device's input.
+
+    `initial` is the value before any constructor ran. `copies` has each device's copy as its
+    constructor left it. All are changed in place.
     """
     container_type = type(initial)
     if container_type not in (list, set) or len(initial) > 0:

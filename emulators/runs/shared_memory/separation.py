@@ -51,7 +51,7 @@ class SeparateMemory(Observer):
         variables = _find_variables(names, program)
         self._constants = _memo_of_constants(program, variables)
 
-        # The variables that the factory uses stay shared until `attach_to`.
+        # `kind` is the factory that builds the devices. Its variables are shared until `attach_to`.
         factory_names = names_used_by_factory(kind, self._module_names)
         self._factory_variables = [
             variable for variable in variables if variable.short_name in factory_names
@@ -65,18 +65,19 @@ class SeparateMemory(Observer):
         self._crashed: set[int | None] = set()
         self._remote_devices: Memo = {}
         scheduler.on_switch = self._on_switch
-        scheduler.after_step.append(lambda item: self._switch(None))
+        scheduler.after_step.append(self._after_step)
 
     def attach_to(self, run: Simulation) -> None:
         """Finish the separation, once the devices of the run have been constructed."""
         run.observe(self)
-        self._first_devices = list(run.devices)  # keeps their ids from being reused
+        self._original_devices = list(run.devices)  # keeps their ids from being reused
         self._remote_devices = {id(device): _RemoteDevice(device) for device in run.devices}
+        # If each constructor has entered its own index in a list, all devices get the whole list.
         for name, initial in self._initial_values.items():
             copies = {index: values[name] for index, values in self._values_by_device.items()}
             complete_member_list(initial, copies)
         self._separate_factory_variables()
-        for device_class in {type(device) for device in self._first_devices}:
+        for device_class in {type(device) for device in self._original_devices}:
             if device_class.__module__ in self._module_names:
                 self._switch_on_attribute_access(device_class)
 
@@ -85,7 +86,7 @@ class SeparateMemory(Observer):
         values = _read_values(self._factory_variables)
         self._variables += self._factory_variables
         self._initial_values |= values
-        for device in self._first_devices:
+        for device in self._original_devices:
             memo = self._new_memo(keep=device)
             self._values_by_device[device._id] |= _copy_values(values, memo)
             # The device's attributes may still refer to the originals.
@@ -105,11 +106,16 @@ class SeparateMemory(Observer):
 
     # -- switching
 
+    def _after_step(self, item: object) -> None:
+        """Put the initial values back in place, because no device is running now."""
+        self._switch(None)
+
     def _on_switch(self, owner: object) -> None:
         """Switch to the memory of the device that the scheduler is about to run, if it is one."""
-        if not isinstance(owner, Port):
+        if not isinstance(owner, Port):  # Code outside the devices sees the initial values.
             self._switch(None)
             return
+        # A crashed device that is run outside any task is being constructed anew.
         is_restarting = owner.index in self._crashed and self._scheduler.current_task() is None
         if is_restarting:  # it starts again from the initial values
             self._switch(None)
@@ -183,7 +189,11 @@ class SeparateMemory(Observer):
         return memo
 
     def _replace_with_copies(self, container: Any, memo: Memo, seen: set[int]) -> None:
-        """Replace the objects in a list or dictionary by their copies in `memo`, at any depth."""
+        """Replace the objects in a list or dictionary by their copies in `memo`, at any depth.
+
+        This also descends into the attributes of objects whose class the program defines. `seen`
+        has the ids of the containers visited so far.
+        """
         if id(container) in seen:
             return
         seen.add(id(container))
@@ -243,7 +253,8 @@ def _copy_values(values: VariableValues, memo: Memo) -> VariableValues:
 def _memo_of_constants(program: ProgramVariables, separated: Sequence[ProgramVariable]) -> Memo:
     """Return a memo that keeps objects such as ``LEADER = Role()`` from being copied.
 
-    A copy would no longer be equal to the constant.
+    They are compared by identity, so a copy would not equal the constant. The values of the
+    `separated` variables are left out, because those have to be copied.
     """
     values = [variable.get() for variable in program.existing]
     constants = {id(value): value for value in values if _equals_only_itself(value)}

@@ -61,9 +61,8 @@ class TemplateVariables:
         names = self._shared_by_any_class | self._class_variables(class_name)
         if any(variable.attribute == mangle_private_name(name, class_name) for name in names):
             return True
-        return any(
-            variable.attribute in self._renamed_variables(base) for base in variable.holder.__mro__
-        )
+        bases = variable.holder.__mro__
+        return any(variable.attribute in self._renamed_variables(base) for base in bases)
 
     def _renamed_variables(self, student_class: type) -> list[str]:
         """Return the names that a student has given to the shared variables of a provided class.
@@ -73,14 +72,14 @@ class TemplateVariables:
         added = self._added_variables(student_class)
         new_names = []
         for initial in self._initial_values_of_missing(student_class):
-            matches = [name for name, value in added.items() if _is_same(value, initial)]
+            matches = [name for name, value in added.items() if _equals_literal(value, initial)]
             if matches:
                 new_names.append(matches[0])
                 del added[matches[0]]  # it cannot replace a second one
         return new_names
 
     def _added_variables(self, student_class: type) -> dict[str, object]:
-        """Return the attributes of a class to which the template assigns nothing."""
+        """Return the attributes that the student has added to a class of the template, by name."""
         class_name = student_class.__name__
         assigned = self._class_assignments.get(class_name, {})
         provided = {mangle_private_name(name, class_name) for name in assigned}
@@ -157,7 +156,7 @@ def _assignments(statements: list[ast.stmt]) -> dict[str, ast.expr]:
     return values
 
 
-def _is_same(value: object, literal: object) -> bool:
+def _equals_literal(value: object, literal: object) -> bool:
     """Return whether a value equals a literal and has its type, so that 0 does not match False."""
     return type(value) is type(literal) and value == literal
 

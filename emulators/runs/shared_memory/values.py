@@ -43,9 +43,9 @@ class MutableStateSnapshot:
         """A measure of the work of one comparison; 0 for a value that cannot change."""
         # Python compares plain containers with their copies much faster than we can.
         self._containers: list[Any] = []
-        self._copies: list[Any] = []
+        self._container_copies: list[Any] = []
         self._objects: list[Any] = []
-        self._states: list[list[Any]] = []
+        self._object_states: list[list[Any]] = []
         seen: set[int] = set()
         pending = [value]
         while pending:
@@ -65,29 +65,33 @@ class MutableStateSnapshot:
         """Store the current state of one mutable object, and add the cost of comparing it."""
         if type(part) in _PLAIN_CONTAINERS:
             self._containers.append(part)
-            self._copies.append(part.copy())
+            self._container_copies.append(part.copy())
             self.size += len(state)
         else:
             self._objects.append(part)
-            self._states.append(state)
+            self._object_states.append(state)
             self.size += len(state) + _SIZE_OF_OBJECT
         self.size += 1
 
     def has_changed(self) -> bool:
         """Return whether any of the objects is different now."""
         try:
-            if self._containers != self._copies:
+            if self._containers != self._container_copies:
                 return True
             if not self._objects:
                 return False
-            return list(map(_state_of, self._objects)) != self._states
+            return list(map(_state_of, self._objects)) != self._object_states
         except Exception:
-            # Identical items are not compared, so an `__eq__` that raises belongs to a new item.
+            # Python skips `__eq__` for identical items. If it raises, an item was replaced.
             return True
 
 
 def _state_of(value: Any) -> list[Any] | None:
-    """Return the parts of an object that may be replaced, or None if it cannot change."""
+    """Return a list that describes the current state of an object, or None if it cannot change.
+
+    Usually the list has the object's items and attributes. For counters, caches and arrays, it has
+    a single summary that changes when they do.
+    """
     if isinstance(value, itertools.count):
         return [repr(value)]
     if isinstance(value, _CachedFunction):
@@ -132,7 +136,8 @@ def private_copy(value: Any, memo: Memo) -> Any:
     """
     if id(value) in memo:
         return memo[id(value)]
-    if type(value) in IMMUTABLE_TYPES or type(value) is object or _is_machinery(value):
+    is_immutable = type(value) in IMMUTABLE_TYPES or type(value) is object
+    if is_immutable or _is_machinery(value):
         return value
     if type(value) in (tuple, frozenset):
         return type(value)(private_copy(item, memo) for item in value)
@@ -170,8 +175,13 @@ def _copy_container_or_record(value: Any, memo: Memo) -> Any:
 
 
 def _copy_library_object(value: Any, memo: Memo) -> Any:
-    """Return a deep copy of any other object, including two that `copy.deepcopy` cannot copy."""
+    """Return a deep copy of an object that is neither a container nor a record.
+
+    An `itertools.count` and a function with an `lru_cache` are rebuilt by hand, because
+    `copy.deepcopy` does not copy them.
+    """
     if isinstance(value, itertools.count):  # Python 3.14 no longer copies these
+        # Only its `repr`, such as "count(5, 2)", shows the next value without consuming it.
         arguments = repr(value).removeprefix("count(").removesuffix(")")
         return itertools.count(*ast.literal_eval(f"[{arguments}]"))
     if isinstance(value, _CachedFunction):  # the same function, with an empty cache

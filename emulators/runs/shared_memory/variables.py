@@ -138,6 +138,7 @@ class ProgramVariables:
         self._files = {module.__file__ for module in modules}
         self._holders: list[_Holder] = []
         self._seen: set[int] = {id(module) for module in modules}
+        # The prefix, file and value of each imported class or module, as `_add_holder` finds them.
         self._imported: list[tuple[str, str, Any]] = []
         for module in modules:
             file = module.__file__ or ""
@@ -153,12 +154,12 @@ class ProgramVariables:
         """Yield the variables that the program has created since it was loaded."""
         for holder in self._holders:
             attributes = vars(holder.value)
-            if len(attributes) == len(holder.first_attributes):
+            if len(attributes) == len(holder.first_attributes):  # a quick test for "nothing new"
                 continue
             for name in sorted(attributes.keys() - holder.first_attributes):
                 # An imported module or class may also have gained attributes by itself.
-                is_of_program = not holder.is_imported or name in self.assigned_names
-                if is_of_program and _is_variable(name, attributes[name]):
+                is_created_by_program = not holder.is_imported or name in self.assigned_names
+                if is_created_by_program and _is_variable(name, attributes[name]):
                     yield holder.variable(name)
 
     def find(self, name: str) -> ProgramVariable | None:
@@ -192,7 +193,11 @@ class ProgramVariables:
                 self.existing.append(holder.variable(name))
 
     def _add_variables_of(self, name: str, file: str, value: Any) -> None:
-        """Add the variables of a value that is a class, a module or a function."""
+        """Add the variables of a value that is a class, a module or a function.
+
+        Each value is visited once, and enums are skipped. An imported class or module is only
+        queued in `_imported`, to be added after all files of the program.
+        """
         if isinstance(value, (staticmethod, classmethod)):
             value = value.__func__
         elif isinstance(value, property):

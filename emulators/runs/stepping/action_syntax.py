@@ -20,6 +20,8 @@ _ActionFields = dict[str, Any]
 _Parser = Callable[[list[str]], _ActionFields]
 _WORD = re.compile(r"""'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|'[^']*'|"[^"]*"|\([^()]*\)|\||[^\s|]+""")
 """One word: a quoted string, text in parentheses, a bar, or anything up to a space or a bar."""
+_NUMERIC_USAGES = ("N", "[N]", "D", "A B")
+"""The values of `ActionSyntax.usage` that stand for nothing but numbers of messages or devices."""
 _FIELD_BY_PREPOSITION = {"from": "sender", "to": "destination"}
 _DESCRIPTION_TEMPLATES = {
     "timeout": "time out device {}",
@@ -86,6 +88,7 @@ def _parse_serial_or_rule(words: list[str]) -> _ActionFields:
     fields: _ActionFields = {}
     if words[0].isidentifier() and words[0] not in _FIELD_BY_PREPOSITION:
         class_name, *words = words
+        # A rule without the name of a class matches every message.
         fields["message"] = "" if class_name == "all" else class_name
     # The remaining words come in pairs, such as "from 0". `zip` raises `ValueError` if they do not.
     for preposition, device in zip(words[::2], words[1::2], strict=True):
@@ -124,9 +127,11 @@ def _parse_cut(words: list[str]) -> _ActionFields:
 
     A link becomes the subject of the action, and typing the same words again restores it.
     """
-    fields = _with_duration(_parse_groups)(words)
+    parse_groups_and_duration = _with_duration(_parse_groups)
+    fields = parse_groups_and_duration(words)
     group, *other_groups = fields["groups"]
-    if other_groups or len(group) == 1:
+    is_partition = bool(other_groups) or len(group) == 1
+    if is_partition:
         return fields
     if len(group) != 2:
         raise UsageError("cut takes the two ends of a link, or groups, as in: cut 0 1 | 2")
@@ -139,7 +144,7 @@ def _parse_cut(words: list[str]) -> _ActionFields:
 
 def _parse_value(word: str) -> Any:
     """Parse a Python literal. Any other word stands for itself, as a string."""
-    return parse_literal(word, word, "the action")
+    return parse_literal(word, otherwise=word, where="the action")
 
 
 def _parse_change(words: list[str]) -> _ActionFields:
@@ -394,17 +399,22 @@ def parse_action(line: str, step: int = 0) -> Action:
     try:
         fields = syntax.parse(words[1:])
     except ValueError:
-        if syntax.usage in ("N", "[N]", "D", "A B"):
-            expected = "a number"
-        else:
-            expected = syntax.usage or "no argument"
+        expected = _describe_arguments(syntax)
         raise UsageError(f"{syntax.keyword} takes {expected}, as in: {syntax.example}") from None
     return Action.create(step, syntax.keyword, **fields)
+
+
+def _describe_arguments(syntax: ActionSyntax) -> str:
+    """Say which arguments an action takes, for an error message."""
+    if syntax.usage in _NUMERIC_USAGES:
+        return "a number"
+    return syntax.usage or "no argument"
 
 
 def describe_action(action: Action) -> str:
     """Describe an action in a few words, such as ``crash device 2``."""
     if action.kind == "cut":
+        # Both ends of the link are packed into the subject.
         first, second = divmod(action.subject, LINK_BASE)
         return f"link {first} – {second}"
     if action.kind == "request":
@@ -432,7 +442,7 @@ def _describe_verb_and_target(action: Action) -> str:
         return f"{verb} {format_groups(groups)}"
     if kind in ("crash", "restart", "pause", "resume", "cue"):
         return f"{kind} device {action.subject}"
-    if action.subject:
+    if action.subject:  # Messages are numbered from 1, so 0 means that there is no subject.
         return f"{kind} message {action.subject}"
     if kind in ("lose", "hold"):  # Without a subject, these are rules for future messages.
         text = f"{kind} every {action.message or 'message'}"

@@ -98,5 +98,6 @@ def _decode_bookmark(stored: _StoredBookmark, recorded_branch: BranchLike) -> Bo
     branch = recorded_branch
     if stored.seed is not None:
         msgspec.convert(stored.actions, list[StoredAction])  # Raises if an action is malformed.
-        branch = BookmarkedRecording(stored.seed, tuple(map(Action.parse, stored.actions)))
+        actions = tuple(Action.parse(action) for action in stored.actions)
+        branch = BookmarkedRecording(stored.seed, actions)
     return Bookmark.at(branch, stored.step).with_caption(stored.text, stored.answer)

@@ -103,8 +103,8 @@ def parse_mark_name(text: str) -> str:
 def _resolve_name(name: str, emulator: SteppingEmulator, event: Event | None) -> Any:
     """Return the value that a name in a condition has at an event.
 
-    The name is looked up only here, during the evaluation, so that the `KeyError` for one that is
-    not in `CONDITION_NAMES` is caught like any other error in a condition.
+    Raises `KeyError` for an unknown name. This runs during the evaluation, so that error is
+    reported like any other error in a condition.
     """
     return CONDITION_NAMES[name](emulator, event)
 
@@ -129,7 +129,11 @@ class BreakCondition:
         self._unknown_attributes: set[str] = set()
 
     def __call__(self, emulator: SteppingEmulator, event: Event | None) -> bool:
-        """Return whether the condition holds after an event, and remember any error."""
+        """Return whether the condition holds after an event, and remember any error.
+
+        A condition that takes too long to evaluate is marked as broken. It then always holds, so
+        that the run stops. After any other error, the condition does not hold for this event.
+        """
         if self.is_broken:
             return True
         resolvers = {
@@ -168,10 +172,13 @@ class BreakCondition:
 
     def _validate_message_types(self, known_types: Collection[str]) -> None:
         """Raise `UsageError` if the condition compares `message.type` with an unknown name."""
-        for name in self._expression.message_types - set(known_types):
-            match = closest_match(name, known_types)
-            advice = f"did you mean {match}?" if match else f"choose from {', '.join(known_types)}"
-            raise UsageError(f"the condition {self.text}: no message is of type {name!r}; {advice}")
+        unknown_types = self._expression.message_types - set(known_types)
+        if not unknown_types:
+            return
+        name = next(iter(unknown_types))
+        match = closest_match(name, known_types)
+        advice = f"did you mean {match}?" if match else f"choose from {', '.join(known_types)}"
+        raise UsageError(f"the condition {self.text}: no message is of type {name!r}; {advice}")
 
     def _validate_attributes(
         self, emulator: SteppingEmulator, message_classes: Iterable[type]
@@ -217,7 +224,8 @@ def _possible_attribute_names(classes: Iterable[type]) -> set[str]:
 
     An instance may get an attribute at any time, so every name that a method mentions counts.
     """
-    names = {"type", "name", "value", *Event._fields, "message", "envelope", *Envelope._fields}
+    names = {"type", "name", "value", "message", "envelope"}
+    names.update(Event._fields, Envelope._fields)
     classes_and_bases = {base for cls in classes for base in cls.__mro__}
     for cls in classes_and_bases:
         for name, member in vars(cls).items():

@@ -126,7 +126,7 @@ class ConditionExpression:
         self.message_types: set[str] = set()
         """The strings that it compares with `message.type`."""
         try:
-            self.evaluate = self._compile(_parse_condition_text(text), frozenset())
+            self.evaluate = self._compile(_parse_condition_text(text), loop_variables=frozenset())
         except RecursionError:
             raise UsageError("the condition is nested too deeply") from None
 
@@ -264,13 +264,13 @@ class ConditionExpression:
         """Compile `and` or `or`. As in Python, the result is the last operand that is evaluated."""
         operands = [self._compile(operand, loop_variables) for operand in node.values]
         # `or` stops at the first true operand, and `and` stops at the first false one.
-        stop_at = isinstance(node.op, ast.Or)
+        deciding_truth_value = isinstance(node.op, ast.Or)
 
         def evaluate_until_decided(evaluation: Evaluation) -> Any:
             value: Any = None
             for evaluate_operand in operands:
                 value = evaluate_operand(evaluation)
-                if bool(value) == stop_at:
+                if bool(value) == deciding_truth_value:
                     break
             return value
 
@@ -352,7 +352,8 @@ class ConditionExpression:
     ) -> Evaluator:
         """Compile `element for name in items if ...`. The evaluator yields the elements lazily."""
         loop, *further_loops = node.generators
-        if further_loops or not isinstance(loop.target, ast.Name) or loop.is_async:
+        is_single_loop = not further_loops and not loop.is_async
+        if not is_single_loop or not isinstance(loop.target, ast.Name):
             raise self._error_at(node, "only one `for` with one name is allowed")
         name = loop.target.id
         if name in self._allowed_names or name in _FUNCTIONS:

@@ -81,6 +81,7 @@ def _read_device_property(device: Device, name: str, descriptor: property) -> An
     """Return the value of a device's property. A user-defined getter sees a read-only view."""
     if name in _BACKING_ATTRIBUTES:
         return getattr(device, _BACKING_ATTRIBUTES[name], MISSING)
+    # The framework's own properties are trusted to change nothing.
     if any(vars(cls).get(name) is descriptor for cls in _FRAMEWORK_CLASSES):
         return getattr(device, name, MISSING)
     if descriptor.fget is None:
@@ -119,7 +120,10 @@ def require_collection(value: Any) -> Any:
 
 
 def make_comparable(left: Any, right: Any) -> tuple[Any, Any]:
-    """Replace an enum member by its name if it is compared with text: ``state == 'WANTED'``."""
+    """Replace an enum member by its name if it is compared with text: ``state == 'WANTED'``.
+
+    A member that is itself a string, as in a `StrEnum`, is left as it is.
+    """
     if isinstance(left, Enum) and isinstance(right, str) and not isinstance(left, str):
         return left.name, right
     if isinstance(right, Enum) and isinstance(left, str) and not isinstance(right, str):

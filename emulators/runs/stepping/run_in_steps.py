@@ -112,16 +112,18 @@ def config_of_branch(
     """
     emulator = copy or stepper.emulator
     is_complete = emulator.ended and emulator.stopped_by != "interrupted"
+    # A stored violation (`finding`) is valid only for the whole run in which it was found.
+    is_original_run = is_complete and not emulator.is_altered
     config = replace(
         config,
         seed=stepper.branch.seed,
         actions=tuple(stepper.branch.actions),
         steps=None if is_complete else emulator.steps,
-        finding=config.finding if is_complete and not emulator.is_altered else None,
+        finding=config.finding if is_original_run else None,
     )
     if emulator.has_operations or _has_actions_after_stop(config):
         return config
-    # Without operations, both ways of counting steps agree, so the choice can be left open.
+    # No client has made an operation, so it does not matter whether operations count as steps.
     return replace(config, operation_steps=None)
 
 
@@ -163,9 +165,11 @@ def open_recording(
         config = replace(header_config, checks=checks)
         config = with_recorded_decisions(config, recorded)
         config = with_recorded_violation(config, recorded.header)
-        # Counting operations as steps is safe only if it cannot renumber the recorded steps.
-        if operations and not recorded.has_operations and not _has_actions_after_stop(config):
-            config = replace(config, operation_steps=True)
+        if operations:
+            # Counting the operations of clients as steps must not renumber the recorded steps.
+            might_renumber_steps = recorded.has_operations or _has_actions_after_stop(config)
+            if not might_renumber_steps:
+                config = replace(config, operation_steps=True)
         to_limit = recorded.ended == "limit"
         with capture_output():
             config, stepper = in_steps(

@@ -55,6 +55,7 @@ class Branch:
         new_actions = [action for action in self.actions if action.step >= self.fork_step]
         if new_actions:
             return describe_action(new_actions[0])
+        # With no action of its own, the branch may have come from undoing one of the parent's.
         omitted_actions = self.parent.actions[len(self.actions) :]
         if omitted_actions and omitted_actions[0].step == self.fork_step:
             return f"without: {describe_action(omitted_actions[0])}"
@@ -93,7 +94,9 @@ class Stepper:
         """What else the last action made necessary, such as restarting the run, or an empty string.
         """
         self.bookmarks = Bookmarks()
-        self.root = self._new_branch(None, 0, seed, list(actions or []))
+        self.root = self._new_branch(
+            parent=None, fork_step=0, seed=seed, actions=list(actions or [])
+        )
         self.branch = self.root
         self._start_emulator()
 
@@ -113,7 +116,8 @@ class Stepper:
         """Start a new emulator for the current branch, at step 0 and with an empty trace."""
         self.trace = Trace()
         self.emulator = self.new_emulator(self.trace)
-        self.emulator.advance(0, once=True)  # Carries out the actions that are planned for step 0.
+        # With `once`, this takes no step, and only carries out the actions planned for step 0.
+        self.emulator.advance(target=0, once=True)
 
     # -- where we are
 
@@ -135,7 +139,7 @@ class Stepper:
 
     @property
     def is_idle(self) -> bool:
-        """Whether a live run has stopped for the user at this step."""
+        """Whether nothing happens at this step, so that a live run has stopped for you to act."""
         return self.emulator.is_idle and not self.ended
 
     @property
@@ -199,10 +203,15 @@ class Stepper:
         self._record_progress()
 
     def end_live_run(self) -> None:
-        """If the branch would stay live forever, go to its last action and let the run end."""
+        """Let a live run end, after the last action of its branch.
+
+        The action "live" makes a run wait for the user instead of ending, and the action "end"
+        cancels that. Nothing happens unless the branch has a "live" with no "end" after it.
+        """
         actions = self.branch.actions
-        switches = [action.kind for action in actions if action.kind in ("live", "end")]
-        if self.ended or not switches or switches[-1] != "live":
+        mode_changes = [action.kind for action in actions if action.kind in ("live", "end")]
+        stays_live = bool(mode_changes) and mode_changes[-1] == "live"
+        if self.ended or not stays_live:
             return
         last_action_step = max(action.step for action in actions)
         self.go_to(max(self.position, last_action_step))
@@ -251,8 +260,9 @@ class Stepper:
     def do(self, line: str) -> Action:
         """Carry out an action as you would type it in the terminal, such as `"cut 0 1 | 2"`.
 
-        At the end of a run, the action is carried out at the previous step, and a run that was live
-        becomes live again. A request also makes a run live if a limit has stopped it.
+        At the end of a run, the action is carried out at the previous step. A run that was live,
+        and so waited for you instead of ending, becomes live again. A request also makes a run live
+        if a limit has stopped it.
         """
         action = parse_action(line)
         if not self.ended:
@@ -260,9 +270,8 @@ class Stepper:
         is_at_limit = self.emulator.stopped_by in ("rounds", "time")
         with self._rollback_on_error():
             self.back()
-            request_needs_time = (
-                is_at_limit and action.kind == "request" and not self._needs_restart_to_go_live()
-            )
+            is_request_at_limit = is_at_limit and action.kind == "request"
+            request_needs_time = is_request_at_limit and not self._needs_restart_to_go_live()
             should_be_live = self._has_been_live() or request_needs_time
             if should_be_live and not self.is_live and action.kind != "live":
                 self.act("live")
@@ -295,9 +304,11 @@ class Stepper:
         message or a device. Examples are `act("crash", 2, seconds=0.5)`,
         `act("cut", groups=[[0, 1], [2]])` and `act("lose", sender=0, destination=1)`.
 
-        If the current branch already continues from here, the action opens a new branch. A request
-        that needs a live run makes the run live. If a run can only be live from the start, it
-        starts over in a new branch.
+        If the current branch already continues from here, the action opens a new branch.
+
+        Some requests need a live run, in which the automatic clients are switched off. Such a
+        request makes the run live. If a run can only be live from the start, it starts over in a
+        new branch.
         """
         from emulators.simulation.live.clients import NeedsLiveRun
 
@@ -309,7 +320,7 @@ class Stepper:
                 self.action_note = RESTART_NOTE
             self._fork(0, [Action(0, kind)])
             return self.branch.actions[0]
-        if kind != "end" and self._is_before_effect():
+        if kind != "end" and self._is_back_at_pending_action():
             # The user went back to before a request or a timeout took effect. Replace that action.
             with self._rollback_on_error():
                 position = self.position
@@ -326,21 +337,28 @@ class Stepper:
                     self.action_note = "The automatic clients are switched off"
                 return self._apply_action(kind, subject, **details)
 
-    def _is_before_effect(self) -> bool:
-        """Return whether the user went back to between a request or a timeout and its effect."""
+    def _is_back_at_pending_action(self) -> bool:
+        """Return whether the user has gone back to a step at which their last action is pending.
+
+        Only a request or a timeout can be pending, because these take effect some steps later.
+        """
         has_gone_back = self.position < self.branch.steps
         if not has_gone_back or not self.emulator.awaits_effect:
             return False
         return self._actions_so_far()[-1].kind in ("request", "timeout")
 
     def _needs_restart_to_go_live(self) -> bool:
-        """Return whether the run has to start over in order to become live."""
+        """Return whether the run has to start over in order to become live.
+
+        In a live run, the user's requests replace the work that the program generates by itself.
+        Some programs can have that work switched off only before they start.
+        """
         if self._has_been_live() or self.emulator.timing.is_scheduled:
             return False
         return self.emulator.workload().needs_restart
 
     def _has_been_live(self) -> bool:
-        """Return whether the user has made the run live at or before the current position."""
+        """Return whether the user has made the run live (wait for requests) at any step yet."""
         return any(action.kind == "live" for action in self._actions_so_far())
 
     def _actions_so_far(self) -> list[Action]:
@@ -396,7 +414,8 @@ class Stepper:
     def restart(self, seed: int | None = None, live: bool | None = None) -> None:
         """Start over with the same seed, or with another one.
 
-        By default, the new run is live if the current run has been live at any point so far.
+        With `live`, the new run waits for your requests instead of running the automatic clients.
+        By default, it is live if the current run has been live at any point so far.
         """
         if seed is None:
             seed = self.branch.seed
@@ -405,7 +424,7 @@ class Stepper:
         actions = [Action(0, "live")] if live else []
         self.close()
         old_branches = [self.root, *self.root.children]
-        new_branch = self._new_branch(self.root, 0, seed, actions)
+        new_branch = self._new_branch(self.root, fork_step=0, seed=seed, actions=actions)
         self.branch = new_branch
         self._start_emulator()
         # Reuse an equal branch. We can tell only now, because starting has read the files again.
