@@ -136,20 +136,25 @@ class SuiteTimer:
     def __init__(self, paths: Iterable[str]) -> None:
         self.overrun: SuiteTooSlow | None = None
         self._paths = tuple(paths)
-        self._roles: dict[str, _Role] = {}
+        self._roles_by_file: dict[str, _Role] = {}
         self._sampled_at = (time.process_time(), time.monotonic())
         self._totals_at_start = suite_totals.tolist()
         self._overhead = [0.0, 0.0]
+        """The CPU time and real time that the suite has used outside a run or in engine code."""
         self._callee: FrameType | None = None
-        self._callee_seconds = 0.0
-        self._location: SourceLocation | None = None
+        """The function of the program that the suite was calling at the last sample, if any."""
+        self._callee_seconds = 0.0  # the CPU time of that call so far
+        self._location: SourceLocation | None = None  # where the suite was last sampled
         self.is_suite_running = False
 
     def start_run(self) -> None:
-        """Give the suite a new allowance for the next run, or raise its `overrun`."""
+        """Reset the suite's time budgets for the next run.
+
+        If it has already passed a limit, raise that `SuiteTooSlow` instead.
+        """
         if self.overrun is not None:
             raise self.overrun
-        self._overhead = [0.0, 0.0]
+        self._overhead = [0.0, 0.0]  # CPU time and real time
         self._totals_at_start = suite_totals.tolist()
 
     def sample(self, frame: FrameType | None, is_in_run: bool) -> None:
@@ -159,10 +164,11 @@ class SuiteTimer:
         in progress there.
         """
         if frame is not None and frame.f_globals is vars(memory):
-            return  # Measuring memory releases the GIL, which attracts more than its share.
+            # Measuring memory releases the GIL, so samples would land there far too often.
+            return
         cpu, real = self._take_elapsed_time()
         was_suspended = real > _SUSPENDED_SECONDS and cpu < _MAX_ASLEEP_CPU_SHARE * real
-        if was_suspended:
+        if was_suspended:  # as by Ctrl-Z
             return
         call = self._find_suite_call(frame)
         callee = call.callee if call else None
@@ -186,7 +192,11 @@ class SuiteTimer:
         return cpu - cpu_before, real - real_before
 
     def _charge(self, frame: FrameType, cpu: float, real: float, is_in_run: bool) -> None:
-        """Add time to the suite's account, and set `overrun` if that passes a limit."""
+        """Add time to the suite's totals, and set `overrun` if that passes a limit.
+
+        `cpu` and `real` are seconds. Time that is spent outside a run, or in the engine's own
+        checks, also counts as overhead, which has a lower limit.
+        """
         code = frame.f_code
         self._location = SourceLocation(code.co_filename, frame.f_lineno or 0, code.co_name)
         suite_totals[_CPU] += cpu
@@ -224,23 +234,27 @@ class SuiteTimer:
             self._set_overrun(problem, is_stuck=True)
 
     def _set_overrun(self, problem: str, is_stuck: bool) -> None:
-        """Record that the suite has passed a limit, at the line where it was last sampled."""
+        """Record that the suite has passed a limit, at the line where it was last sampled.
+
+        `is_stuck` means that it has stalled a run, rather than used up its time over many calls.
+        """
         if self.overrun is None and self._location is not None:
             self.overrun = SuiteTooSlow(problem, self._location, is_stuck)
 
     def _find_suite_call(self, frame: FrameType | None) -> _SuiteCall | None:
-        """Return the call of the suite that `frame` works for, or None if it is not the suite's.
+        """Return where the test suite is on a call stack, or None if the time is not the suite's.
 
-        The stack is walked from the inside out, up to the first frame that is known to call a suite
-        or to run a program.
+        `frame` is the innermost frame of a stack. The stack is walked outward, up to the first
+        frame that is known to call a suite or to run a program. The result has the frame to which
+        the time is charged, and the function of the program that the suite is calling, if any.
         """
         suite_frame = None  # the innermost frame in a file of the suite
-        declared_frame = None  # the innermost frame of a property or a provided device
+        declaration_frame = None  # the innermost frame of a property or a provided device
         callee = None  # the outermost frame of the program that is inside `suite_frame`
         while frame is not None:
             role = self._role_of(frame)
             if role is _Role.CALLS_SUITE:
-                return _SuiteCall(suite_frame or declared_frame or frame, callee)
+                return _SuiteCall(suite_frame or declaration_frame or frame, callee)
             if role is _Role.RUNS_PROGRAM:
                 # A device class of the suite may extend the student's, and call its methods.
                 # The time in those methods is the program's.
@@ -251,8 +265,8 @@ class SuiteTimer:
                 suite_frame = frame
             elif suite_frame is None and role is _Role.PROGRAM:
                 callee = frame
-            elif declared_frame is None and role is _Role.DECLARATION:
-                declared_frame = frame
+            elif declaration_frame is None and role is _Role.DECLARATION:
+                declaration_frame = frame
             frame = frame.f_back
         return _SuiteCall(suite_frame, callee) if suite_frame else None
 
@@ -264,10 +278,11 @@ class SuiteTimer:
         if code in _runners_of_programs or is_caller_of_program(code):
             return _Role.RUNS_PROGRAM
         file = code.co_filename
-        if file not in self._roles:
-            self._roles[file] = self._role_of_file(file)
-        role = self._roles[file]
-        # One file can hold both the cases and the devices. A run loads it with its own built-ins.
+        if file not in self._roles_by_file:
+            self._roles_by_file[file] = self._role_of_file(file)
+        role = self._roles_by_file[file]
+        # One file can hold both test cases and devices. A run loads its own copy of the file with
+        # replaced built-ins, and that copy is the program.
         if role is _Role.SUITE and frame.f_builtins is not vars(builtins):
             return _Role.PROGRAM
         return role
@@ -275,14 +290,14 @@ class SuiteTimer:
     def _role_of_file(self, file: str) -> _Role:
         """Return the role that the functions of a file have, unless they are decorated."""
         if is_engine_file(file):
-            part = os.path.relpath(file, PACKAGE_DIR).replace(os.sep, "/")
-            if part.startswith(_CHECKING_PARTS):
+            relative_path = os.path.relpath(file, PACKAGE_DIR).replace(os.sep, "/")
+            if relative_path.startswith(_CHECKING_PARTS):
                 return _Role.CALLS_SUITE
-            return _Role.RUNS_PROGRAM if part.startswith(_RUNNING_PARTS) else _Role.NEUTRAL
+            return _Role.RUNS_PROGRAM if relative_path.startswith(_RUNNING_PARTS) else _Role.NEUTRAL
         if os.path.abspath(file).startswith(self._paths):
             return _Role.SUITE
         if is_framework_file(file):
-            return _Role.DECLARATION
+            return _Role.DECLARATION  # a property or a provided device, which works for its caller
         return _Role.PROGRAM if is_program_file(file) else _Role.NEUTRAL
 
 
@@ -292,7 +307,10 @@ def _used_since(totals_then: list[float]) -> list[float]:
 
 
 def _exceeds(used: list[float], seconds: float) -> bool:
-    """Return whether a suite has computed for more than `seconds`, or slept for much longer."""
+    """Return whether a suite has computed for more than `seconds`, or slept for much longer.
+
+    `used` is the CPU time and the real time that it has used.
+    """
     cpu, real = used
     has_overslept = real > _SLEEP_FACTOR * seconds and cpu < _MAX_ASLEEP_CPU_SHARE * real
     return cpu > seconds or has_overslept

@@ -72,10 +72,10 @@ class Transport:
         self._holder: _MessageHolder | None = None
         self.ports: dict[Any, Port] = {}
         self.graph: TopologyGraph | None = None
-        self.sent = 0
+        self.sent = 0  # the number of messages so far
         self.max_messages = max_messages
         self.known_message_types: set[type] = set()
-        self.due_rounds: dict[int, int] = {}
+        self.due_rounds: dict[int, int] = {}  # when each delayed message arrives, by serial number
         self.address_checker = AddressChecker(diagnostics, self.ports, self.neighbors)
 
     # -- connections
@@ -117,8 +117,9 @@ class Transport:
     def check_and_copy(self, index: int, message: MessageStub) -> dict[str, Any]:
         """Check a message of a class that is not known yet, and return a copy of its fields.
 
-        The class becomes known, unless its messages need this slower path every time: because they
-        are serialized, or because their fields cannot be copied through `__dict__`.
+        `index` is the sender. The class is added to `known_message_types`, so that ports copy its
+        later messages by themselves. That is left out if messages are serialized, or if the fields
+        cannot be copied through `__dict__`.
         """
         check_message(message)
         if self._serializer is not None:
@@ -131,7 +132,8 @@ class Transport:
     def report_undeliverable(self, raw: RawEnvelope) -> None:
         """Report a message that has no channel to its destination.
 
-        Observers see each such message, but the student is told only once per address.
+        Observers see each such message, but the student is told only once per address. The message
+        counts toward `max_messages`, so it may stop the run.
         """
         envelope = Envelope(*raw)
         self._observers.emit("undeliverable", envelope.sender, raw)
@@ -144,7 +146,7 @@ class Transport:
 
     def stop_at_message_limit(self) -> None:
         """Stop the run, and the device that is sending, because `max_messages` is reached."""
-        self._scheduler.stop("messages")
+        self._scheduler.stop(reason="messages")
         task = self._scheduler.current_task()
         if task is not None:
             location = self._diagnostics.current_location()
@@ -160,7 +162,10 @@ class Transport:
     # -- losses and duplicates
 
     def record_loss(self, device: Any, envelope: RawEnvelope, reason: str = "") -> None:
-        """Report that a message to `device` will never arrive, whichever part has decided that."""
+        """Report that a message to `device` will never arrive.
+
+        `reason` says why, if it is not empty, and is added to the envelope that observers see.
+        """
         self.due_rounds.pop(as_envelope(envelope).serial, None)
         if reason:
             envelope = lost_envelope(envelope, reason)

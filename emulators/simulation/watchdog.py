@@ -95,9 +95,10 @@ _on_progress: Callable[[], object] | None = None
 def strict_watchdog(on_look: Callable[[], object] | None = None) -> Iterator[Callable[[], int]]:
     """Context manager for many runs of one program, in which some loops are interrupted early.
 
-    These are loops that fill the memory, and loops that were endless before and are reached through
-    the same calls. `on_look` is called from the watchdog's thread a few times a second, as long as
-    a run makes progress. Yields a function that returns by how many bytes the process has grown.
+    These are loops that fill the memory, and loops whose call stack was endless in an earlier run.
+
+    `on_look` is called from the watchdog's thread at each check that finds progress, which is a few
+    times a second. Yields a function that returns by how many bytes the process has grown.
     """
     global _memory_growth, _on_progress
     notify_run_started()
@@ -125,13 +126,13 @@ def forget_endless_loops() -> None:
 
 
 def check_from_this_thread() -> float:
-    """Run the checks from the watched thread itself, where there is no other thread.
+    """Run the checks from the watched thread itself. This is for a browser, which has no other.
 
     Return for how many seconds the innermost run has made no progress, or raise `Unresponsive`.
     """
-    stalled_seconds = 0.0
     _monitor.sample_suite()
-    for watchdog in list(_monitor.watchdogs):
+    stalled_seconds = 0.0
+    for watchdog in list(_monitor.watchdogs):  # the innermost run is last, so its result is kept
         stalled_seconds = watchdog.check()
     return stalled_seconds
 
@@ -182,7 +183,7 @@ class Watchdog:
         self._run = run
         self._depth = 0  # how many `with` blocks are active
         self._thread_id = 0
-        self._interrupts = 0
+        self._interrupt_count = 0
         self._recent_stacks: deque[_CallStack] = deque(maxlen=_MAX_RECENT_STACKS)
         # The readings from the last check that saw progress.
         self._last_progress: int | None = None
@@ -193,7 +194,7 @@ class Watchdog:
     def __enter__(self) -> None:
         with _monitor.lock:
             self._thread_id = threading.get_ident()
-            self._last_progress = None
+            self._last_progress = None  # so the next check starts to measure anew
             self._depth += 1
             _monitor.add(self)
 
@@ -229,12 +230,12 @@ class Watchdog:
         return real_seconds
 
     def _record_progress(self, progress: int) -> None:
-        """Measure the next stall from now, and call the callback of `strict_watchdog`."""
+        """Measure the next stall from now, and report the progress to any `strict_watchdog`."""
         self._last_progress = progress
         self._last_real_time = program_real_time()
         self._last_cpu_time = program_time()
         self._last_suite_totals = suite_time.suite_totals.tolist()
-        self._interrupts = 0
+        self._interrupt_count = 0
         self._recent_stacks.clear()
         callback = _on_progress  # read once, because the run's thread may reset it
         if callback is not None:
@@ -243,7 +244,9 @@ class Watchdog:
     def _detect_endless_loop(self, real_seconds: float, cpu_seconds: float) -> bool:
         """Return whether a stall of this duration is to be treated as an endless loop.
 
-        Inside `strict_watchdog`, the loop is also remembered, to be stopped sooner the next time.
+        That is so if it has passed a time limit. Inside `strict_watchdog`, it is also so if the
+        loop fills the memory, or if the same call stack was an endless loop before. For that
+        purpose, this records the call stacks of each loop that it detects.
         """
         has_computed_too_long = real_seconds >= STALL_TIMEOUT and cpu_seconds >= _MIN_CPU_SECONDS
         has_timed_out = has_computed_too_long or real_seconds >= _MAX_STALL_TIMEOUT
@@ -264,18 +267,20 @@ class Watchdog:
     def _interrupt(self) -> None:
         """Raise `Unresponsive` in the student's code, or give up if that has failed too often."""
         location = location_of_frame(frame_of_thread(self._thread_id))
-        if location is None or self._depth == 0:
+        is_watching = self._depth != 0
+        if location is None or not is_watching:
             return  # no student code is running
-        if self._interrupts > 0 and is_library_file(location.file):
+        if self._interrupt_count > 0 and is_library_file(location.file):
             return  # the framework itself is at work, perhaps on the report of the last interrupt
 
-        self._interrupts += 1
+        self._interrupt_count += 1
         if self._thread_id == threading.get_ident():  # called by `check_from_this_thread`
             raise Unresponsive
-        if self._interrupts > MAX_INTERRUPTS:
+        if self._interrupt_count > MAX_INTERRUPTS:
             _give_up(location)
         with _monitor.lock:
-            # Since the check, the run may have left the block, or entered it for another step.
+            # Since the check, the run may have left the `with` block, or entered it for another
+            # step. Entering it resets `_last_progress`.
             if self._depth > 0 and self._last_progress is not None:
                 _raise_in_thread(self._thread_id)
 
@@ -290,8 +295,8 @@ class SuiteWatchdog:
     def __init__(self, paths: Iterable[str]) -> None:
         self.timer = SuiteTimer(paths)
         self._thread_id = threading.get_ident()
-        self._outer: SuiteWatchdog | None = None
-        self._interrupts = 0
+        self._outer: SuiteWatchdog | None = None  # the one that was active before this one
+        self._interrupt_count = 0
 
     def __enter__(self) -> None:
         with _monitor.lock:
@@ -302,11 +307,15 @@ class SuiteWatchdog:
     def __exit__(self, error_type: object, error: BaseException | None, traceback: object) -> None:
         with _monitor.lock:
             _monitor.suite = self._outer
+        # A suite that has passed a limit fails, even if somebody has caught the interrupt.
         if self.timer.overrun is not None and not isinstance(error, KeyboardInterrupt):
             raise self.timer.overrun from None
 
     def sample(self) -> None:
-        """Note who is running, and interrupt the suite if it has passed a limit."""
+        """Charge the elapsed time to whoever runs, and interrupt a suite that has passed a limit.
+
+        It is also interrupted if it has called a function of the program that does not return.
+        """
         frame = frame_of_thread(self._thread_id)
         if _waits_for_user(frame):
             self.timer.discard_elapsed_time()
@@ -322,10 +331,10 @@ class SuiteWatchdog:
 
     def _interrupt(self, location: SourceLocation | None) -> None:
         """Raise `Unresponsive` in the test case, or give up if that has failed too often."""
-        self._interrupts += 1
+        self._interrupt_count += 1
         if self._thread_id == threading.get_ident():  # called by `check_from_this_thread`
             raise Unresponsive
-        if location is not None and self._interrupts > _MAX_SUITE_INTERRUPTS:
+        if location is not None and self._interrupt_count > _MAX_SUITE_INTERRUPTS:
             _give_up(location)
         with _monitor.lock:
             if _monitor.suite is self:  # the test case may have ended since the sample
@@ -360,8 +369,12 @@ class _WatchdogMonitor:
         self._start()
 
     def _start(self) -> None:
-        """Start the alarm and the thread, unless they are running. The caller holds the lock."""
-        if IN_BROWSER:
+        """Start the alarm and the thread, unless they are running.
+
+        The alarm is a timer that ends the process if the thread cannot run. The caller must hold
+        the lock.
+        """
+        if IN_BROWSER:  # it has no threads
             return
         self._idle_checks = 0
         if not self._has_alarm and on_unresponsive is not None:
@@ -438,13 +451,15 @@ class _WatchdogMonitor:
         has_debugger = (
             sys.gettrace() is not None or "pdb" in sys.modules or "debugpy" in sys.modules
         )
-        if on_unresponsive is None or has_debugger or sys.__stderr__ is None:
+        may_end_process = on_unresponsive is not None and not has_debugger
+        if not may_end_process or sys.__stderr__ is None:
             self._cancel_alarm()
         else:
             faulthandler.dump_traceback_later(_ALARM_TIMEOUT, exit=True, file=sys.__stderr__)
             self._has_alarm = True
 
     def _cancel_alarm(self) -> None:
+        """Cancel the timer that ends an unresponsive process, if it is set."""
         if self._has_alarm:
             faulthandler.cancel_dump_traceback_later()
             self._has_alarm = False

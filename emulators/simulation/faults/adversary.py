@@ -67,7 +67,8 @@ class Adversary(Observer):
         """Call a function after a delay."""
         scheduler = self.run.scheduler
         time = scheduler.now + duration_in_ticks(seconds)
-        scheduler.call_first_at(time, rank=-1, function=function)  # before that tick's faults
+        # The timers of one tick fire by rank, and the ranks of faults start at 0.
+        scheduler.call_first_at(time, rank=-1, function=function)
 
     # -- devices and partitions
 
@@ -78,7 +79,8 @@ class Adversary(Observer):
         downtime = _optional_ticks(restart_after)
         index = self._checked_index(device)
         message = self._injector.current_message
-        if message is not None and message.sender == index:
+        is_sending = message is not None and message.sender == index
+        if is_sending:
             fault = Fault("crash", message=message, lasts=downtime, device=device)
         else:
             fault = Fault("crash", at=self._soon, lasts=downtime, device=index)

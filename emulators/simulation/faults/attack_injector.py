@@ -50,7 +50,7 @@ class AttackInjector:
         self._fault_injector = network
         self._simulation = network.simulation
         self._scheduler = self._simulation.scheduler
-        self.has_begun = False
+        self.has_begun = False  # until `begin` is called
 
         # Messages.
         self.current_message: MessageName | None = None
@@ -61,7 +61,7 @@ class AttackInjector:
         self._send_counts: dict[tuple[int, int, str], int] = defaultdict(int)
         self._held = HeldMessages(network, self._enter_channel)
 
-        # Faults. All other collections refer to them by number.
+        # Faults. The other collections refer to each by its number, which is its index in `faults`.
         self.faults: list[Fault] = []
         """All planned faults, including those that never happen."""
         self._faults_by_message: dict[MessageName, list[int]] = defaultdict(list)
@@ -72,7 +72,7 @@ class AttackInjector:
         self._last_planned_time = 0
         self._settled_at = 0  # when the devices should have recovered; 0 if there is no need
 
-        # The rest of the attack. What `_settings` leaves out is collected anew by `_plan_attack`.
+        # The rest of the attack. The cleared fields are filled again as `_plan_attack` plans them.
         self._settings = attack._replace(faults=(), cues=(), alarms=(), stays_open=False)
         self._cues: list[Cue] = []
         self._alarms: list[int] = []
@@ -119,7 +119,8 @@ class AttackInjector:
         last_time = max(settings.healed or 0, settings.end or 0, self._last_planned_time)
         if last_time > self._scheduler.now:
             return True
-        return any(self.faults[number].lasts is not None for number in self._end_actions)
+        faults_in_effect = (self.faults[number] for number in self._end_actions)
+        return any(fault.lasts is not None for fault in faults_in_effect)
 
     def open_faults(self, kind: str) -> list[int]:
         """Return the numbers of the faults of one kind, "hold" or "cut", that have not ended."""
@@ -128,7 +129,11 @@ class AttackInjector:
     # -- planning
 
     def plan(self, fault: Fault) -> int:
-        """Plan a fault for its switch point, its time or its message, and return its number."""
+        """Plan a fault, and return its number, which is its index in `faults`.
+
+        A thread switch happens at its switch point. Any other fault happens at the time `at`, or
+        else when its `message` is sent.
+        """
         number = len(self.faults)
         self.faults.append(fault)
         self._last_planned_time = max(self._last_planned_time, fault.at or 0)
@@ -137,10 +142,11 @@ class AttackInjector:
 
         if fault.kind == "switch":
             self._switches.planned[fault.device, fault.point] = fault.lasts or 0
-        elif fault.at == 0:
+        elif fault.at == 0:  # `begin` carries it out, before any device starts
             self._initial_faults.append(number)
         elif fault.at is not None:
-            rank = 2 * number  # the odd ranks are for the ends of the faults
+            # The timers of one tick fire by rank. Fault n begins at rank 2n, and ends at 2n + 1.
+            rank = 2 * number
             self._scheduler.call_first_at(fault.at, rank, partial(self._inject, number))
         elif fault.message is not None:
             self._faults_by_message[fault.message].append(number)
@@ -153,8 +159,15 @@ class AttackInjector:
         self._scheduler.call_first_at(cue.at, _RANK_AFTER_FAULTS, run_cue)
 
     def set_alarm(self, time: int) -> None:
-        """Keep the run going until `time`. That can add rounds, so the attack records it."""
+        """Keep the run going until `time`, even if nothing else happens.
+
+        Waiting can add rounds to the run, so the time is recorded in the attack for a replay.
+        """
         self._alarms.append(time)
+        self._keep_running_until(time)
+
+    def _keep_running_until(self, time: int) -> None:
+        """Set a timer that does nothing, so that the scheduler has work left until `time`."""
         self._scheduler.call_first_at(time, _RANK_AFTER_FAULTS, lambda: None)
 
     def keep_run_open(self) -> None:
@@ -167,13 +180,16 @@ class AttackInjector:
         self._settings = self._settings._replace(latency=latency)
 
     def end_fault_by(self, number: int, end: int) -> None:
-        """Shorten a hold or a partition, so that it ends at time `end` at the latest."""
+        """Shorten a hold or a partition, so that it ends at time `end` at the latest.
+
+        `number` is its index in `faults`.
+        """
         fault = self.faults[number]
         # A fault that has not begun yet starts at its planned time, or with the current message.
         start = self._start_times.get(number, fault.at or self._scheduler.now)
         if fault.lasts is None or start + fault.lasts > end:
             self.faults[number] = fault._replace(lasts=max(0, end - start))
-            if number in self._end_actions:
+            if number in self._end_actions:  # it is in effect, so it needs an earlier timer
                 self._schedule_end(number)
 
     def heal_at(self, time: int) -> None:
@@ -188,7 +204,8 @@ class AttackInjector:
     def end_at(self, time: int) -> None:
         """Cut the run off as soon as everything that is due at `time` has happened."""
         self._settings = self._settings._replace(end=time)
-        stop = partial(self._scheduler.stop, "moves")  # as when a schedule runs out of moves
+        # The reason for stopping is the same as when a replayed schedule has no moves left.
+        stop = partial(self._scheduler.stop, reason="moves")
         self._scheduler.call_first_at(time + 1, _RANK_BEFORE_FAULTS, stop)
 
     # -- the beginning and the healing of the attack
@@ -199,8 +216,8 @@ class AttackInjector:
         latency = self._settings.latency
         if latency:
             self._set_latency(lambda: latency)
-        for number in self._initial_faults:
-            self._inject(number)
+        for fault_number in self._initial_faults:
+            self._inject(fault_number)
 
     def _set_latency(self, draw_latency: Callable[[], int]) -> None:
         """Make all ports get their latencies from this function, unless the run has rounds."""
@@ -209,22 +226,25 @@ class AttackInjector:
                 port.latency = draw_latency
 
     def _heal(self, time: int) -> None:
-        """End the faults that are in effect, and start the period in which the devices recover."""
+        """End the faults that are in effect, and start the period in which the devices recover.
+
+        `time` is the time for which `heal_at` has scheduled this call.
+        """
         if time != self._settings.healed:  # a later call of `heal_at` has replaced this one
             return
-        for number in list(self._end_actions):
-            self._end_fault(number)
+        for fault_number in list(self._end_actions):
+            self._end_fault(fault_number)
         if self._settings.latency:
             self._set_latency(self._simulation.timing.latency)
         if self._settings.recovery:
             self._lower_limits(time + self._settings.recovery)
-        if self._settled_at:
-            # There was a harmful fault. The devices get half of the remaining time to recover.
+        had_harmful_fault = self._settled_at != 0
+        if had_harmful_fault:
+            # The devices get half of the remaining time to recover.
             limits = self._simulation.limits
             end_of_run = ticks(limits.time) if limits.time else (limits.rounds or 0) * ROUND
             self._settled_at = max(time, (time + end_of_run) // 2)
-            # This empty timer keeps the run going until then.
-            self._scheduler.call_first_at(self._settled_at, _RANK_AFTER_FAULTS, lambda: None)
+            self._keep_running_until(self._settled_at)
 
     def _lower_limits(self, end: int) -> None:
         """Lower the run's limits on rounds and time, if it has them, to at most `end` ticks."""
@@ -244,68 +264,76 @@ class AttackInjector:
 
     # -- the beginning and the end of a fault
 
-    def _record_start(self, number: int, end_action: Callable[[], object] | None = None) -> None:
+    def _record_start(
+        self, fault_number: int, end_action: Callable[[], object] | None = None
+    ) -> None:
         """Record that a fault happens now. If it lasts, `end_action` is the call that ends it."""
-        self._start_times[number] = self._scheduler.now
+        self._start_times[fault_number] = self._scheduler.now
         will_heal = self._settings.healed is not None and not self._has_healed
-        if will_heal and self.faults[number].kind not in _HARMLESS_FAULTS:
-            self._settled_at = NEVER  # until `_heal` sets the real time
+        if will_heal and self.faults[fault_number].kind not in _HARMLESS_FAULTS:
+            # The devices will need time to recover. `_heal` decides how much.
+            self._settled_at = NEVER
         if end_action is not None:
-            self._end_actions[number] = end_action
-            self._schedule_end(number)
+            self._end_actions[fault_number] = end_action
+            self._schedule_end(fault_number)
 
-    def _schedule_end(self, number: int) -> None:
+    def _schedule_end(self, fault_number: int) -> None:
         """Set the timer that ends a fault which has begun, if the fault has a finite duration."""
-        duration = self.faults[number].lasts
+        duration = self.faults[fault_number].lasts
         if duration is None or duration == NEVER:
             return
-        end = self._start_times[number] + duration
-        rank = 2 * number + 1  # right after the rank at which the same fault begins
-        self._scheduler.call_first_at(end, rank, partial(self._end_fault, number))
+        end = self._start_times[fault_number] + duration
+        # The timers of one tick fire by rank. Fault n begins at rank 2n, and ends at 2n + 1.
+        rank = 2 * fault_number + 1
+        self._scheduler.call_first_at(end, rank, partial(self._end_fault, fault_number))
 
-    def _end_fault(self, number: int) -> None:
+    def _end_fault(self, fault_number: int) -> None:
         """End a fault, unless it has already ended."""
-        self._open_faults.pop(number, None)
-        end_action = self._end_actions.pop(number, None)
+        self._open_faults.pop(fault_number, None)
+        end_action = self._end_actions.pop(fault_number, None)
         if end_action is not None:
             end_action()
 
-    def _inject(self, number: int) -> None:
+    def _inject(self, fault_number: int) -> None:
         """Carry out a fault whose time has come. One that is impossible now is skipped."""
-        fault = self.faults[number]
-        if fault.invention is not None:  # a Byzantine device goes on after the healing
-            self._send_forged_message(number, fault.invention)
+        fault = self.faults[fault_number]
+        forgery = fault.invention
+        if forgery is not None:  # unlike other faults, these go on after the attack has healed
+            self._send_forged_message(fault_number, forgery)
         if self._has_healed:
             return
         port = self._simulation.ports[fault.device]
+        is_down = port.ended and port.main_task is None
         if fault.kind == "crash" and not port.ended:
-            self._crash(number, port)
-        elif fault.kind == "restart" and port.ended and port.main_task is None:
-            self._record_start(number)
+            self._crash(fault_number, port)
+        elif fault.kind == "restart" and is_down:
+            self._record_start(fault_number)
             self._simulation.lifecycle.restart(port)
         elif fault.kind == "cut":
-            self._start_partition(number)
+            self._start_partition(fault_number)
         elif fault.kind == "repeat" and fault.message in self._sent:
-            self._send_duplicate(number, self._sent[fault.message])
+            self._send_duplicate(fault_number, self._sent[fault.message])
         elif fault.kind == "time_out" and self._early_timeouts.try_time_out(port, fault.lasts):
-            self._record_start(number)
+            self._record_start(fault_number)
 
-    def _crash(self, number: int, port: Port) -> None:
+    def _crash(self, fault_number: int, port: Port) -> None:
         """Carry out a "crash" fault. If it has a duration, the device restarts at its end."""
-        downtime = self.faults[number].lasts
+        downtime = self.faults[fault_number].lasts
         if downtime is None:
-            self._record_start(number)
-            self._fault_injector.crash(port, back=None)
+            self._record_start(fault_number)
+            self._fault_injector.crash(port, back=None)  # no restart is planned
         else:
             restart_time = self._scheduler.now + downtime
-            self._record_start(number, partial(self._fault_injector.recover, port))
+            self._record_start(fault_number, partial(self._fault_injector.recover, port))
+            # `back` is a function that says when the device comes back.
             self._fault_injector.crash(port, back=lambda: restart_time)
 
-    def _start_partition(self, number: int) -> None:
+    def _start_partition(self, fault_number: int) -> None:
         """Carry out a "cut" fault, whose end heals the partition."""
-        sides = [list(group) for group in self.faults[number].groups]
+        sides = [list(group) for group in self.faults[fault_number].groups]
         # The fault is recorded first, because an adversary may react to the partition's events.
-        self._record_start(number, lambda: self._fault_injector.heal(partition))
+        # The lambda reads `partition` only when the fault ends.
+        self._record_start(fault_number, end_action=lambda: self._fault_injector.heal(partition))
         partition = self._fault_injector.start_partition(sides)
 
     @cached_property
@@ -314,28 +342,35 @@ class AttackInjector:
         return EarlyTimeouts(self._simulation)
 
     def _record_thread_switch(self, device: int, point: int, duration: int) -> None:
-        """Add a thread switch that is happening now to the attack, so that a replay repeats it."""
+        """Add a thread switch that is happening now to the attack, so that a replay repeats it.
+
+        `point` is the number of the switch point in its device. The thread stalls for `duration`
+        ticks. If that is 0, it only lets the other threads go first.
+        """
         number = len(self.faults)
         self.faults.append(Fault("switch", lasts=duration or None, device=device, point=point))
         self._record_start(number)
 
     # -- messages
 
-    def _send_forged_message(self, number: int, forgery: ForgedMessage) -> None:
+    def _send_forged_message(self, fault_number: int, forgery: ForgedMessage) -> None:
         """Carry out a fault that forges a message, if this run allows it to be built."""
-        if self._forger is None:
+        if self._forger is None:  # the run has no Byzantine device
             return
         envelope = self._forger.build_envelope(forgery)
         if envelope is None:
             return
-        self._record_start(number)
+        self._record_start(fault_number)
         # The name is set first, because the latency is drawn for the message of that name.
         kind = f"made-up {forgery.kind}"
         self.current_message = self._next_name(forgery.sender, forgery.destination, kind)
         self._forger.send(forgery, envelope, self._simulation.timing.latency())
 
     def _next_name(self, sender: int, destination: int, kind: str) -> MessageName:
-        """Count a message of this kind on this channel, and return its name."""
+        """Count a message that is being sent, and return its name.
+
+        A name is like "the third Vote from device 0 to device 1", where "Vote" is the `kind`.
+        """
         key = (sender, destination, kind)
         count = self._send_counts[key] + 1
         self._send_counts[key] = count
@@ -345,7 +380,8 @@ class AttackInjector:
         """Name the message that is being sent, and keep it so that it can be repeated later."""
         _, _, _, envelope = event  # hot path: both are plain tuples
         _, serial, sender, destination, cls, _, _, _ = envelope
-        name = self.current_message  # a forged message already has its name
+        name = self.current_message
+        # A forged message keeps the name that `_send_forged_message` has given it.
         if name is None or type(envelope) is not ForgedEnvelope:
             name = self._next_name(sender, int(destination), cls.__name__)
         self.current_message = name
@@ -369,7 +405,10 @@ class AttackInjector:
         self.current_message = None
 
     def _may_attack(self, name: MessageName) -> bool:
-        """Return whether faults apply to a message. After healing, only a Byzantine sender's do."""
+        """Return whether the faults that are planned for a message may still happen.
+
+        Once the attack has healed, that holds only for the messages of Byzantine devices.
+        """
         return not self._has_healed or name.sender in self._simulation.liars
 
     def _enter_channel(self, target: Port, envelope: RawEnvelope) -> None:
@@ -383,32 +422,33 @@ class AttackInjector:
         are ignored.
         """
         numbers_by_kind = defaultdict(list)
-        for number in self._faults_by_message.pop(name):
-            numbers_by_kind[self.faults[number].kind].append(number)
+        for fault_number in self._faults_by_message.pop(name):
+            numbers_by_kind[self.faults[fault_number].kind].append(fault_number)
 
         if numbers_by_kind["lose"]:
             self._record_start(numbers_by_kind["lose"][0])
             is_byzantine = name.sender in self._simulation.liars
-            self._fault_injector.lose(envelope, "a liar omits it" if is_byzantine else "on its way")
+            reason = "a liar omits it" if is_byzantine else "on its way"
+            self._fault_injector.lose(envelope, reason)
         else:
-            for number in numbers_by_kind["change"] + numbers_by_kind["shorten"]:
-                envelope = self._corrupt(number, envelope)
+            for fault_number in numbers_by_kind["change"] + numbers_by_kind["shorten"]:
+                envelope = self._corrupt(fault_number, envelope)
                 self._sent[name] = envelope
-            for number in numbers_by_kind["hold"]:
+            for fault_number in numbers_by_kind["hold"]:
                 self._held.hold(envelope)
-                self._record_start(number, partial(self._held.release, envelope))
+                self._record_start(fault_number, end_action=partial(self._held.release, envelope))
             self._held.forward(envelope)
-            for number in numbers_by_kind["repeat"]:
-                self._send_duplicate(number, envelope)
+            for fault_number in numbers_by_kind["repeat"]:
+                self._send_duplicate(fault_number, envelope)
 
         self.current_message = None  # now, because a crash never returns to `transmit`
         if numbers_by_kind["crash"]:
             crash = partial(self._inject, numbers_by_kind["crash"][0])
             self._simulation.lifecycle.crash_after_send(crash)
 
-    def _corrupt(self, number: int, envelope: RawEnvelope) -> RawEnvelope:
+    def _corrupt(self, fault_number: int, envelope: RawEnvelope) -> RawEnvelope:
         """Carry out a "change" or "shorten" fault, and return the envelope with its new fields."""
-        fault = self.faults[number]
+        fault = self.faults[fault_number]
 
         def new_value(old_value: Any) -> Any:
             if fault.kind == "change":
@@ -420,13 +460,13 @@ class AttackInjector:
             fields = replace_part(fields, fault.path, new_value)
         except (KeyError, TypeError):  # in this run, the message has no such part
             return envelope
-        self._record_start(number)
+        self._record_start(fault_number)
         corrupted = (arrives, serial, sender, destination, cls, fields, is_plain, sent)
         self._simulation.observers.emit("corrupt", int(destination), corrupted)
         return corrupted
 
-    def _send_duplicate(self, number: int, envelope: RawEnvelope) -> None:
+    def _send_duplicate(self, fault_number: int, envelope: RawEnvelope) -> None:
         """Carry out a "repeat" fault, by sending a duplicate of the message into its channel."""
-        self._record_start(number)
+        self._record_start(fault_number)
         destination = int(as_envelope(envelope).destination)
         self._held.forward(self._simulation.duplicate_message(destination, envelope))

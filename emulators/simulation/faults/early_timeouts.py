@@ -63,7 +63,7 @@ class EarlyTimeouts(Observer):
         """The devices whose early timeout was requested, and is not complete yet."""
         self._run = run
         self._max_ticks_ahead: dict[int, int] = {}  # for each device whose clock is advancing
-        for kind in _REACTIONS:
+        for kind in _REACTIONS:  # an observer gets its events through methods such as `on_send`
             setattr(self, f"on_{kind}", self._on_reaction)
         run.observers.add(self)
 
@@ -74,7 +74,8 @@ class EarlyTimeouts(Observer):
             raise UsageError(f"device {index} is not running")
         if index in self.pending_devices:
             raise UsageError(f"device {index} is about to time out; take a step first")
-        # It is not known yet how a ready device will wait, and a stopped clock hides its timers.
+        # A device that is ready to run has not begun its wait yet. And if each device has a clock
+        # of its own, the timers of a stopped clock are hidden.
         is_wait_known = not self._run.timing.has_own_clocks and not self._is_ready(port)
         if is_wait_known and self._ticks_until_wakeup(port) is None:
             raise UsageError(f"device {index} {_NO_TIMER}")
@@ -95,6 +96,19 @@ class EarlyTimeouts(Observer):
         self._request(port, max_advance, cause=_ADVERSARY)
         return True
 
+    def _log_why_no_reaction(self, port: Port, max_ticks_ahead: int, *, has_timer: bool) -> None:
+        """Tell the user why the early timeout that they have asked for is given up.
+
+        `max_ticks_ahead` is how far the device's clock was allowed to get ahead. `has_timer` says
+        whether the device's wait would end at some time beyond that.
+        """
+        initial_ticks_ahead = max_ticks_ahead - MAX_CLOCK_ADVANCE
+        if has_timer:
+            limit = seconds(MAX_CLOCK_ADVANCE)
+            self._run.log(port.index, f"does nothing in {limit:g} virtual seconds")
+        elif port.ticks_ahead == initial_ticks_ahead:  # there was not even one wait to skip
+            self._run.log(port.index, _NO_TIMER)
+
     def _is_running(self, port: Port) -> bool:
         """Return whether a device has not ended, and is not paused."""
         injector = self._run.fault_injector
@@ -106,12 +120,19 @@ class EarlyTimeouts(Observer):
         return any(_belongs_to(item, port) for item in self._run.scheduler.ready)
 
     def _request(self, port: Port, max_advance: int, cause: str | None) -> None:
-        """Start an early timeout after everything that is ready. `cause` is None for the user."""
+        """Start an early timeout as soon as all tasks that are ready have run.
+
+        `cause` names who has asked for it, and is None if that is the user.
+        """
         self.pending_devices.add(port.index)
         self._run.scheduler.call_soon(partial(self._start, port, max_advance, cause))
 
     def _start(self, port: Port, max_advance: int, cause: str | None) -> None:
-        """Report the early timeout and begin to advance the clock, once the device is waiting."""
+        """Report the early timeout and begin to advance the clock, once the device is waiting.
+
+        The clock may gain `max_advance` ticks. `cause` names who has asked for the timeout, and is
+        None if that is the user.
+        """
         run = self._run
         if self._is_ready(port):
             self._request(port, max_advance, cause)  # try again after it has run
@@ -120,7 +141,7 @@ class EarlyTimeouts(Observer):
         else:
             self._max_ticks_ahead[port.index] = port.ticks_ahead + max_advance
             run.observers.emit("timeout", port.index, cause)
-            run.count_step(None)
+            run.count_step(receiver=None)
             run.scheduler.call_soon(partial(self._skip_next_wait, port, is_by_user=cause is None))
 
     def _on_reaction(self, event: RawEvent) -> None:
@@ -147,13 +168,9 @@ class EarlyTimeouts(Observer):
             remaining = self._ticks_until_wakeup(port)
             if remaining is None or port.ticks_ahead + remaining > max_ticks_ahead:
                 self._finish(port.index)
-                # The user's limit started out exactly `MAX_CLOCK_ADVANCE` ahead of the clock.
-                has_advanced = max_ticks_ahead != port.ticks_ahead + MAX_CLOCK_ADVANCE
-                if is_by_user and remaining is not None:
-                    limit = seconds(MAX_CLOCK_ADVANCE)
-                    run.log(port.index, f"does nothing in {limit:g} virtual seconds")
-                elif is_by_user and not has_advanced:
-                    run.log(port.index, _NO_TIMER)
+                if is_by_user:
+                    has_timer = remaining is not None
+                    self._log_why_no_reaction(port, max_ticks_ahead, has_timer=has_timer)
                 return
             self._advance_clock(port, remaining)
         run.scheduler.call_soon(partial(self._skip_next_wait, port, is_by_user))
@@ -169,14 +186,17 @@ class EarlyTimeouts(Observer):
         until_next_round = self._run.timing.ticks_to_next_round(port)
         if until_next_round is not None:
             waits.append(until_next_round)
-        elif port.timeout is not None:
+        elif port.timeout is not None:  # it is in `wait_for_message`, with a timeout
             start, duration = port.timeout
             local_now = scheduler.now + port.ticks_ahead
             waits.append(max(_MIN_CLOCK_ADVANCE, start + duration - local_now))
         return min(waits, default=None)
 
     def _advance_clock(self, port: Port, duration: int) -> None:
-        """Let `duration` ticks pass for one device, by making its timers due that much earlier."""
+        """Let `duration` ticks pass for one device, by making its timers due that much earlier.
+
+        Those of its timers that become due are moved to the ready queue.
+        """
         scheduler = self._run.scheduler
         entries = []
         for due_time, serial, item in scheduler.timers:

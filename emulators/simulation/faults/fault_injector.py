@@ -76,6 +76,7 @@ class ChannelBehavior:
         usual: dict[str, Any],
         corruptions: tuple[Corruption, ...] = (),
     ) -> None:
+        """Create the behavior from the settings in `usual`, and the rules that corrupt messages."""
         self.loss: float = usual["loss"]
         self.duplicate: float = usual["duplicate"]
         self.fifo: bool = usual["fifo"]
@@ -237,8 +238,9 @@ class FaultInjector:
         simulation.lifecycle.before_restart = self.reconnect
 
         # Planned faults.
-        self._round_actions: list[tuple[int, int, FaultCallback]] = []  # heap: round, serial
-        self._last_planned_time = -1
+        self._round_actions: list[tuple[int, int, FaultCallback]] = []
+        """A heap of (round, serial number, action). The serial number breaks ties."""
+        self._last_planned_time = -1  # before the start of the run, as long as nothing is planned
 
         # All of the following can draw random numbers, so recordings depend on their order.
         self.graph: TopologyGraph | None = None
@@ -277,19 +279,20 @@ class FaultInjector:
         if behavior is not None:
             self.byzantine_behaviors[index] = behavior
         else:
-            self.class_overrides[index] = byzantine.kind
+            self.class_overrides[index] = byzantine.kind  # the class that it runs instead
 
     # -- channels
 
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
         """Send a message through its channel, which is created when it is first used."""
-        sender = envelope[2]  # hot path: a plain tuple
+        sender = envelope[2]  # `Envelope.sender`; on this hot path, an envelope is a plain tuple
         ends = (sender, target.index)
         try:
             channel = self._channels[ends]
         except KeyError:
-            channel = self._channels[ends] = self._create_channel(sender, target)
-        if channel is None:
+            channel = self._create_channel(sender, target)
+            self._channels[ends] = channel
+        if channel is None:  # it would have no effect on the message
             self.simulation.timing.put(target, envelope)
         else:
             channel.transmit(envelope)
@@ -300,7 +303,7 @@ class FaultInjector:
             return Channel(target, self.channel_behavior(sender, target.index), self)
         # The messages of a device to itself may have a latency, but never any faults.
         latency = self.network.latency if self.network.delay_self else _ZERO_LATENCY
-        if latency is None:
+        if latency is None:  # the latency of the timing model applies
             return None
         settings = {"loss": 0.0, "duplicate": 0.0, "fifo": self.network.fifo, "latency": latency}
         return Channel(target, ChannelBehavior(self, settings), self)
@@ -361,7 +364,7 @@ class FaultInjector:
         """Schedule an action for a round or a time. If that time has come, call it at once."""
         simulation = self.simulation
         time = to_ticks(when, simulation.in_rounds)
-        if self._counts_rounds(when):
+        if self._is_counted_in_rounds(when):
             self._schedule_in_round(round(time / ROUND), action)
         elif time <= simulation.scheduler.now:
             action()
@@ -376,17 +379,17 @@ class FaultInjector:
         simulation = self.simulation
         delay_in_ticks = to_ticks(delay, simulation.in_rounds)
         time = simulation.scheduler.now + delay_in_ticks
-        if self._counts_rounds(delay):
+        if self._is_counted_in_rounds(delay):
             rounds = max(1, round(delay_in_ticks / ROUND))
             self._schedule_in_round(simulation.number_of_rounds + rounds, action)
         else:
             self.schedule_at(time, action)
         return time
 
-    def _counts_rounds(self, time: TimeSpec) -> bool:
+    def _is_counted_in_rounds(self, time: TimeSpec) -> bool:
         """Return whether the run is synchronous, and a time of the scenario is given in rounds."""
-        in_rounds = self.simulation.in_rounds
-        return in_rounds and is_in_rounds(time, in_rounds)
+        # In a synchronous run, a time without a unit means rounds.
+        return self.simulation.in_rounds and is_in_rounds(time, in_rounds=True)
 
     def schedule_at(self, time: int, action: FaultCallback) -> None:
         """Schedule the beginning or the end of a fault for a time in ticks."""
@@ -430,7 +433,7 @@ class FaultInjector:
 
     def _start_planned_partition(self, partition: Partition, sides: list[list[int]]) -> None:
         """Start a partition of the scenario, and schedule its healing if it has any."""
-        active_partition = self.start_partition(sides, partition.hold)
+        active_partition = self.start_partition(sides, hold=partition.hold)
         if partition.heal is not None:
             self._schedule(partition.heal, partial(self.heal, active_partition))
 
@@ -459,7 +462,7 @@ class FaultInjector:
         self.start_partition(sides)
 
     def heal(self, split: ActivePartition) -> None:
-        """End the partition `split`, and deliver the held messages that no other one blocks."""
+        """End the partition `split`, and deliver the held messages that nothing else blocks."""
         if split not in self._partitions:  # the user has already healed it
             return
         self._partitions.remove(split)
@@ -482,7 +485,7 @@ class FaultInjector:
         return [partition.sides for partition in self._partitions]
 
     def _update_barriers(self) -> None:
-        """Recompute `has_barriers`, after a partition has healed or a device has restarted."""
+        """Recompute `has_barriers`: whether a partition or a crash blocks any messages."""
         self.has_barriers = bool(self._partitions or self._down_until)
 
     def held_messages(self) -> list[RawEnvelope]:
@@ -514,15 +517,17 @@ class FaultInjector:
             return
         schedule_recovery = None
         if crash.recovery is not None:
-            recover = partial(self.recover, port, stable=crash.storage == "stable")
+            has_stable_storage = crash.storage == "stable"
+            recover = partial(self.recover, port, stable=has_stable_storage)
             schedule_recovery = partial(self._schedule_after, crash.recovery, recover)
-        self.crash(port, schedule_recovery, keeps_inbox=crash.inbox == "kept")
+        self.crash(port, back=schedule_recovery, keeps_inbox=crash.inbox == "kept")
 
     def crash(self, port: Port, back: Callable[[], int] | None, keeps_inbox: bool = False) -> None:
         """Crash a device. Unless `keeps_inbox`, it loses all messages that arrive before a restart.
 
-        `back` is None if no restart is planned. Otherwise it is called right after the crash, and
-        returns the time for which the caller has scheduled `recover`.
+        `back` is None if no restart is planned. Otherwise it is a function that returns the time
+        of the restart, for which the caller schedules `recover`. It is called right after the
+        crash, so it can do that scheduling itself.
         """
         simulation = self.simulation
         if back is not None:
@@ -532,6 +537,7 @@ class FaultInjector:
         if not keeps_inbox:
             self._down_until[port.index] = restart_time
             self.has_barriers = True
+            # Deliver its messages anew, which loses those that arrive before the restart.
             for envelope in simulation.timing.withdraw(port, arrived=True):
                 self.deliver_unless_blocked(envelope, port)
         simulation.lifecycle.stop_if_all_ended()
@@ -578,9 +584,10 @@ class FaultInjector:
                 scheduler.pause(self.paused_until[port.index] - scheduler.now)
 
     def _is_paused_round_by_round(self, index: int) -> bool:
-        """Return whether a device is in a pause that it cannot simply sleep through.
+        """Return whether a device is paused, and has to wait for the end one round at a time.
 
-        The end of the user's pause is unknown, and in a synchronous run a sleep holds up the round.
+        Other pauses are a single sleep. That does not work for the user's pause, whose end is
+        unknown. Nor does it work in a synchronous run, where a sleep holds up the round.
         """
         if index in self.paused_by_user:
             return True
@@ -595,6 +602,7 @@ class FaultInjector:
         started_at = scheduler.now
         simulation.timing.wait_for_round(port, task)
         if simulation.in_rounds:
+            # The wait above was the first of `factor` rounds.
             for _ in range(round(factor) - 1):
                 simulation.timing.wait_for_round(port, task)
         else:
@@ -605,7 +613,7 @@ class FaultInjector:
     def _start_planned_pause(self, index: int, pause: Pause) -> None:
         """Start a pause or slowdown of the scenario, and schedule its end if it has one."""
         self._active_pauses.append((index, pause))
-        self._update_speed(index)
+        self._update_pause_and_slowdown(index)
         slowdown = None if pause.factor is None else f"{pause.factor:g} times slower"
         self.simulation.observers.emit("pause", index, slowdown)
         if pause.end is not None:
@@ -614,24 +622,28 @@ class FaultInjector:
     def _end_planned_pause(self, index: int, pause: Pause) -> None:
         """End a pause or slowdown of the scenario. Others that overlap with it stay in effect."""
         self._active_pauses.remove((index, pause))
-        self._update_speed(index)
+        self._update_pause_and_slowdown(index)
         self.simulation.observers.emit("resume", index)
 
     def pause_device(self, index: int) -> None:
         """Pause a device for the user, until `resume_device` is called."""
         self.paused_by_user.add(index)
-        self._update_speed(index)
+        self._update_pause_and_slowdown(index)
         self.simulation.observers.emit("pause", index)
 
     def resume_device(self, index: int) -> None:
         """End the user's pause of a device, if there is one."""
         if index in self.paused_by_user:
             self.paused_by_user.remove(index)
-            self._update_speed(index)
+            self._update_pause_and_slowdown(index)
             self.simulation.observers.emit("resume", index)
 
-    def _update_speed(self, index: int) -> None:
-        """Recompute `paused_until` and `slowdowns` for a device, whose pauses may overlap."""
+    def _update_pause_and_slowdown(self, index: int) -> None:
+        """Recompute `paused_until` and `slowdowns` for a device, whose pauses may overlap.
+
+        Of several pauses the latest end counts, and of several slowdowns the largest factor. A
+        pause that has no end time, such as the user's, counts as ending at 0.
+        """
         end_times = []
         factors = []
         for device, pause in self._active_pauses:

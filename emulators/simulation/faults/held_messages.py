@@ -52,7 +52,7 @@ class HeldMessages:
         queue = self.queues.get(channel) or deque([envelope])
         while queue:
             serial = as_envelope(queue[0]).serial
-            if self._hold_counts[serial]:
+            if self._hold_counts[serial]:  # it is still held, so all behind it wait too
                 return
             queue.popleft()
             # The user may have changed or removed the message in the meantime.
@@ -67,6 +67,7 @@ class HeldMessages:
         now = simulation.scheduler.now
         arrives, _, _, destination, _, _, _, sent = envelope  # hot path: a plain tuple
         if sent < now:
+            # Without rounds, the message keeps the latency that it had before it was held.
             latency = simulation.timing.latency() if simulation.in_rounds else arrives - sent
             envelope = with_arrival_time(envelope, now + latency)
         self._onward(simulation.ports[destination], envelope)

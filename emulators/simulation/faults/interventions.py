@@ -39,9 +39,10 @@ class Interventions:
 
     def __init__(self, run: Simulation, sent: list[RawEvent], reopen: Callable[[], object]) -> None:
         self._run = run
-        self._sent = sent
-        self._reopen = reopen
+        self._sent = sent  # the events of all messages so far, which the caller keeps up to date
+        self._reopen = reopen  # lets a run continue whose devices had all ended
         self._rules: list[Action] = []
+        """The "lose" and "hold" actions that apply to all future messages that match them."""
         self._holds: dict[int, tuple[Action, RawEnvelope]] = {}
         """The cause and the envelope of each message that the user holds back, by serial number."""
 
@@ -115,7 +116,7 @@ class Interventions:
 
         On a FIFO channel, the later messages wait behind a held one.
         """
-        if not action.subject:
+        if not action.subject:  # serial numbers start at 1, so 0 names no message
             self._add_rule(action)
             return
         run = self._run
@@ -133,6 +134,7 @@ class Interventions:
             if envelope.sender == sender and envelope.serial > serial
         )
         self._hold_message(action, self._recall_message(serial))
+        # The later messages on the channel enter it again, so that they queue behind this one.
         if run.is_fifo_channel(sender, port.index):
             for later_serial in later_serials:
                 self._held_messages.forward(self._recall_message(later_serial))
@@ -161,7 +163,10 @@ class Interventions:
         self._run.connect_ports()
 
     def _add_rule(self, rule: Action) -> None:
-        """Put a rule into effect. Raises `UsageError` if it names a device that does not exist."""
+        """Apply a "lose" or "hold" action to all future messages that match it.
+
+        Raises `UsageError` if it names a device that does not exist.
+        """
         for device in (rule.sender, rule.destination):
             if device is not None:
                 self._run.port_at(device)  # only to check the index
@@ -172,6 +177,7 @@ class Interventions:
     def _apply_rules(self, target: Port, raw: RawEnvelope) -> None:
         """Lose or hold a message if a rule says so, and otherwise pass it on to its channel."""
         envelope = as_envelope(raw)
+        # A rule that leaves out the sender, the destination or the message class matches any.
         matching_rules = [
             rule
             for rule in self._rules
@@ -181,7 +187,7 @@ class Interventions:
         ]
         if any(rule.kind == "lose" for rule in matching_rules):
             self._injector.lose(raw, "on its way")
-        elif matching_rules:
+        elif matching_rules:  # all other rules are "hold" rules
             self._hold_message(matching_rules[0], raw)
         elif self._held_messages.queues:  # it may have to wait behind a held message
             self._held_messages.forward(raw)
@@ -192,7 +198,8 @@ class Interventions:
         """Take a message out of transit, and return an envelope that can enter a channel again."""
         _, raw = self._run.transport.remove_in_transit(serial)
         envelope = Envelope(*raw)
-        # A message that the user has picked arrives at -1, which would give a negative latency.
+        # A message that the user has picked to be received next has the arrival time -1. That
+        # would give it a negative latency.
         return envelope._replace(arrives=max(envelope.arrives, envelope.sent))
 
     def _hold_message(self, cause: Action, raw: RawEnvelope) -> None:
@@ -214,7 +221,10 @@ class Interventions:
             self._release_message(serial)
 
     def _end_rule_or_hold(self, action: Action) -> None:
-        """Remove an action from the rules, and release the messages that it holds back."""
+        """End a rule or the hold of a single message, and release what it holds back.
+
+        A rule is an action that applies to all future messages that match it.
+        """
         self._rules = [rule for rule in self._rules if rule is not action]
         for serial, (cause, _) in list(self._holds.items()):
             if cause is action:
@@ -229,11 +239,13 @@ class Interventions:
             raise UsageError(f"device {port.index} is not running")
         if action.seconds is not None:
             restart_time = self._schedule_end(action, lambda: self._injector.recover(port))
+            # `back` is a function that says when the device comes back.
             self._injector.crash(port, back=lambda: restart_time)
-        elif self._run.third_release:  # in recordings of early releases, a crash loses no messages
+        elif self._run.third_release:
+            # This replays a recording of the first three releases, where a crash lost no messages.
             self._run.lifecycle.crash_and_continue(port)
         else:
-            self._injector.crash(port, back=None)
+            self._injector.crash(port, back=None)  # no restart is planned
 
     def restart(self, action: Action) -> None:
         """Restart a device. If it is running, it crashes first, but loses no messages."""
@@ -241,7 +253,7 @@ class Interventions:
         lifecycle = self._run.lifecycle
         if not port.ended:
             lifecycle.crash_and_continue(port)
-        self._reopen()
+        self._reopen()  # lets the run continue if all of its devices had ended
         lifecycle.restart(port)
 
     def pause(self, action: Action) -> None:
@@ -251,7 +263,7 @@ class Interventions:
             raise UsageError(f"device {port.index} is not running")
         self._schedule_end(action, lambda: self._injector.resume_device(port.index))
         assert isinstance(port, ControlledPort)  # as all ports of a run in steps are
-        port.pause_injector = self._injector
+        port.pause_injector = self._injector  # from now on, the port checks for pauses
         self._injector.pause_device(port.index)
 
     def resume(self, action: Action) -> None:
@@ -296,7 +308,8 @@ class Interventions:
 
     def cut(self, action: Action) -> None:
         """Cut the link between two devices, or repair it if it is already cut."""
-        first, second = divmod(action.subject, LINK_BASE)  # the subject encodes both ends
+        # The subject names both ends of the link, as `first * LINK_BASE + second`.
+        first, second = divmod(action.subject, LINK_BASE)
         for device in (first, second):
             self._run.port_at(device)  # only to check the index
         if first == second:
@@ -312,6 +325,7 @@ class Interventions:
         if not sides or not all(sides):
             raise UsageError("a partition needs a device on each side")
         # The end is scheduled first, because that can fail, and then nothing may have changed.
+        # The lambda reads `partition` only when the time is up.
         self._schedule_end(action, lambda: self._injector.heal(partition))
         partition = self._injector.start_partition(sides)
 
@@ -363,7 +377,7 @@ class Interventions:
         run = self._run
         if action.seconds is None:
             return 0
-        if run.timing.is_scheduled:
+        if run.timing.is_scheduled:  # a list of decisions drives the run, and not a clock
             raise UsageError("a run found by explore has no clock: end the fault yourself")
         run.timing.handle_user_action(action.step)  # from here on, all devices share one clock
         time = run.scheduler.now + ticks(action.seconds)

@@ -61,7 +61,10 @@ def is_guessable(value: object) -> bool:
 
 
 def forge_from_scratch(envelope: RawEnvelope) -> ForgedMessage | None:
-    """Describe how to forge a message without copying one, or return None if it is unguessable."""
+    """Describe how to forge a message from its values alone, without copying a real one.
+
+    Return None if it has a value that a Byzantine device could not guess, such as a signature.
+    """
     message = as_envelope(envelope)
     parts = tuple(iter_message_parts(message.fields))
     if not all(is_guessable(value) for _, value in parts):
@@ -81,7 +84,10 @@ class MessageForger(Observer):
 
     @classmethod
     def of(cls, run: Any) -> MessageForger:
-        """Return the forger of a simulation. The first call creates it, so call this early."""
+        """Return the forger of a simulation. The first call creates it.
+
+        Call this before any message is sent, because the forger knows only those that it observes.
+        """
         for observer in run.observers:
             if isinstance(observer, cls):
                 return observer
@@ -90,7 +96,10 @@ class MessageForger(Observer):
         return forger
 
     def on_send(self, event: RawEvent) -> None:
-        """Name a message and keep it as a template, unless it is itself forged."""
+        """Name a message and keep it as a template, unless it is itself forged.
+
+        A name is like "the third Vote from device 0 to device 1".
+        """
         _, _, _, envelope = event  # hot path: both are plain tuples
         if isinstance(envelope, ForgedEnvelope):
             return
@@ -139,7 +148,9 @@ class MessageForger(Observer):
         cannot reach the destination, or the class or the template of the message does not exist.
         """
         sender = self._run.ports[forgery.sender]
-        if sender.index not in self._run.liars or sender.main_task is None:
+        is_byzantine = sender.index in self._run.liars
+        is_down = sender.main_task is None
+        if not is_byzantine or is_down:
             return None
         cls = self._find_message_class(forgery.kind)
         fields = self._build_fields(forgery)
@@ -160,20 +171,24 @@ class MessageForger(Observer):
         """Send `draft`, which `build_envelope` made from `forgery`. Return its serial number."""
         run = self._run
         now = run.scheduler.now
-        run.transport.sent += 1
+        run.transport.sent += 1  # the count of messages is also the latest serial number
         envelope = ForgedEnvelope(*draft)._replace(
             arrives=now + latency, serial=run.transport.sent, sent=now
         )
-        envelope.invention = forgery
+        envelope.invention = forgery  # so observers can tell how the message was made up
         run.observers.emit("send", forgery.sender, envelope)
         run.observers.emit("corrupt", forgery.destination, envelope)
         # Only those two events show the forgery. From here on, it is a plain tuple like any other.
         run.transmit(run.ports[forgery.destination], cast(RawEnvelope, tuple(envelope)))
-        run.count_step(None)
+        run.count_step(receiver=None)
         return envelope.serial
 
     def _build_fields(self, forgery: ForgedMessage) -> dict[str, Any] | None:
-        """Return the fields of a forged message, or None if its template does not fit this run."""
+        """Return the fields of a forged message, or None if its template does not fit this run.
+
+        `forgery.like` names the template: a real message whose fields are copied and then changed.
+        Without one, the fields are built from `forgery.parts` alone.
+        """
         addresses = {"_source": forgery.sender, "_destination": forgery.destination}
         if forgery.like is None:
             fields: dict[str, Any] = dict(addresses)  # they come first, as in a real message

@@ -27,6 +27,10 @@ None for no switch.
 """
 
 
+def _never_switch(device: int, has_rival: bool) -> None:
+    """Ask for no switch. This is the default `SwitchChooser`."""
+
+
 class ThreadNames:
     """Numbers the threads of each device from 1, in the order in which they were started."""
 
@@ -43,9 +47,10 @@ class ThreadNames:
     def describe_switch(
         self, task: Task, next_action: str, rivals: list[Task], duration: int = 0
     ) -> str:
-        """Describe that `task` stalls for `duration` ticks, or else lets its `rivals` go first.
+        """Describe that `task` stalls for `duration` ticks or, with 0, lets its rivals go first.
 
-        `next_action` is a phrase for what the task was about to do.
+        `rivals` are the other threads of its device that could run now. `next_action` is a phrase
+        for what the task was about to do.
         """
         name = self._name_of(task)
         if duration:
@@ -73,10 +78,12 @@ class ThreadSwitches:
         self._names = ThreadNames()
         self.planned: dict[tuple[int, int], int] = {}
         """The duration of each planned switch, by its device and the number of its switch point."""
-        self.choose: SwitchChooser = lambda device, has_rival: None
+        self.choose: SwitchChooser = _never_switch
+        """Is asked at each switch point for which no switch is planned."""
         self.on_planned: list[Callable[[int, int, int], object]] = []
         """Called at each deliberate switch, with its device, its switch point and its duration."""
         self.probability = 0.0
+        """The chance of a random switch, at a point that has no deliberate one."""
         self.points_passed: Counter[int] = Counter()
         """How many switch points each device has passed."""
         self.contested_points = 0
@@ -93,7 +100,8 @@ class ThreadSwitches:
     def __call__(self, task: Task, next_action: str) -> None:
         """Let the running task pass a switch point, where other threads may run first.
 
-        `next_action` is a phrase for what the task is about to do.
+        A switch point is where a thread begins, starts another one, or uses a lock. `next_action`
+        is a phrase for what the task is about to do.
         """
         scheduler = self._scheduler
         port = task.owner
@@ -104,11 +112,13 @@ class ThreadSwitches:
             return
         self.contested_points += 1
         self._names.register(threads)
+        # The rivals are the threads of the same device that could run instead of this one.
         rivals = [thread for thread in threads if thread in scheduler.ready or self._is_due(thread)]
         duration = self._decide_switch(port.index, point, has_rivals=bool(rivals))
         if duration is None:
             return
 
+        # This tells the property checks that the device may be in the middle of a change.
         scheduler.preempted_owners.append(port)
         try:
             description = self._names.describe_switch(task, next_action, rivals, duration)
@@ -118,7 +128,11 @@ class ThreadSwitches:
             scheduler.preempted_owners.remove(port)
 
     def _decide_switch(self, device: int, point: int, has_rivals: bool) -> int | None:
-        """Return the duration of the switch at this point, possibly 0, or None for no switch."""
+        """Decide whether the running thread is switched out at a device's switch point `point`.
+
+        Return None for no switch, 0 if the thread only lets the others go first, or else the ticks
+        for which it stalls. `has_rivals` says whether another thread of the device could run now.
+        """
         duration = self.planned.pop((device, point), None)
         if duration is None:
             duration = self.choose(device, has_rivals)
@@ -127,7 +141,8 @@ class ThreadSwitches:
             for callback in self.on_planned:
                 callback(device, point, duration)
             return duration
-        if has_rivals and self.probability and self._scheduler.choices.random() < self.probability:
+        may_switch_at_random = has_rivals and bool(self.probability)
+        if may_switch_at_random and self._scheduler.choices.random() < self.probability:
             return 0
         return None
 
@@ -141,16 +156,23 @@ class ThreadSwitches:
         if earliest_due_time > now:  # the usual case, which saves searching the heap
             return False
         for due_time, _, item in timers:
+            if due_time > now:
+                continue
             # A sleeping task is in the heap itself. A timeout is a timer that refers to its task.
-            if due_time <= now and getattr(item, "task", item) is task and not item.is_done:
+            waiting_task = getattr(item, "task", item)
+            if waiting_task is task and not item.is_done:
                 return True
         return False
 
     def _yield_to(self, rivals: list[Task], task: Task, duration: int) -> None:
-        """Suspend the running `task` until its rivals have run, or for `duration` ticks."""
+        """Suspend the running `task` for `duration` ticks or, with 0, until its rivals have run.
+
+        The `rivals` are the other threads of its device that could run now.
+        """
         scheduler = self._scheduler
         ready_rivals = [item for item in scheduler.ready if item in rivals]
-        if duration or len(ready_rivals) < len(rivals):
+        has_rival_on_timer = len(ready_rivals) < len(rivals)  # its timer is due, but has not fired
+        if duration or has_rival_on_timer:
             scheduler.pause(duration)  # even a pause of 0 ticks ends after the timers that are due
             return
         # Move the rivals and then the task to the front, so that no other device comes between.

@@ -26,6 +26,8 @@ from emulators.simulation.port import Port
 if TYPE_CHECKING:
     from emulators.simulation.hints.failing_line import FailingLine, ValueOrigin
 
+_MAX_SHOWN_LENGTH = 40
+"""How many characters of a wrong sender a warning shows."""
 _CALL_SITE_DEPTH = 12
 """How many frames identify the place from which a message is sent, the framework's included."""
 
@@ -45,13 +47,14 @@ class AddressChecker:
         self._diagnostics = findings
         self._ports = ports
         self._neighbors = neighbors
-        self._reported: set[object] = set()
+        self._reported: set[object] = set()  # a key for each mistake that was already reported
 
     def report(self, envelope: Envelope, life: int | None = None) -> None:
         """Report a message to a device that does not exist or is no neighbor, once per address.
 
-        `life` is the number of restarts of a sender that runs in a process of its own, and None for
-        any other sender. Such a process cannot know what was reported elsewhere or before it.
+        `life` is None unless the sender runs in a process of its own. Then it is the number of
+        times that the sender has restarted. Such a process cannot know what others have reported,
+        so each sender reports an address again after each restart.
         """
         address = repr(envelope.destination)
         device_exists = self._is_device(envelope.destination)
@@ -118,7 +121,7 @@ class AddressChecker:
                 last_message=describe_last_message(self._ports[envelope.sender]),
                 hint=f"call super().__init__(sender, destination) in {class_name}",
                 fatal=False,
-                tolerated=False,
+                tolerated=False,  # grading does not ignore it
             )
         )
 
@@ -133,6 +136,7 @@ class AddressChecker:
         if is_index or "_source" not in fields:
             return
 
+        # The innermost frames of the stack identify the line that sends the message.
         innermost_frames = islice(walk_stack(sys._getframe()), _CALL_SITE_DEPTH)
         call_site = tuple((id(frame.f_code), line) for frame, line in innermost_frames)
         if call_site in self._reported:
@@ -140,7 +144,7 @@ class AddressChecker:
         self._reported.add(call_site)
 
         is_primitive = sender is None or type(sender) in (int, bool, float, str)
-        description = f"{sender!r:.40}" if is_primitive else describe_type(sender)
+        description = repr(sender)[:_MAX_SHOWN_LENGTH] if is_primitive else describe_type(sender)
         problem = f"the sender of {kind.__name__} is {description}, which is not a device index"
         self._warn(problem, _hint_for_wrong_sender(kind))
 
@@ -164,7 +168,10 @@ class AddressChecker:
             return False
 
     def _explain_unknown_device(self, envelope: Envelope) -> tuple[str, str]:
-        """Return the reason and the hint for a message to a device that does not exist."""
+        """Return the reason and the hint for a message to a device that does not exist.
+
+        The reason completes the sentence "it sent a message to device 3, which ...".
+        """
         hint = f"the devices are 0 to {len(self._ports) - 1}"
         if isinstance(envelope.destination, str):
             hint += ", and their indices are numbers, not strings"
@@ -173,7 +180,10 @@ class AddressChecker:
         return f"does not exist: {safe_str(envelope.open())}", hint
 
     def _explain_missing_channel(self, envelope: Envelope) -> tuple[str, str]:
-        """Return the reason and the hint for a message to a device that is not a neighbor."""
+        """Return the reason and the hint for a message to a device that is not a neighbor.
+
+        The reason completes the sentence "it sent a message to device 3, which ...".
+        """
         neighbors = ", ".join(map(str, self._neighbors(envelope.sender))) or "no device"
         reason = f"is not a neighbor: {safe_str(envelope.open())}"
         hint = f"self.medium.neighbors lists the devices that it can reach: {neighbors}"

@@ -35,13 +35,15 @@ def _hint_from_environment(error: BaseException) -> str:
     if shadowing_file := find_file_shadowing_stdlib(error):
         return f"rename {shadowing_file}: Python has a module with the same name"
     if explanation := explain_missing_package(error):
-        _problem, _, advice = explanation.partition("try: ")
+        # The explanation has the form "<problem> try: <advice>".
+        _, _, advice = explanation.partition("try: ")
         return advice
     if IN_BROWSER and (hint := _hint_for_browser_limit(error)):
         return hint
     if isinstance(error, FileNotFoundError):
         path = error.filename
-        if isinstance(path, str) and not os.path.isabs(path) and Path(PROJECT_DIR, path).exists():
+        is_relative = isinstance(path, str) and not os.path.isabs(path)
+        if is_relative and Path(PROJECT_DIR, path).exists():
             return f"start the run in the project folder, where {path} is"
     return ""
 

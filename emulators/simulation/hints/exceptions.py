@@ -78,7 +78,9 @@ def _hint_for_medium_argument(line: FailingLine, error_text: str) -> str:
         method = line.medium_method_name(call)
         argument = call.args[0]
         is_collection = isinstance(argument, (ast.List, ast.Set, ast.Tuple))
-        if method.endswith("_from") and "'int'" in error_text and not is_collection:
+        takes_device_list = method.endswith("_from")  # such as `receive_from`
+        got_single_index = "'int'" in error_text and not is_collection
+        if takes_device_list and got_single_index:
             return f"write [{ast.unparse(argument)}]: {method} takes a list of devices"
         if method == "set_timer" and callable(line.evaluate(argument)):
             return "the delay comes first: set_timer(delay, function)"
@@ -89,6 +91,7 @@ def _hint_for_loop_over_message(line: FailingLine) -> str:
     """Return a hint if the line loops over a single received message as if it were a list."""
     for iterable in line.loop_iterables:
         methods = {origin.line.medium_method_name(origin.node) for origin in line.origins(iterable)}
+        # All origins of the value have to be calls of the same method.
         if methods in ({"receive"}, {"wait_for_message"}):
             return f"use receive_all() for a list: {methods.pop()}() returns one message at most"
     return ""
@@ -101,7 +104,9 @@ def _hint_for_list_index(line: FailingLine, error: BaseException) -> str:
     for subscript in line.nodes(ast.Subscript):
         items = line.evaluate(subscript.value)
         index = line.evaluate(subscript.slice)
-        if type(items) is list and type(index) is int and not -len(items) <= index < len(items):
+        if type(items) is not list or type(index) is not int:
+            continue
+        if not -len(items) <= index < len(items):
             contents = f"has the indices 0 to {len(items) - 1}" if items else "is empty"
             return f"{ast.unparse(subscript.value)} {contents}, and the index is {index}"
     return ""
@@ -112,15 +117,15 @@ def _hint_for_list_index(line: FailingLine, error: BaseException) -> str:
 
 def _hint_for_call(line: FailingLine, error_text: str) -> str:
     """Return a hint if the line calls something that is not callable, or with wrong arguments."""
-    wrong_arguments = re.search(_WRONG_ARGUMENTS, error_text)
+    wrong_arguments_match = re.search(_WRONG_ARGUMENTS, error_text)
     for call in line.nodes(ast.Call):
         callee = line.evaluate(call.func)
         # The value of a property may be unknown, because no code is run to find it.
         is_uncallable = _calls_property(line, call) if callee is UNKNOWN else not callable(callee)
         if is_uncallable and "object is not callable" in error_text:
             return _hint_for_uncallable(line, call, callee)
-        if wrong_arguments:
-            function_name = wrong_arguments[1]
+        if wrong_arguments_match:
+            function_name = wrong_arguments_match[1]
             if hint := _hint_for_wrong_arguments(line, call, function_name, error_text):
                 return hint
     return ""
@@ -189,7 +194,8 @@ def _hint_for_method_arguments(call: ast.Call, method: MethodType) -> str:
     name = called_name(call)
     parameters = [parameter.arg for parameter in definition.args.args]
 
-    # Python adds `self` to the arguments, so equal numbers mean that there is one too many.
+    # Python passes the object as an extra first argument. So a call that spells out as many
+    # arguments as there are parameters passes one too many.
     if len(call.args) == len(parameters):
         if not parameters or parameters[0] != "self":
             return _hint_for_missing_self(name, parameters)
@@ -211,7 +217,8 @@ def _hint_for_constructor(cls: type, error_text: str) -> str:
     if f"{qualified_name}()" not in error_text:
         return ""  # the error is about the constructor of another class
     if definition := definition_of(constructor):
-        parameters = ", ".join(parameter.arg for parameter in definition.args.args[1:])
+        after_self = definition.args.args[1:]
+        parameters = ", ".join(parameter.arg for parameter in after_self)
         return f"{cls.__name__} takes ({parameters})"
     if constructor is not MessageStub.__init__:
         return ""
@@ -220,7 +227,7 @@ def _hint_for_constructor(cls: type, error_text: str) -> str:
     for name in vars(cls):
         if is_misspelt_constructor(name):
             return f"{cls.__name__}.{name}: did you mean __init__?"
-    if "missing" in error_text:
+    if "missing" in error_text:  # too few arguments
         return f"{cls.__name__} takes (sender, destination)"
     return "write __init__ in the message, with what it carries"
 
@@ -270,9 +277,8 @@ def _hint_for_loop_over_number(line: FailingLine) -> str:
 def _adds_set_to_set(line: FailingLine) -> bool:
     """Return whether the line has a call ``a.add(b)`` in which both `a` and `b` are sets."""
     for call in line.nodes(ast.Call):
-        if isinstance(call.func, ast.Attribute) and call.func.attr == "add" and len(call.args) == 1:
-            container = line.evaluate(call.func.value)
-            element = line.evaluate(call.args[0])
-            if type(container) is set and type(element) is set:
-                return True
+        match call:
+            case ast.Call(func=ast.Attribute(value=container, attr="add"), args=[element]):
+                if type(line.evaluate(container)) is set and type(line.evaluate(element)) is set:
+                    return True
     return False

@@ -51,6 +51,7 @@ class FailingLine:
         while self._callers and _is_comprehension(frame):
             frame, _ = self._callers.pop()
             enclosing_frames.append(frame)
+        # `is_after` says that the line has run, so its `:=` have assigned their values.
         self._scope = EvaluationScope.from_frame(self.frame, *enclosing_frames, is_after=True)
 
         self.source = parse_file(self.frame.f_code.co_filename)
@@ -59,6 +60,7 @@ class FailingLine:
             for node in find_nodes(ast.stmt, self.source.tree)
             if node.lineno <= self.line_number <= (node.end_lineno or 0)
         ]
+        # If no statement covers the line, an empty one stands in for it.
         self.statement: ast.AST = statements[-1] if statements else ast.Pass()
         # A line such as `if ready: send()` holds more than one statement.
         self._other_statements = [
@@ -83,10 +85,10 @@ class FailingLine:
 
     def nodes(self, kind: type[_Node]) -> list[_Node]:
         """Return the nodes of the class `kind` in this line, but not in the blocks below it."""
-        nodes: list[_Node] = []
+        matches: list[_Node] = []
         for statement in [*self._other_statements, self.statement]:
-            nodes += [node for node in _walk_without_blocks(statement) if isinstance(node, kind)]
-        return nodes
+            matches += [node for node in _walk_without_blocks(statement) if isinstance(node, kind)]
+        return matches
 
     @property
     def loop_iterables(self) -> list[ast.expr]:
@@ -134,10 +136,11 @@ class FailingLine:
         return origins or [ValueOrigin(self, node)]
 
     def _find_reaching_assignments(self, target: str) -> tuple[list[ast.expr], bool]:
-        """Return the expressions that the function may have assigned last to `target`.
+        """Find the expressions whose value `target` may hold here, within the current function.
 
-        The search goes backward from this line, and outward through the blocks around it. The
-        second result is True if it has met an assignment that lies on every path to this line.
+        Return these expressions, and whether `target` is assigned on every path to this line. The
+        search goes backward from this line, and outward through the blocks around it. It ends at
+        the first assignment that cannot be bypassed.
         """
         values: list[ast.expr] = []
         child = self.statement
@@ -199,7 +202,7 @@ class FailingLine:
 
 
 def _is_comprehension(frame: FrameType) -> bool:
-    """Return whether a frame has a name such as ``<listcomp>`` or ``<genexpr>``."""
+    """Return whether a frame is that of a comprehension, such as `<listcomp>` or `<genexpr>`."""
     return frame.f_code.co_name.endswith(("comp>", "expr>"))
 
 
@@ -227,8 +230,9 @@ def _walk_without_blocks(statement: ast.AST) -> Iterator[ast.AST]:
 def _assigned_values(target: str, nodes: Iterator[ast.AST]) -> list[ast.expr]:
     """Return the expressions that `nodes` assign to `target`, a variable or an attribute.
 
-    If it gets only a part of a value, as in a `for` loop or in ``a, b = pair``, then the target
-    itself stands for the expression. Updates such as ``+=`` are left out.
+    An assignment may give it only a part of a value, as a `for` loop or ``a, b = pair`` does. There
+    is no expression for that part, so the node of the target is returned instead. Updates such as
+    ``+=`` are left out.
     """
     # `ast.walk` yields an assignment before its targets, so this is filled in time.
     value_by_target: dict[ast.AST, ast.expr | None] = {}
@@ -239,7 +243,7 @@ def _assigned_values(target: str, nodes: Iterator[ast.AST]) -> list[ast.expr]:
         elif isinstance(node, (ast.AnnAssign, ast.NamedExpr)):
             value_by_target[node.target] = node.value
         elif isinstance(node, ast.AugAssign):
-            value_by_target[node.target] = None
+            value_by_target[node.target] = None  # None marks a target that is left out
         elif isinstance(node, (ast.Name, ast.Attribute)) and isinstance(node.ctx, ast.Store):
             value = value_by_target.get(node, node)
             if value is not None and ast.unparse(node) == target:

@@ -73,7 +73,8 @@ def hint_for_none(line: FailingLine, text: str) -> str:
 
     origins = line.origins(operands[suspect])
     hints = {_hint_for_origin(origin) for origin in origins if not _is_never_none(origin)}
-    if len(hints) == 1 and "" not in hints:  # all origins have the same explanation
+    # An origin without an explanation gives "". All origins need one, and it must be the same.
+    if len(hints) == 1 and "" not in hints:
         return hints.pop()
     return f"find out why {suspect} is None here" if certainly_none else ""
 
@@ -84,7 +85,7 @@ def _operands_failing_on_none(line: FailingLine, error_text: str) -> list[ast.ex
         return [node.value for node in line.nodes(ast.Attribute) if node.attr == match[1]]
     if re.search("subscriptable|item assignment", error_text):
         return [node.value for node in line.nodes(ast.Subscript)]
-    if "indices" in error_text:
+    if "indices" in error_text:  # as in "list indices must be integers"
         return [node.slice for node in line.nodes(ast.Subscript)]
     if "not callable" in error_text:
         return [node.func for node in line.nodes(ast.Call)]
@@ -127,7 +128,7 @@ def _arguments_of_builtins(line: FailingLine) -> Iterator[ast.expr]:
         is_builtin = (
             isinstance(callee, (BuiltinFunctionType, type)) and callee.__module__ == "builtins"
         )
-        may_reject_none = is_builtin and callee not in (print, str, repr)
+        may_reject_none = is_builtin and callee not in (print, str, repr)  # these take any value
         takes_collection = called_name(call) in ("update", "extend", "union", "join")
         if may_reject_none or takes_collection:
             yield from call.args
@@ -183,7 +184,8 @@ def _hint_for_origin(origin: ValueOrigin) -> str:
 def _hint_for_empty_receive(origin: ValueOrigin) -> str:
     """Return a hint for a call of `receive` that has returned None.
 
-    A condition before the failing line may show that the student has tried to prevent this.
+    The student may have tried to prevent this with a condition before the failing line. If that
+    condition has used up the message, or lets None through, the hint says so.
     """
     line, receive_call, target = origin
     branches: list[ast.If | ast.While] = [
@@ -199,7 +201,8 @@ def _hint_for_empty_receive(origin: ValueOrigin) -> str:
                     f"message from the inbox, including the call in line {call.lineno}"
                 )
         follows_receive = condition.lineno >= receive_call.lineno
-        if target and follows_receive and _tests_for_none(condition, target):
+        tests_result = bool(target) and _tests_for_none(condition, target)
+        if follows_receive and tests_result:
             return (
                 f"use {target} only where it is not None: receive() in line {receive_call.lineno} "
                 f"found no message, and the test in line {condition.lineno} lets that through"
@@ -254,6 +257,7 @@ def hint_for_no_messages(line: FailingLine, error: BaseException) -> str:
         if indices not in (["0"], ["-1"]):
             return ""
 
+    # All origins of the suspect have to lead to the same call of `receive_all`.
     line_numbers = {_line_of_receive_all(origin) for origin in line.origins(suspect)}
     if len(line_numbers) != 1 or None in line_numbers:
         return ""
@@ -271,7 +275,8 @@ def _operands_failing_when_empty(line: FailingLine, error: BaseException) -> lis
     if isinstance(error, ZeroDivisionError):  # as in `total / len(messages)`
         divisions = (ast.Div, ast.FloorDiv, ast.Mod)
         divisors = [node.right for node in line.nodes(ast.BinOp) if isinstance(node.op, divisions)]
-        return [call.args[0] for call in calls if called_name(call) == "len" and call in divisors]
+        len_calls = [call for call in calls if called_name(call) == "len"]
+        return [call.args[0] for call in len_calls if call in divisors]
     if isinstance(error, ValueError) and "empty" in str(error):  # as in `max(messages)`
         extrema = [call for call in calls if called_name(call) in ("max", "min")]
         return [call.args[0] for call in extrema if len(call.args) == 1]
@@ -279,9 +284,10 @@ def _operands_failing_when_empty(line: FailingLine, error: BaseException) -> lis
 
 
 def _line_of_receive_all(origin: ValueOrigin) -> int | None:
-    """Return the line of the `receive_all` that must have found nothing if `origin` is empty.
+    """Return the line number of the call of `receive_all` that explains an empty value.
 
-    Return None if the expression comes from elsewhere, or may be empty for another reason.
+    The call is either the expression itself, or what its comprehension loops over. Return None if
+    there is no such call, or if the value may be empty for another reason.
     """
     line, node, target = origin
     if isinstance(node, (ast.ListComp, ast.SetComp, ast.DictComp, ast.GeneratorExp)):
