@@ -44,6 +44,8 @@ _LONG_WAIT_TICKS = 200 * CLOCK_READ_TICKS
 LOCAL_WAIT_TEXT = "on its clock"
 _LOST = " (lost)"
 _HELD = " (held back)"
+_PLAIN_LOSS_REASONS = ("", "on its way")
+"""The reasons for a loss that say nothing more than that the message is lost."""
 _DEVICE_ACTIONS = frozenset(
     {"ask", "enter", "leave", "cut", "invoke", "respond", "refuse", "undeliverable", "end"}
 )
@@ -157,7 +159,11 @@ class _Narrator(Observer):
     # -- the states of the devices
 
     def _describe_state(self, index: int) -> str:
-        """Return a device's `appearance` as one line, or its previous text if that method fails."""
+        """Return a device's `appearance` as one line, or its previous text if that method fails.
+
+        Once an `appearance` has hung in an endless loop, it is not called again, and the result is
+        empty.
+        """
         assert self._run is not None
         try:
             device = self._run.device_at(index)
@@ -184,7 +190,7 @@ class _Narrator(Observer):
         state = self._describe_state(device)
         if state != self._states[device]:
             self._states[device] = state
-            self._current_step(device, time).state = state
+            self._ensure_step(device, time).state = state
 
     # -- steps
 
@@ -195,12 +201,16 @@ class _Narrator(Observer):
         return f"round {self._round}" if self._round else f"{seconds(time):.3f} s"
 
     def _begin_step(self, device: int | None, time: int, cause: str | None = None) -> _Step:
-        """Append a new step whose text starts with `cause`, and return it."""
+        """Append a new step whose text starts with `cause`, and return it.
+
+        `device` is None for an event of the network. If a device with its own clock has waited long
+        for a message, the step mentions that wait first.
+        """
         step = _Step(time, self._format_time(time), device)
         self._steps.append(step)
         waited = self._advance_local_clock(device)
         if cause is not None:
-            # After so long, the device may have been waiting for this very message.
+            # A long wait is mentioned, because the device may have been waiting for this message.
             if waited >= _LONG_WAIT_TICKS and cause.startswith("receives"):
                 step.actions.append(f"waits {seconds(waited):.3g} s {LOCAL_WAIT_TEXT}")
             step.actions.append(cause)
@@ -218,8 +228,11 @@ class _Narrator(Observer):
         self._local_time_of_last_step[device] = now
         return now - previous
 
-    def _current_step(self, device: int, time: int) -> _Step:
-        """Return the step that a device is in. If it is in none, it has acted on its own."""
+    def _ensure_step(self, device: int, time: int) -> _Step:
+        """Return the step that a device is in, and begin a new one if it is in none.
+
+        A step that begins here has no message as its cause, so the device has acted on its own.
+        """
         if self._steps:
             last_step = self._steps[-1]
             if last_step.device == device and time - last_step.time <= _STEP_TICKS:
@@ -247,8 +260,8 @@ class _Narrator(Observer):
             self._originals[subject.serial] = self._original_serial(subject.original)
         elif kind == "lose":
             self._loss_reasons[serial_of(subject)] = getattr(subject, "reason", "")
-        elif kind == "crash" and self._run is not None and self._run.lifecycle.is_crashing_mid_step:
-            step = self._current_step(device, time)
+        elif kind == "crash" and self._is_crashing_mid_step():
+            step = self._ensure_step(device, time)
             step.actions.append("crashes right after that")
             step.has_fault = True
         else:
@@ -263,9 +276,9 @@ class _Narrator(Observer):
             step = self._begin_step(device, time, _describe_action(event))
             step.has_fault = True
         elif kind in _DEVICE_ACTIONS:
-            self._current_step(device, time).actions.append(_describe_action(event))
+            self._ensure_step(device, time).actions.append(_describe_action(event))
         elif kind == "fail" and device is not None:
-            self._current_step(device, time).actions.append(f"fails: {_one_line(subject.problem)}")
+            self._ensure_step(device, time).actions.append(f"fails: {_one_line(subject.problem)}")
 
     def on_send(self, event: RawEvent) -> None:
         """Add a message to its sender's step. A forged one is mentioned only where it arrives."""
@@ -273,7 +286,7 @@ class _Narrator(Observer):
         if type(envelope) is ForgedEnvelope:
             when = self._format_time(time)
         else:
-            step = self._current_step(device, time)
+            step = self._ensure_step(device, time)
             step.actions.append(envelope)
             when = step.when
         self._sent[serial_of(envelope)] = (envelope, when)
@@ -282,13 +295,16 @@ class _Narrator(Observer):
         """Add a thread switch to the step of its device, with the line at which it happens."""
         assert self._run is not None
         _, time, device, _ = event
-        step = self._current_step(device, time)
+        step = self._ensure_step(device, time)
         location = self._run.diagnostics.current_location()
         text = _describe_action(event)
         if location is not None:
             text += f" (line {location.line})"
         step.actions.append(text)
         step.has_fault = True
+
+    def _is_crashing_mid_step(self) -> bool:
+        return self._run is not None and self._run.lifecycle.is_crashing_mid_step
 
     def _record_receipt(self, device: int, time: int, envelope: RawEnvelope) -> None:
         """Begin a step in which a device receives a message, with the faults that have hit it."""
@@ -334,9 +350,10 @@ class _Narrator(Observer):
         """Return the narrative of the run, which must be over."""
         assert self._run is not None
         scheduler = self._run.scheduler
-        if self._last_device is not None and scheduler.stop_reason == "moves":
+        was_cut_off = scheduler.stop_reason == "moves"
+        if was_cut_off and self._last_device is not None:
             # The last device may have caused the defect without any event, and still needs a line.
-            self._current_step(self._last_device, scheduler.now)
+            self._ensure_step(self._last_device, scheduler.now)
         lines = [self._build_line(step) for step in self._steps]
         return RunNarrative(lines, unreceived=len(self._sent.keys() - self._received))
 
@@ -374,7 +391,7 @@ class _Narrator(Observer):
             return ""
         reason = self._loss_reasons.get(serial)
         if reason is not None:
-            return _LOST if reason in ("", "on its way") else f" (lost: {reason})"
+            return _LOST if reason in _PLAIN_LOSS_REASONS else f" (lost: {reason})"
         return _HELD if self._is_held(serial) else None
 
     def _describe_sends(self, envelopes: list[RawEnvelope]) -> str:
@@ -446,7 +463,8 @@ def _format_appearance(appearance: object) -> str:
 def _format_cells(mark: Mark) -> str:
     """Return a row of cells, such as ``log a b | c``. The cells before the bar are final."""
     texts = [cell.text for cell in mark.cells]
-    final_cells_shown = sum(mark.numbers) - mark.skipped
+    final_cells = sum(mark.numbers)  # `numbers` holds that count, or nothing
+    final_cells_shown = final_cells - mark.skipped  # the first cells may be left out
     if final_cells_shown > 0:
         texts.insert(final_cells_shown, "|")
     return " ".join(text for text in [mark.name, *texts] if text)

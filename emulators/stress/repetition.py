@@ -68,12 +68,13 @@ def find_repetitions(events: Sequence[RawEvent], end: int, since: int = 0) -> li
     receipt_times = [time for kind, time, _, _ in events if kind == "receive"]
     repetitions = []
     for start, stop in pairwise([since, *novel_times, end + 1]):
-        within = receipt_times[
-            bisect_right(receipt_times, start) : bisect_left(receipt_times, stop)
-        ]
-        if len(within) >= _MIN_RECEIPTS:
-            lasts_to_end = stop > end and within[-1] >= last_quarter
-            repetitions.append(Repetition(within[_SHOWN_RECEIPTS - 1], lasts_to_end))
+        first_index = bisect_right(receipt_times, start)
+        stop_index = bisect_left(receipt_times, stop)
+        stretch_times = receipt_times[first_index:stop_index]
+        if len(stretch_times) >= _MIN_RECEIPTS:
+            last_shown_time = stretch_times[_SHOWN_RECEIPTS - 1]
+            lasts_to_end = stop > end and stretch_times[-1] >= last_quarter
+            repetitions.append(Repetition(last_shown_time, lasts_to_end))
     return repetitions[:_MAX_REPETITIONS]
 
 
@@ -93,7 +94,7 @@ def _novel_times(events: Sequence[RawEvent], last_quarter: int) -> set[int]:
         signature = _event_signature(event, counters)
         if signature not in last_seen:
             novel_times.add(time)
-        if signature is not None:
+        if signature is not None:  # an event without a signature is new every time
             last_seen[signature] = time
     novel_times.update(time for time in last_seen.values() if time < last_quarter)
     return novel_times
@@ -142,20 +143,21 @@ def _without_numbers(text: str) -> str:
 def is_same_violation(early: Violation, final: Violation, is_endless: bool) -> bool:
     """Return whether the violation of a truncated run is the same as that of the whole run.
 
-    The first lines of their reasons must be equal. If the run `is_endless`, which means that it
-    repeats itself until it hits a limit, a wrong value may still grow in between. In any other run,
-    both must also name the same events or messages, because otherwise the cause may come later.
+    The first lines of their reasons must be equal. `is_endless` means that the run repeats itself
+    until it hits a limit. A wrong value may keep growing in such a run, so the numbers in its
+    reasons may differ. In any other run, both violations must also name the same events or
+    messages, because otherwise the cause may come after the cut.
     """
     early_reason, _, _ = early.reason.partition("\n")
     final_reason, _, _ = final.reason.partition("\n")
     if is_endless:
-        if _are_about_same_value(early, final):
+        if _concern_same_value(early, final):
             return _without_numbers(early_reason) == _without_numbers(final_reason)
         return early_reason == final_reason
     return early_reason == final_reason and _have_same_evidence(early, final)
 
 
-def _are_about_same_value(early: Violation, final: Violation) -> bool:
+def _concern_same_value(early: Violation, final: Violation) -> bool:
     """Return whether the final violation is mainly about a value that the early one names too."""
     if not final.about:
         return False
@@ -186,7 +188,8 @@ def truncate_at_repetition(counterexample: StressCounterexample) -> StressCounte
     """
     original_config, defect, size = counterexample.run
     is_long = size.messages > MAX_READABLE_MESSAGES
-    if not defect.violation.at_end or not is_long or original_config.has_own_clocks:
+    is_long_liveness_failure = defect.violation.at_end and is_long
+    if not is_long_liveness_failure or original_config.has_own_clocks:
         return counterexample
 
     config = replace(original_config, checks=counterexample.checks)

@@ -36,6 +36,7 @@ class ReplayableDraws:
     def __init__(
         self, source: DecisionSource, given: Mapping[Hashable, DrawsByKind] | None = None
     ) -> None:
+        """Take new draws from `source`. For a replay, `given` has the earlier draws by owner."""
         self._source = source
         self._is_replay = given is not None
         self._queues: dict[Hashable, dict[Hashable, deque[Any]]] = {}
@@ -70,7 +71,11 @@ class ReplayableDraws:
             drawn.setdefault(kind, []).extend(values)
 
     def _current_owner(self) -> Hashable:
-        """Return the owner of a draw that is made right now."""
+        """Return the owner of a draw that is made right now.
+
+        That is the message being sent, or else the index of the running device. Until the run is
+        built, it is the pair ``("constructor", index)``. It is None if no device is running.
+        """
         port = None if self.scheduler is None else self.scheduler.current_owner()
         if self.run is None:
             return None if port is None else ("constructor", port.index)
@@ -82,9 +87,11 @@ class ReplayableDraws:
     def _draw(
         self, kind: Hashable, draw_fresh: Callable[[], Any], harmless: Any, limit: float
     ) -> Any:
-        """Make and record a draw: a queued value if there is one, else a harmless or a fresh one.
+        """Make a draw, and record it under its owner.
 
-        A queued value may have been drawn for a larger range, so it is reduced modulo `limit`.
+        A value that is queued for the current owner and this `kind` comes first. It may have been
+        drawn for a larger range, so it is reduced modulo `limit`. Without one, a message in a
+        replay gets the `harmless` value, which causes no fault. Otherwise `draw_fresh` is called.
         """
         owner = self._current_owner()
         queue = self._queues[owner].get(kind) if owner in self._queues else None
@@ -99,7 +106,10 @@ class ReplayableDraws:
         return value
 
     def between(self, low: int, high: int) -> Callable[[], int]:
-        """Return a function that draws a duration in ticks, from `low` to just below `high`."""
+        """Return a function that draws a duration in ticks, from `low` to just below `high`.
+
+        In a replay, a message without a recorded draw gets the shortest duration.
+        """
         draw_fresh = self._source.between(low, high)
         return lambda: self._draw((low, high), draw_fresh, harmless=low, limit=max(high, low + 1))
 

@@ -113,7 +113,8 @@ def format_unshrunk_failure(failure: FoundFailure) -> str:
     """Return the summary of a failing run that has not been repeated and shrunk."""
     property_name = failure.signature[0]
     if property_name == NO_FAILURE_PROPERTY:
-        cause = f"a device fails: {failure.signature[-1]}"
+        location_or_problem = failure.signature[-1]
+        cause = f"a device fails: {location_or_problem}"
     else:
         cause = f"{property_name} is violated"
     return f"Broken after {format_count(failure.run_number, 'run')} ({cause})"
@@ -172,8 +173,9 @@ def _describe_run(
 ) -> Iterator[str]:
     """Yield the setup and the steps of a run.
 
-    If `why` has a chain of causes and `in_full` is not set, the steps are omitted. Only those with
-    a fault are then listed, and only if the chain misses some of them.
+    `why` may have a chain of causes, which the caller shows in place of the steps. The steps are
+    then left out, unless `in_full` is set. If the chain misses some faults, the steps with a fault
+    are still listed.
     """
     shows_steps = in_full or not has_chain(why)
     if shows_steps:
@@ -217,7 +219,8 @@ def _describe_timing(attack: Attack) -> Iterator[str]:
     healed = f"{seconds(attack.healed):.2f} s"
     if attack.latency:
         yield f"  (until {healed}, each message takes exactly {seconds(attack.latency):g} s)"
-    if attack.recovery and attack.faults and attack.end is None:
+    has_recovery_period = attack.recovery and attack.end is None
+    if attack.faults and has_recovery_period:
         yield (
             f"  (the faults end at {healed}, and the run gets {seconds(attack.recovery):.1f} s "
             "more; --longest-outage sets a bound)"

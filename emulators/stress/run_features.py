@@ -35,6 +35,9 @@ _FEATURE_PROBABILITIES = {
 """The share of runs that have each feature, if their model allows it. The keys seed generators."""
 _RECENT_REPLIES = 20
 _MAX_STALE_REPLIES = 3
+_MAX_MESSAGES_FOR_TIMEOUTS = 200
+"""Early timeouts are spread over the messages of a run, but over no more than this many."""
+_CLOCK_GAIN_IN_TIMEOUTS = 4
 
 
 def feature_rng(feature: str, seed: int, weight: float = 1) -> Random | None:
@@ -122,16 +125,16 @@ class EarlyTimeoutAdversary(SideAdversary):
     def __init__(self, model: FailureModel, calibration: Calibration, rng: Random) -> None:
         super().__init__(model, calibration, rng)
         self._timeouts_left = rng.choice((1, 2, 3))
-        # This rate spreads the timeouts over the messages of a run, or over the first 200 of them.
-        self._base_rate = self._timeouts_left / min(calibration.messages, 200)
+        expected_messages = min(calibration.messages, _MAX_MESSAGES_FOR_TIMEOUTS)
+        self._base_rate = self._timeouts_left / expected_messages
         self._first_send_bonus = rng.choice((0, 0.2, 0.5))
         self._senders_and_classes: set[tuple[int, type]] = set()
 
     def on_send(self, event: RawEvent) -> None:
         """Sometimes make the sender time out, either at once or while the replies are coming in.
 
-        That is more likely after its first message of a class. Its clock gains about as much time
-        as the timed adversary may delay a message.
+        A timeout is more likely after the sender's first message of each class. The sender's clock
+        gains about as much time as the timed adversary may delay a message.
         """
         if not self._timeouts_left or not self._may_start_fault():
             return
@@ -146,7 +149,7 @@ class EarlyTimeoutAdversary(SideAdversary):
         self._timeouts_left -= 1
         calibration = self._calibration
         wake_delay = calibration.wake_delay_of(self.run.device_at(sender))
-        max_gain = max(4 * calibration.timeout, wake_delay)
+        max_gain = max(_CLOCK_GAIN_IN_TIMEOUTS * calibration.timeout, wake_delay)
         wait = calibration.latency * self._rng.choice((0, 0, self._rng.uniform(1, 3)))
         self.after(wait, lambda: self.time_out(sender, max_gain))
 
@@ -183,7 +186,10 @@ class StaleReplyAdversary(SideAdversary):
             self._answer_with_stale_replies(event, message_class)
 
     def _store_if_reply(self, event: RawEvent, sender: int, destination: int) -> None:
-        """Store a send event if it answers the sender's last request and may be repeated later."""
+        """Store a send event if it answers the last request that its sender has received.
+
+        A reply on a FIFO channel is not stored, because a late copy would break the order.
+        """
         request = self._unanswered_request.get(sender)
         if request is None:
             return

@@ -76,6 +76,11 @@ def stress(
     return outcome
 
 
+def _ends_search(result: SeriesResult) -> bool:
+    """Return whether a series has found a failing run, or an unfinished part of the exercise."""
+    return result.failure is not None or bool(result.tally.todos)
+
+
 def _create_pool(model: FailureModel, jobs: int, cluster: str) -> Pool:
     """Return the pool for a search. Runs that write to the same files get a single process."""
     assumptions = model.config.declared_algorithm.assumes
@@ -162,7 +167,7 @@ class _Search:
         self._collect_results()
         self._stop_if_due()
         for _ in range(self._pool.capacity() - len(self._pending)):
-            if self._failed_in_worker:
+            if self._failed_in_worker:  # such a series is first repeated in this process
                 break
             series = self._take_series()
             if series is None:
@@ -227,17 +232,21 @@ class _Search:
             self._pool.fall_back(worker_error)
 
     def _record_result(self, series: Series, result: SeriesResult | Exception) -> None:
-        """Take in the result of a series. If it is decisive, cancel all later series."""
+        """Add the result of a series to the outcome, unless an earlier series has ended the search.
+
+        An error, a failing run or an unfinished exercise is decisive: it ends the search, so all
+        later series are cancelled.
+        """
         if series.offset >= self._decisive_offset:
             return
-        if isinstance(result, Exception) or result.failure is not None or result.tally.todos:
+        if isinstance(result, Exception) or _ends_search(result):
             self._decisive_result = result
             self._decisive_offset = series.offset
             self._pool.stop(
                 future for future, other in self._pending.items() if other.offset > series.offset
             )
             return
-        # A tally is merged only once those of all earlier series have been.
+        # Tallies are merged in order. The next one is that whose offset equals the runs so far.
         self._unmerged_tallies[series.offset] = result.tally
         total = self._outcome.tally
         while total.runs in self._unmerged_tallies:

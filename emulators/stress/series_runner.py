@@ -48,6 +48,8 @@ _MAX_PREFIXES_PER_STATE = 8
 _VISITS_BEFORE_RESUMING = 150
 """The share of runs that resume from a stored state grows until about this many visits."""
 _MIN_FRESH_START_RATE = 0.2
+_CONFLICT_WEIGHT_BASE = 3
+"""Each point of its conflict score makes a state this many times as likely to be chosen."""
 _RUNS_PER_MINOR_COLLECTION = 8
 _RUNS_PER_FULL_COLLECTION = 128
 
@@ -105,33 +107,41 @@ class SeriesRunner:
         for number in series.run_numbers:
             if not go_on():
                 return
-            rng = Random(f"{series.seed} {number}")
+            run_seed = f"{series.seed} {number}"
+            rng = Random(run_seed)
             model_index = _draw_model_index(rng, len(series.models))
             model = series.models[model_index]
             calibration = self.calibration_for(model)
-            level = throttle.begin_run(f"{series.seed} {number}")
+            level = throttle.begin_run(run_seed)
 
-            adversary = None
+            timed_adversary = None
             is_first = number == 1
             if not is_first and rng.random() < _step_adversary_probability(model, calibration):
                 archive = archives[model_index] if series.offset >= RUNS_BEFORE_RESUMING else None
                 model, trial = self._build_step_trial(model, rng, archive, level, throttle)
             else:
-                model, adversary = self._draw_timed_adversary(model, rng, level, is_first)
-                trial = Trial(adversary.config, self.program, None, adversary, [throttle]).build()
+                model, timed_adversary = self._draw_timed_adversary(model, rng, level, is_first)
+                trial = Trial(
+                    timed_adversary.config,
+                    self.program,
+                    adversary=timed_adversary,
+                    observers=[throttle],
+                ).build()
             defect = trial.run()
 
             checks_before = tally.judged.total()
-            tally.add_trial(trial, is_at_rest=adversary is not None and adversary.has_come_to_rest)
+            is_at_rest = timed_adversary is not None and timed_adversary.has_come_to_rest
+            tally.add_trial(trial, is_at_rest=is_at_rest)
             if level != ThrottleLevel.NONE:
                 tally.eased += 1
             # A step adversary checks only safety. If there is none, throttling would not help.
-            if trial.emulator.properties and (adversary is not None or calibration.checks_safety):
+            could_check = timed_adversary is not None or calibration.checks_safety
+            if trial.emulator.properties and could_check:
                 throttle.end_run(is_checked=tally.judged.total() > checks_before)
 
             yield number, model, trial, defect
             trial.emulator.observers.clear()
-            del trial, adversary  # or the last run would outlive the collection
+            del trial, timed_adversary  # or the last run would outlive the collection
             _collect_garbage(number)
 
     def timed_adversaries(self, series: Series) -> Iterator[Callable[[], TimedAdversary]]:
@@ -195,9 +205,9 @@ class SeriesRunner:
         model = model.with_drawn_mix(seed)
         calibration = self.calibration_for(model)
         if prefix:
-            extras = ExtraStepFaults()
+            extra_faults = ExtraStepFaults()
         else:
-            extras = ExtraStepFaults.from_seed(model, calibration, seed)
+            extra_faults = ExtraStepFaults.from_seed(model, calibration, seed)
 
         def store_state(state: ListComparisons, length: int) -> None:
             """Archive a state that the adversary, created below, reached after `length` steps."""
@@ -212,16 +222,16 @@ class SeriesRunner:
         else:
             create_adversary = StepAdversary
         # A prefix holds only the adversary's own steps, so it could not repeat the extra faults.
-        after_episode = store_state if archive is not None and extras.is_empty else None
+        after_episode = store_state if archive is not None and extra_faults.is_empty else None
         adversary = create_adversary(
-            extras.remaining_model(model), calibration, seed, rng, prefix, after_episode
+            extra_faults.remaining_model(model), calibration, seed, rng, prefix, after_episode
         )
 
-        observers = [adversary, throttle, *extras.observers]
+        observers = [adversary, throttle, *extra_faults.observers]
         trial = Trial(adversary.config, self.program, observers=observers).build()
         run = trial.emulator
         assert isinstance(run.timing, StepTiming)
-        run.timing.steps = extras.apply_to(adversary.steps(run), run)
+        run.timing.steps = extra_faults.apply_to(adversary.steps(run), run)
         return model, trial
 
 
@@ -282,14 +292,17 @@ class _StateArchive:
     def choose_prefix(self, rng: Random) -> _Prefix | None:
         """Choose a prefix to resume from, or return None to start from the beginning.
 
-        States with strong conflicts and few visits are preferred. Choosing one counts as a visit.
+        A state is preferred if the devices' lists contradict each other strongly in it, and if it
+        has had few visits. Choosing it counts as a visit.
         """
         progress = self._visits.total() / _VISITS_BEFORE_RESUMING
         fresh_start_rate = max(_MIN_FRESH_START_RATE, 1 - progress)
         if len(self._prefixes) < 2 or rng.random() < fresh_start_rate:
             return None
         states = list(self._prefixes)
-        weights = [3**state.conflict_score / self._visits[state] for state in states]
+        weights = [
+            _CONFLICT_WEIGHT_BASE**state.conflict_score / self._visits[state] for state in states
+        ]
         (state,) = rng.choices(states, weights)
         self._visits[state] += 1
         return rng.choice(self._prefixes[state])

@@ -167,7 +167,7 @@ class Shrinker:
         self._budget = self._effort
         all_checks = failing.config.checks
         config = replace(failing.config, checks=checks_that_detect(all_checks, failing.defect))
-        if failing.defect.is_costly or config.plan is not None or config.real_run is not None:
+        if failing.defect.is_costly or _is_untimed_or_real(config):
             return failing
 
         best = self._remove_edge_cases(failing._replace(config=config))
@@ -195,22 +195,30 @@ class Shrinker:
         return run
 
     def _remove_moves_or_causes(self, run: FailingRun) -> _Reproduction | None:
-        """Remove moves if the model allows that, and otherwise causes. None if neither worked."""
+        """Shrink a run by removing moves if possible, and otherwise by removing causes.
+
+        Moves are the single steps of devices, and can be removed only if each device may have its
+        own clock. Causes are faults, user actions and cues. The result is None if neither worked.
+        """
         config = run.config
-        if run.defect.is_safety and self._model.is_asynchronous and _has_no_rounds(config):
+        allows_own_clocks = self._model.is_asynchronous and _has_no_rounds(config)
+        if run.defect.is_safety and allows_own_clocks:
             best = self._remove_cues_and_moves(config)
             if best is not None:
                 return best
-        has_causes = run.size.faults.total() > 0 or list_causes(config, []) != [PLACEHOLDER_CAUSE]
-        if has_causes and not config.has_own_clocks and self._budget > 0:
+        has_faults = run.size.faults.total() > 0
+        has_causes = has_faults or list_causes(config, faulty_messages=[]) != [PLACEHOLDER_CAUSE]
+        can_remove_causes = has_causes and not config.has_own_clocks
+        if can_remove_causes and self._budget > 0:
             return self._remove_causes(config)
         return None
 
     def _remove_cues_and_moves(self, config: RunConfig) -> _Reproduction | None:
-        """Remove moves from a run, after spending a third of the effort on its cues, if it has any.
+        """Remove cues from a run, if it has any, and then moves.
 
-        Cues are removed while the clock is still shared, because other cues can then take the place
-        of a missing one.
+        A cue is a scheduled call of a device's method, and a move is one step of a device. Cues get
+        a third of the effort. They are removed while the clock is still shared, because other cues
+        can then take the place of a missing one. The result is None if the run does not fail again.
         """
         if config.attack is None or not config.attack.cues:
             return self._remove_moves(config)
@@ -236,9 +244,12 @@ class Shrinker:
     ) -> _Reproduction | None:
         """Perform a run and charge it to the budget. Return it if it has the defect to keep.
 
-        A `player` supplies the steps of a run in which each device has its own clock.
+        The result is None if the run does not fail, fails in another way, has overlapping
+        operations of one client, or is not confirmed. A `player` supplies the steps of a run in
+        which each device has its own clock. With `record_moves`, the result has the steps that
+        happened.
         """
-        if config.attack is None and config.plan is None and config.real_run is None:
+        if config.attack is None and not _is_untimed_or_real(config):
             config = replace(config, attack=Attack())  # its injector gives the messages names
         cues = cue_calls_of(config.attack) if player is None else player.cues
         recorder = MoveRecorder(draws, cues) if record_moves else None
@@ -262,7 +273,7 @@ class Shrinker:
         replay_config = _replay_config(trial, draws)
         only_records_original = record_moves and player is None
         if self._confirms is not None and not only_records_original:
-            self._budget -= trial_cost(trial)  # the test repeats the run
+            self._budget -= trial_cost(trial)  # `_confirms` performs the run once more
             if not self._confirms(replay_config):
                 return None
         failing = FailingRun(replay_config, defect, trial.size)
@@ -288,8 +299,9 @@ class Shrinker:
     def _remove_moves(self, config: RunConfig) -> _Reproduction | None:
         """Rewrite a run as moves and minimize them. Return None if it then no longer fails.
 
-        A first pass uses a loose `MovePlayer`, with which large removals succeed more often. A
-        second pass replays the moves exactly.
+        A move is one step of a device. The first pass is loose: it replaces missing messages with
+        similar ones, so that large removals succeed more often. The second pass replays the moves
+        exactly.
         """
         original = self._try_config(config, record_moves=True)
         if original is None:
@@ -304,7 +316,8 @@ class Shrinker:
             """Play some moves. If they fail, return the size and the moves that really happened."""
             nonlocal best
             draws = ReplayableDraws.replaying(setup_draws, config.seed or 0)
-            player = MovePlayer(moves[1:], model, draws, longest_wait, loose)
+            real_moves = moves[1:]  # the first is a placeholder that `minimize` never removes
+            player = MovePlayer(real_moves, model, draws, longest_wait, loose=loose)
             result = self._try_variant(step_config, draws, player, record_moves=True)
             if result is None or not result.run.defect.is_safety:
                 return None
@@ -316,7 +329,7 @@ class Shrinker:
             if not self._may_continue():
                 continue
             moves_so_far = original.moves if best is None else best.moves
-            start = replay([_PLACEHOLDER_MOVE, *moves_so_far], loose)
+            start = replay([_PLACEHOLDER_MOVE, *moves_so_far], loose=loose)
             if start is not None:
                 reductions = map(self._within_budget, _move_reductions(loose))
                 minimize(start, partial(replay, loose=loose), reductions, self._effort)
@@ -335,9 +348,9 @@ class Shrinker:
             """Run with only some causes. If that is an improvement, return its size and causes."""
             nonlocal best
             # A message that loses its recorded draws gets harmless ones, and so has no fault.
-            spared = set(best.faulty_messages) - set(items_from(causes, "draws"))
+            spared_messages = set(best.faulty_messages) - set(items_from(causes, "draws"))
             kept_draws = {
-                owner: draws for owner, draws in best.draws.items() if owner not in spared
+                owner: draws for owner, draws in best.draws.items() if owner not in spared_messages
             }
             variant = keep_only_causes(best.run.config, causes)
             result = self._try_variant(
@@ -390,8 +403,11 @@ def restrict_to_causal_past(
     recorder.close(violation.changed)
     recorder.mark_offending(violation.events)
 
-    offending = [move.number for move in recorder.moves if move.shows_violation]
-    moves = causal_past(recorder.moves[: max(offending) + 1]) if offending else []
+    offending_numbers = [move.number for move in recorder.moves if move.shows_violation]
+    moves = []
+    if offending_numbers:
+        moves_until_violation = recorder.moves[: max(offending_numbers) + 1]
+        moves = causal_past(moves_until_violation)
     replayed_draws = ReplayableDraws.replaying(_setup_draws(draws.by_owner), config.seed or 0)
     model = _allow_faults_of(model, whole_trial.size)
     player = MovePlayer(moves, model, replayed_draws, longest_wait=0, loose=False)
@@ -432,7 +448,8 @@ def _replay_config(trial: Trial, draws: ReplayableDraws) -> RunConfig:
     """Return a configuration that repeats a finished trial, and stops where the trial stopped."""
     config = replace(trial.config, decisions=tuple(draws.sequence))
     was_cut_off = trial.emulator.stopped_by == "moves"
-    if was_cut_off and config.attack is not None and not config.has_own_clocks:
+    needs_end_time = was_cut_off and not config.has_own_clocks
+    if needs_end_time and config.attack is not None:
         config = replace(config, attack=config.attack._replace(end=trial.scheduler.now))
     return config
 
@@ -450,6 +467,11 @@ def _faulty_messages(trial: Trial) -> list[MessageName]:
 # -- runs as moves
 
 
+def _is_untimed_or_real(config: RunConfig) -> bool:
+    """Return whether a run follows an untimed plan, or replays a run in real processes."""
+    return config.plan is not None or config.real_run is not None
+
+
 def _has_no_rounds(config: RunConfig) -> bool:
     """Return whether a run is asynchronous throughout, so that it can be rewritten as moves."""
     if config.type == "stepping":
@@ -459,7 +481,12 @@ def _has_no_rounds(config: RunConfig) -> bool:
 
 
 def _move_reductions(loose: bool) -> list[_Reduction]:
-    """Return the passes over a list of moves, those that remove the most per variant first."""
+    """Return the passes over a list of moves, those that remove the most per variant first.
+
+    A move is one step of a device. `loose` says that the moves will be replayed only approximately.
+    With an exact replay, a last pass also regroups them by device, which makes the run easier to
+    read.
+    """
     reductions: list[_Reduction] = [
         keep_causal_past,
         drop_switches,

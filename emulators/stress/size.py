@@ -90,7 +90,8 @@ class SizeObserver(Observer):
         """Count a loss, unless it results from a partition or a crash, which is already counted."""
         _, _, _, envelope = event
         reason = getattr(envelope, "reason", "")
-        if reason != "partition" and not reason.endswith("is down"):
+        is_due_to_outage = reason == "partition" or reason.endswith("is down")
+        if not is_due_to_outage:
             self._count_message_fault("loss", envelope)
 
     def on_duplicate(self, event: RawEvent) -> None:

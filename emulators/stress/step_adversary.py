@@ -65,6 +65,34 @@ _MAX_DELIVERIES = 40
 _MAX_CLIENT_WAKES = 6
 """How often clients are woken while the adversary waits for a request."""
 _NO_DEVICE = -1
+_ADDRESS_FIELDS = ("_source", "_destination")
+_PASSIVE_EPISODE_FACTOR = 3
+"""Passive victims get this many times as many episodes, because each is only one request."""
+_MAX_TIMEOUT_ATTEMPTS = 3
+"""How often the favored device may time out to reach its first turning point."""
+_MAX_STALE_MESSAGES = 3
+_MAX_STALE_MESSAGES_IF_RESUMED = 8
+_MANY_REQUESTS = 4
+_CUTS_DURING_ANSWER = (2, 2, 2, 3)
+"""The turning points at which a passive device may be cut off. The request itself is number 1."""
+_UNLIKELY_CRASH_DIVISOR = 5
+_RESUMED_STALE_RATE_DIVISOR = 4
+
+# The probabilities of the choices that do not depend on the style of a run.
+_RESTART_RATE = 0.9
+_IMMEDIATE_RESTART_RATE = 0.8
+_PREFER_LOST_ITEMS_RATE = 0.8
+_FAVOR_PREFERRED_RATE = 0.9
+_BARE_MAJORITY_RATE = 0.85
+_RECENT_PEERS_FIRST_RATE = 0.4
+_RIVALS_LAST_RATE = 0.8
+_RIVALS_LAST_RATE_IF_RESUMED = 0.4
+_PREDECESSOR_LAST_RATE = 0.7
+_REDRAW_REQUESTS_RATE = 0.4
+_UNSEEN_TIMEOUT_RATE = 0.1
+_STALE_AFTER_TIMEOUT_RATE_IF_RESUMED = 0.2
+_PLAN_WITHOUT_TURNING_POINT_RATE = 0.2
+_HEARTBEAT_BETWEEN_REQUESTS_RATE = 0.5
 
 
 class StepAdversary(Observer):
@@ -85,6 +113,11 @@ class StepAdversary(Observer):
         first: Sequence[AttackStep] = (),
         reached: Callable[[ListComparisons, int], object] | None = None,
     ) -> None:
+        """Draw the style of a run, and prepare its configuration.
+
+        `survey` is the calibration, and `luck` is the generator for the adversary's choices.
+        `first` has the steps to resume from. `reached` is told the state after each episode.
+        """
         self._model = model
         self._calibration = survey
         self._rng = luck
@@ -106,10 +139,12 @@ class StepAdversary(Observer):
         if self._is_resumed:
             self._style = draw_resumed_style(luck, self._victims, model.faults)
         else:
-            self._style = draw_initial_style(luck, self._victims, model.faults, bool(self._clients))
+            self._style = draw_initial_style(
+                luck, self._victims, model.faults, has_others=bool(self._clients)
+            )
 
         self._channels = ChannelTracker(model)
-        self._lists = ListHistory()
+        self._list_history = ListHistory()
         self._new_messages: deque[RawEnvelope] = deque()  # whose fate is not decided yet
         self._sends_in_step = 0
         self._awaiting_reply: set[int] = set()  # the devices that sent something in their last step
@@ -157,21 +192,29 @@ class StepAdversary(Observer):
             yield step
 
     def _replay_prefix(self) -> StepIterator:
-        """Repeat the steps of an earlier run. The messages that it left in transit become late."""
+        """Repeat the steps of an earlier run, and record how they change the victims' lists.
+
+        The messages that the earlier run left in transit no longer count as new, so they can only
+        arrive late.
+        """
         for step in self._prefix:
             for serial in step.messages:
                 self._channels.record_arrival(serial)
             self.steps_taken.append(step)
             yield step
             if step.device in self._victims:
-                self._lists.note(self._run.device_at(step.device))
+                self._list_history.note(self._run.device_at(step.device))
         self._new_messages.clear()
 
     def _run_episodes(self) -> StepIterator:
-        """Yield the steps of all episodes, and report the state after each."""
+        """Yield the steps of all episodes, and report the state after each.
+
+        If the favored device had lost items of a list, such as entries of its log, and has still
+        reached a turning point, one more episode follows before the report.
+        """
         episodes = self._style.episodes
         if self._are_victims_passive:
-            episodes *= 3  # each of them is only one request
+            episodes *= _PASSIVE_EPISODE_FACTOR
         for _ in range(episodes):
             yield from self._run_episode()
             if self._favored_had_lost_items and self._turning_points:
@@ -179,12 +222,16 @@ class StepAdversary(Observer):
                 yield from self._run_episode()
             if self._report_state is not None:
                 victims = [self._run.device_at(victim) for victim in self._victims]
-                self._report_state(self._lists.compare(victims), len(self.steps_taken))
+                self._report_state(self._list_history.compare(victims), len(self.steps_taken))
 
     # -- the course of an episode
 
     def _run_episode(self) -> StepIterator:
-        """Yield the steps of one episode, from the choice of its favored device to its end."""
+        """Yield the steps of one episode, from the choice of its favored device to its end.
+
+        In an episode, one victim is favored: it times out and gets requests, and only its group
+        hears it. Passive victims, which never act on their own, only answer one request.
+        """
         yield from self._crash_and_restart_victims()
         if self._are_victims_passive:
             yield from self._await_request(self._victims)
@@ -199,12 +246,9 @@ class StepAdversary(Observer):
             yield from self._answer_one_request()
             return
         yield from self._time_out_until_turning_point()
-        # A device that has not reached a turning point seldom gets to act like a leader.
-        if (
-            self._turning_points
-            or not self._acts_on_its_own(self._favored)
-            or self._rng.random() < 0.2
-        ):
+        # A device that has timed out in vain seldom gets to act like a leader.
+        has_timed_out_in_vain = not self._turning_points and self._acts_on_its_own(self._favored)
+        if not has_timed_out_in_vain or self._rng.random() < _PLAN_WITHOUT_TURNING_POINT_RATE:
             yield from self._follow_plan()
 
     def _crash_and_restart_victims(self) -> StepIterator:
@@ -215,11 +259,12 @@ class StepAdversary(Observer):
         """
         for device in self._victims:
             crash_rate = self._style.crash_rate
-            if device == self._favored or device not in self._initial_group:
-                crash_rate /= 5
+            has_heard_from_favored = device != self._favored and device in self._initial_group
+            if not has_heard_from_favored:
+                crash_rate /= _UNLIKELY_CRASH_DIVISOR
             if self._rng.random() < crash_rate and self._may_crash(device):
                 yield from self._take_step(AttackStep("crash", device))
-            if self._rng.random() < 0.9:
+            if self._rng.random() < _RESTART_RATE:
                 yield from self._restart(device)
 
     def _set_up_episode(self, running_victims: list[int]) -> None:
@@ -251,39 +296,40 @@ class StepAdversary(Observer):
         successors = [device for device in eligible if device != self._favored]
         with_lost_items = [device for device in successors if self._has_lost_items(device)]
 
-        if with_lost_items and not self._favored_had_lost_items and rng.random() < 0.8:
+        may_prefer_lost_items = bool(with_lost_items) and not self._favored_had_lost_items
+        if may_prefer_lost_items and rng.random() < _PREFER_LOST_ITEMS_RATE:
             preferred = with_lost_items
         else:
             preferred = [device for device in successors if device in self._style.candidates]
-        if preferred and rng.random() < 0.9:
+        if preferred and rng.random() < _FAVOR_PREFERRED_RATE:
             self._favored = rng.choice(preferred)
         else:
             self._favored = rng.choice(eligible)
-        self._favored_had_lost_items = (
-            self._favored in with_lost_items and not self._favored_had_lost_items
-        )
+        self._favored_had_lost_items = may_prefer_lost_items and self._favored in with_lost_items
 
     def _order_peers(self, running_victims: list[int], previous_favored: int) -> list[int]:
         """Return the victims other than the favored one, in the order they may join its group."""
         rng = self._rng
         peers = rng.sample(running_victims, len(running_victims))
         peers.remove(self._favored)
+        rivals_last_rate = _RIVALS_LAST_RATE_IF_RESUMED if self._is_resumed else _RIVALS_LAST_RATE
         if self._are_victims_passive:
             # Those that know most about the recent episodes come either first or last.
-            most_recent_first = rng.random() < 0.4
+            most_recent_first = rng.random() < _RECENT_PEERS_FIRST_RATE
             peers.sort(key=lambda peer: self._last_favored_at[peer], reverse=most_recent_first)
-        elif rng.random() < (0.4 if self._is_resumed else 0.8):
+        elif rng.random() < rivals_last_rate:
             # The rival candidates come last, so that they tend to miss this episode.
             peers.sort(key=lambda peer: peer in self._style.candidates)
-        if self._is_resumed and previous_favored in peers and rng.random() < 0.7:
+        may_exclude_predecessor = self._is_resumed and previous_favored in peers
+        if may_exclude_predecessor and rng.random() < _PREDECESSOR_LAST_RATE:
             peers.remove(previous_favored)
             peers.append(previous_favored)
         return peers
 
     def _draw_peer_count(self) -> int:
         """Draw how many peers join the favored device: mostly just enough for a majority."""
-        bare_majority = len(self._victims) // 2
-        count = bare_majority if self._rng.random() < 0.85 else len(self._peers)
+        bare_majority = len(self._victims) // 2  # without the favored device itself
+        count = bare_majority if self._rng.random() < _BARE_MAJORITY_RATE else len(self._peers)
         if count > 0 and self._rng.random() < self._style.minority_rate:
             count -= 1
         return count
@@ -294,17 +340,22 @@ class StepAdversary(Observer):
         plan = self._style.plan
         if rng.random() < self._style.new_plan_rate:
             plan = EpisodePlan.draw(rng)
-        has_few_requests = plan.requests < 4  # a plan with many requests exists for their sake
-        if has_few_requests and rng.random() < 0.4:
+        # Many requests are the whole point of a plan that has them, so their number stays.
+        has_few_requests = plan.requests < _MANY_REQUESTS
+        if has_few_requests and rng.random() < _REDRAW_REQUESTS_RATE:
             plan = plan._replace(requests=rng.choice((1, 2, 3)))
         return plan
 
     def _time_out_until_turning_point(self) -> StepIterator:
-        """Let the favored device time out, sometimes with a rival, until it has a turning point."""
+        """Let the favored device time out, sometimes with a rival, until it has a turning point.
+
+        A turning point is a message that makes it change its role or broadcast, as when it wins an
+        election. The adversary gives up after a few attempts.
+        """
         rng = self._rng
         if self._acts_on_its_own(self._favored):
-            attempts = 3
-        elif rng.random() < 0.1:  # it may have a timeout that calibration has not seen
+            attempts = _MAX_TIMEOUT_ATTEMPTS
+        elif rng.random() < _UNSEEN_TIMEOUT_RATE:  # calibration may have missed a timeout
             attempts = 1
         else:
             attempts = 0
@@ -312,8 +363,10 @@ class StepAdversary(Observer):
             yield from self._wake(self._favored)
             if rng.random() < self._style.rival_timeout_rate:
                 yield from self._wake(rng.choice(self._victims))
-            allow_stale = not self._is_resumed or rng.random() < 0.2
-            yield from self._deliver_new_messages(allow_stale)
+            allow_stale = (
+                not self._is_resumed or rng.random() < _STALE_AFTER_TIMEOUT_RATE_IF_RESUMED
+            )
+            yield from self._deliver_new_messages(allow_stale=allow_stale)
             if self._turning_points:
                 return
         yield from self._deliver_new_messages()
@@ -332,7 +385,7 @@ class StepAdversary(Observer):
 
         stale_rate = self._style.stale_message_rate
         if self._is_resumed:
-            stale_rate /= 4
+            stale_rate /= _RESUMED_STALE_RATE_DIVISOR
         if self._rng.random() < stale_rate:
             yield from self._deliver_stale_messages(self._rng.choice(sorted(self._initial_group)))
 
@@ -346,16 +399,20 @@ class StepAdversary(Observer):
         may_time_out = with_heartbeats and self._plan.cut_at_turn == NO_CUT
         for index in range(count):
             yield from self._deliver_request()
-            yield from self._deliver_new_messages(allow_stale=index == 0 or not self._is_resumed)
-            if may_time_out and not self._requests_for(self._favored) and self._rng.random() < 0.5:
+            allow_stale = index == 0 or not self._is_resumed
+            yield from self._deliver_new_messages(allow_stale=allow_stale)
+            is_heartbeat_possible = may_time_out and not self._requests_for(self._favored)
+            if is_heartbeat_possible and self._rng.random() < _HEARTBEAT_BETWEEN_REQUESTS_RATE:
                 yield from self._run_heartbeat()
 
     def _answer_one_request(self) -> StepIterator:
-        """Give a passive favored device a request, and only as many peers as it needs to answer."""
-        sent_before = self._run.sent
+        """Give a passive favored device a request, and only as many peers as it needs to answer.
+
+        The peers join its group one by one, until it has answered or the plan has cut it off.
+        """
+        last_old_serial = self._run.sent
         self._new_messages.clear()
-        # The request itself is turning point 1, so a cut comes while it is being answered.
-        cut_choices = [2, 2, 2, 3] + [NO_CUT] * self._style.no_cut_weight
+        cut_choices = list(_CUTS_DURING_ANSWER) + [NO_CUT] * self._style.no_cut_weight
         self._plan = self._plan._replace(cut_at_turn=self._rng.choice(cut_choices))
         self._group = {self._favored}
         self._has_answered_client = False
@@ -367,7 +424,7 @@ class StepAdversary(Observer):
             # The new peer catches up on what was sent to it during this episode.
             self._group.add(peer)
             for envelope in self._in_transit_to(peer):
-                if serial_of(envelope) > sent_before:
+                if serial_of(envelope) > last_old_serial:
                     self._new_messages.append(envelope)
             yield from self._deliver_new_messages()
 
@@ -378,7 +435,11 @@ class StepAdversary(Observer):
             yield from self._deliver_new_messages()
 
     def _pass_turning_point(self) -> None:
-        """Count a turning point, and cut the favored device off if the plan says so."""
+        """Count a turning point, and cut the favored device off if the plan says so.
+
+        A turning point is a request, or a message that makes the device change its role or
+        broadcast. A cut leaves only a few random peers in its group.
+        """
         plan = self._plan
         self._turning_points += 1
         if self._turning_points == plan.cut_at_turn:
@@ -429,6 +490,7 @@ class StepAdversary(Observer):
         any_request = self._rng.choice(requests)
         newest_request = requests[-1]
         yield from self._deliver(self._rng.choice((newest_request, any_request)))
+        # The delivery has already been counted if it made the device change its role or broadcast.
         if self._turning_points == turning_points_before:
             self._pass_turning_point()
 
@@ -475,7 +537,7 @@ class StepAdversary(Observer):
             if sender in senders and envelope not in self._new_messages:
                 by_sender_and_kind[sender, message_kind(envelope)].append(envelope)
         groups = list(by_sender_and_kind.values())
-        max_messages = 8 if self._is_resumed else 3
+        max_messages = _MAX_STALE_MESSAGES_IF_RESUMED if self._is_resumed else _MAX_STALE_MESSAGES
         for envelopes in rng.sample(groups, min(len(groups), max_messages)):
             yield from self._deliver(_choose_stale_message(envelopes, rng))
 
@@ -485,8 +547,11 @@ class StepAdversary(Observer):
         return not self._run.ports[device].ended
 
     def _has_lost_items(self, device: int) -> bool:
-        """Return whether a list of the device has become shorter. Only a resumed run cares."""
-        return self._is_resumed and self._lists.has_lost_items(self._run.device_at(device))
+        """Return whether one of a device's lists, such as its log, has been longer than it is now.
+
+        The answer is always False unless the run has resumed from a state of an earlier one.
+        """
+        return self._is_resumed and self._list_history.has_lost_items(self._run.device_at(device))
 
     def _in_transit_to(self, device: int) -> list[RawEnvelope]:
         return self._run.ports[device].arriving
@@ -511,7 +576,11 @@ class StepAdversary(Observer):
     # -- single steps
 
     def _take_step(self, step: AttackStep) -> StepIterator:
-        """Yield a step and observe its effects. A device that crashes in it mostly restarts."""
+        """Yield a step, and observe its effects.
+
+        If the device reads its clock, further short steps let it finish. If the step makes it crash
+        after a send, it usually restarts at once.
+        """
         scheduler = self._run.scheduler
         self._sends_in_step = 0
         self.steps_taken.append(step)
@@ -527,14 +596,19 @@ class StepAdversary(Observer):
             self.steps_taken.append(clock_read)
             yield clock_read
         self._observe_effects(step)
-        if step.sends and self._rng.random() < 0.8:
+        has_planned_crash = step.sends > 0  # the device was to crash after that many sends
+        if has_planned_crash and self._rng.random() < _IMMEDIATE_RESTART_RATE:
             yield from self._restart(step.device)
 
     def _observe_effects(self, step: AttackStep) -> None:
-        """Update what the adversary knows after a step, and detect a turning point."""
+        """Update what the adversary knows after a step, and detect a turning point.
+
+        A turning point is a received message that makes the favored device of the episode change
+        its role or broadcast.
+        """
         device = step.device
         if self._report_state is not None and device in self._victims:
-            self._lists.note(self._run.device_at(device))
+            self._list_history.note(self._run.device_at(device))
         if self._sends_in_step:
             self._awaiting_reply.add(device)
         else:
@@ -592,9 +666,9 @@ def _choose_stale_message(envelopes: list[RawEnvelope], rng: Random) -> RawEnvel
     integer_fields = [
         name
         for name, value in fields_of(envelopes[0]).items()
-        if type(value) is int and name not in ("_source", "_destination")
+        if type(value) is int and name not in _ADDRESS_FIELDS
     ]
-    no_field = ""
+    no_field = ""  # gives all messages the value 0, which leaves the choice to the shuffle
     chosen_field = rng.choice(integer_fields * 2 + [no_field])  # a real field is twice as likely
 
     def field_value(envelope: RawEnvelope) -> int:

@@ -25,6 +25,17 @@ if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
 _MAX_WALK_STEPS = 120
+_MIN_WALK_STEPS = 20
+_WALK_STEPS_PER_MESSAGE = 4
+"""A walk is this much longer for each message of a run without faults."""
+_LATE_DELIVERY_RATE = 0.7
+_LATE_DELIVERY_RATE_IF_BUSY = 0.05
+"""A late message is seldom chosen while messages that are on time are waiting too."""
+_RANDOM_TIMEOUT_DIVISOR = 3
+"""A timeout is this much less likely for a random device than for one that has just sent."""
+
+_FINAL_RESPONSES = 6
+"""How many operations the clients may complete in the period without faults that ends a run."""
 _MAX_CALM_TIMEOUTS = 10
 """A period without faults lasts at most this many of the program's longest timeouts."""
 _MAX_CALM_MESSAGES = 400
@@ -83,14 +94,19 @@ class RandomWalkAdversary(StepAdversary):
         style = _WalkStyle.draw(self._rng, self._model, self._calibration)
         on_time: list[RawEnvelope] = []
         late: list[RawEnvelope] = []
-        for _ in range(min(_MAX_WALK_STEPS, 20 + 4 * self._calibration.messages)):
+        step_count = _MIN_WALK_STEPS + _WALK_STEPS_PER_MESSAGE * self._calibration.messages
+        for _ in range(min(_MAX_WALK_STEPS, step_count)):
             self._distribute_new_messages(on_time, late, style.delay_rate)
             yield from self._take_random_step(style, on_time, late)
 
     def _distribute_new_messages(
         self, on_time: list[RawEnvelope], late: list[RawEnvelope], delay_rate: float
     ) -> None:
-        """Move each new message to one of the lists. Single ones are late, or all of one sender."""
+        """Move each new message to `on_time` or to `late`.
+
+        With the probability `delay_rate`, all messages of one sender are late. Any other message is
+        late with half that probability.
+        """
         rng = self._rng
         slow_sender = None
         if self._new_messages and rng.random() < delay_rate:
@@ -110,8 +126,7 @@ class RandomWalkAdversary(StepAdversary):
         device = rng.choice(self._devices)
         delivered = self._channels.delivered[device]
         last_device = self.steps_taken[-1].device
-        # Late messages mostly have to wait until no other ones are left.
-        late_rate = 0.05 if on_time else 0.7
+        late_rate = _LATE_DELIVERY_RATE_IF_BUSY if on_time else _LATE_DELIVERY_RATE
         waiting = late if late and rng.random() < late_rate else on_time
 
         if rng.random() < style.crash_rate and self._may_crash(device):
@@ -120,7 +135,7 @@ class RandomWalkAdversary(StepAdversary):
             yield from self._deliver(rng.choice(delivered))
         elif last_device in self._awaiting_reply and rng.random() < style.timeout_rate:
             yield from self._time_out_or_restart(last_device)
-        elif waiting and rng.random() >= style.timeout_rate / 3:
+        elif waiting and rng.random() >= style.timeout_rate / _RANDOM_TIMEOUT_DIVISOR:
             yield from self._deliver_one_of(waiting, style)
         else:
             is_joint = rng.random() < style.joint_timeout_rate
@@ -157,6 +172,7 @@ class ThrottledStepAdversary(StepAdversary):
     """
 
     def __init__(self, level: ThrottleLevel, *arguments: Any) -> None:
+        """Throttle to `level`, and pass the other `arguments` on to `StepAdversary`."""
         super().__init__(*arguments)
         self._level = level
         self._responses = 0
@@ -174,10 +190,14 @@ class ThrottledStepAdversary(StepAdversary):
         yield from super()._run_episodes()
         for device in self._victims:
             yield from self._restart(device)
-        yield from self._run_without_faults(responses=6)
+        yield from self._run_without_faults(responses=_FINAL_RESPONSES)
 
     def _run_without_faults(self, responses: int) -> StepIterator:
-        """Deliver all messages and advance all clocks evenly, until so many operations complete."""
+        """Deliver all messages, and advance the clocks of all devices evenly.
+
+        The period ends once the clients have completed `responses` more operations, or at a limit
+        on messages or time. If it ends early, the undelivered messages remain new.
+        """
         response_goal = self._responses + responses
         message_limit = self._run.sent + _MAX_CALM_MESSAGES
         turn_ticks = ticks(self._calibration.longest_timeout / _TURNS_PER_TIMEOUT)
@@ -244,7 +264,7 @@ class ExtraStepFaults:
 
     def apply_to(self, steps: Iterable[AttackStep], run: Simulation) -> Iterable[AttackStep]:
         """Return the steps of a step adversary with the extra faults added as they are taken."""
-        for collusion_injector in self.observers:
+        for collusion_injector in self.observers:  # there is one if the run has Byzantine devices
             steps = collusion_injector.apply_to(steps, run)
         if self._races is not None:
             steps = self._races.add_switches(steps)

@@ -21,6 +21,7 @@ _RUNS_WITH_RACES = 0.6
 """The share of runs in which threads switch, if a device has several."""
 _MAX_SWITCHES = 60
 _MAX_STALLS = 6
+_MAX_STALL_RATE = 0.3
 _SWITCH_POINTS_PER_STEP = 8
 """With the step adversary, only the first so many switch points of a step may have a switch."""
 
@@ -33,9 +34,10 @@ class RaceInjector:
         self._longest_stall = ticks(2 * calibration.latency)
         self._switch_rate = rng.choice((0.05, 0.2, 0.5))
         expected_stalls = rng.choice((0, 2, 6))
-        self._stall_rate = min(0.3, expected_stalls / max(1, calibration.switch_points))
+        self._stall_rate = min(_MAX_STALL_RATE, expected_stalls / max(1, calibration.switch_points))
         self._switches_left = _MAX_SWITCHES
 
+        # A stall makes a thread slow, so it needs a model that puts no bound on speeds.
         config = model.config
         is_unbounded = model.is_asynchronous or config.lecture == NO_LECTURE
         may_stall = is_unbounded and config.type == "async" and model.longest_delay is None
@@ -64,7 +66,11 @@ class RaceInjector:
         return None
 
     def add_switches(self, steps: Iterable[AttackStep]) -> Iterator[AttackStep]:
-        """Yield the steps of a step adversary, with switches at some of each one's first points."""
+        """Yield the steps of a step adversary, with random thread switches added.
+
+        A switch point is a place where a thread may give way to another one. Only the first few of
+        each step are candidates.
+        """
         duration = 0  # the thread only yields, and does not stall
         for step in steps:
             switches = tuple(

@@ -54,6 +54,27 @@ from emulators.stress.timed_style import TimedStyle
 
 _MAX_MESSAGES_WITH_FAULTS = 600
 """The faults end after this many messages, unless a run without faults is long too."""
+_TIMEOUTS_AFTER_HEALING = 3
+"""For how many of the program's timeouts a run continues after healing, if it is cut off."""
+_TIMEOUTS_AFTER_HEALING_IF_THROTTLED = 12
+_MAX_CALM_START_TIMEOUTS = 6
+_LAST_REPEAT_SHARE = 0.9
+"""After this share of the fault period, devices that have sent nothing get old messages again."""
+_TRIGGER_DECAY = 0.8
+
+# Durations, as multiples of the time scale of a run.
+_DEFAULT_DELAY_SCALES = 2
+_DEFAULT_OUTAGE_SCALES = 1.5
+_MIN_BUSY_SCALES = 4
+
+# The probabilities of the choices that do not depend on the style of a run.
+_FAULT_INCLUSION_RATE = 0.7
+_INITIAL_OUTAGE_RATE = 0.15
+_RANDOM_OUTAGES_RATE = 0.6
+_BUSIEST_VICTIM_RATE = 0.7
+_SPARE_CLIENTS_RATE = 0.7
+_RELEASE_HELD_RATE = 0.3
+_REPEAT_OLD_MESSAGE_RATE = 0.4
 
 
 class _MessageRule(NamedTuple):
@@ -102,6 +123,11 @@ class TimedAdversary(Adversary):
         calm: bool = False,
         throttle_level: ThrottleLevel = ThrottleLevel.NONE,
     ) -> None:
+        """Draw the faults, the style and the optional features of the run with this seed.
+
+        `survey` is the calibration. Without `to_the_end`, the run is cut off soon after its faults
+        end. A `calm` run has no faults.
+        """
         self._model = model
         self._calibration = survey
         self._runs_to_the_end = to_the_end
@@ -118,7 +144,7 @@ class TimedAdversary(Adversary):
             self._rng, model, self._faults, self._time_scale, expected_messages
         )
         self._faults_start = 0  # in ticks
-        self._seconds_after_healing = 3 * survey.timeout  # for a run that is cut off
+        self._seconds_after_healing = _TIMEOUTS_AFTER_HEALING * survey.timeout
         if throttle_level != ThrottleLevel.NONE:
             self._throttle(throttle_level, Random(f"ease {seed}"))
 
@@ -126,7 +152,7 @@ class TimedAdversary(Adversary):
         self._collusion: CollusionStrategy | None = None
         self._collusion_injector: TimedCollusionInjector | None = None
         self._races: RaceInjector | None = None
-        self._fixed_latency = 0
+        self._fixed_latency = 0  # in ticks; 0 keeps the latencies random
         self._side_adversaries: list[SideAdversary] = []
         self._client_cut_rng: Random | None = None
         self._idle_detector: IdleDetector | None = None
@@ -146,7 +172,7 @@ class TimedAdversary(Adversary):
         self._last_outage_seconds = -inf
         self._last_active_victim = 0
         self._faults_ended = False
-        self._heal_time = 0
+        self._heal_time = 0  # in ticks; set when the run begins
 
         self.has_come_to_rest = False
         """Whether the run was cut off because nothing was left but repetitions."""
@@ -167,17 +193,20 @@ class TimedAdversary(Adversary):
     def _draw_faults(self) -> list[str]:
         """Draw a subset of the model's faults. If that comes out empty, the run gets them all."""
         allowed = sorted(self._model.faults)
-        chosen = [fault for fault in allowed if self._rng.random() < 0.7]
+        chosen = [fault for fault in allowed if self._rng.random() < _FAULT_INCLUSION_RATE]
         return chosen or allowed
 
     def _draw_time_scale(self, seed: int) -> None:
-        """Draw how many seconds delays, outages and the whole fault period last."""
+        """Draw and store how many seconds delays, outages and the whole fault period last.
+
+        All three derive from the time scale, which is a random multiple of the program's timeout.
+        """
         calibration = self._calibration
         self._time_scale = calibration.timeout * self._rng.choice((0.5, 1, 2, 2, 4))
-        self._default_longest_delay = 2 * self._time_scale
+        self._default_longest_delay = _DEFAULT_DELAY_SCALES * self._time_scale
         if "partition" in self._faults or "restart" in self._faults:
             self._time_scale *= draw_outage_factor(seed)
-        busy_seconds = max(calibration.duration, 4 * self._time_scale)
+        busy_seconds = max(calibration.duration, _MIN_BUSY_SCALES * self._time_scale)
         fault_seconds = busy_seconds * self._rng.choice((0.3, 0.6, 1, 2))
         self._fault_seconds = min(fault_seconds, time_limit_of(self._model.config))
 
@@ -209,12 +238,13 @@ class TimedAdversary(Adversary):
     def _throttle(self, level: ThrottleLevel, rng: Random) -> None:
         """Back off: allow more time after the faults, start them later, or have fewer of them."""
         timeout = self._calibration.timeout
-        self._seconds_after_healing = 12 * timeout
+        self._seconds_after_healing = _TIMEOUTS_AFTER_HEALING_IF_THROTTLED * timeout
         if level >= ThrottleLevel.FEW_FAULTS:
             self._style = self._style.with_fewer_faults()
             self._fault_seconds /= 2
         if level >= ThrottleLevel.CALM_START:
-            calm_seconds = min(self._calibration.duration, 6 * timeout) * rng.uniform(0.3, 1)
+            max_calm_seconds = min(self._calibration.duration, _MAX_CALM_START_TIMEOUTS * timeout)
+            calm_seconds = max_calm_seconds * rng.uniform(0.3, 1)
             if self._model.faults_until:
                 calm_seconds = min(calm_seconds, self._model.faults_until / 2)
             self._faults_start = ticks(calm_seconds)
@@ -256,17 +286,17 @@ class TimedAdversary(Adversary):
         for adversary in self._side_adversaries:
             adversary.join_run(self.run, self._injector, lambda: self._may_start_fault)
         if self._style.stale_message_rate:
-            self.after(0.9 * self._fault_seconds, self._repeat_to_silent_devices)
+            self.after(_LAST_REPEAT_SHARE * self._fault_seconds, self._repeat_to_silent_devices)
         if self._style.outage_faults:
             self._plan_first_outages()
 
     def _plan_first_outages(self) -> None:
         """Sometimes take a victim out from the very start, and often begin random outages."""
         rng = self._rng
-        if rng.random() < 0.15 and self._faults_start == 0:
+        if rng.random() < _INITIAL_OUTAGE_RATE and self._faults_start == 0:
             victim = rng.choice(self._model.victims)
             self._start_outage(victim, rng.choice(self._style.outage_faults))
-        if rng.random() < 0.6:
+        if rng.random() < _RANDOM_OUTAGES_RATE:
             wait = rng.random() * min(self._time_scale, self._fault_seconds)
             self.after(seconds(self._faults_start) + wait, self._continue_random_outages)
 
@@ -328,30 +358,27 @@ class TimedAdversary(Adversary):
             self._maybe_disturb_message(event, kind, sender, destination)
         if sender in self._model.victims:
             self._last_active_victim = sender
-        if (
-            style.outage_faults
-            and sender == self._last_active_victim
-            and self._rng.random() < style.outage_rate_per_send
-        ):
+        may_have_outage = style.outage_faults and sender == self._last_active_victim
+        if may_have_outage and self._rng.random() < style.outage_rate_per_send:
             self._start_outage(sender, self._rng.choice(style.outage_faults))
         has_triggers = style.outage_faults and style.trigger_rate
-        if has_triggers or style.stale_message_rate or self._held_messages:
+        rare_events_matter = has_triggers or style.stale_message_rate or self._held_messages
+        if rare_events_matter:
             self._react_if_rare(sender, kind, now)
 
     def _end_early_if_idle(self, detector: IdleDetector, now: int) -> None:
-        """End a run that is at rest, or else faults that have used up their budget.
+        """End the run if it is at rest, which means that its devices only repeat themselves.
 
-        Neither happens while some property is still waiting for something.
+        If the run is not at rest but the detector's budget for faults is spent, only the faults
+        end. Nothing ends while some property is still waiting for something.
         """
         if detector.is_at_rest and not self._is_outage_pending():
             if detector.all_properties_hold(self.run):
                 self.has_come_to_rest = True
                 self._injector.end_at(now)
-        elif (
-            detector.is_budget_spent
-            and self._may_start_fault
-            and detector.all_properties_hold(self.run)
-        ):
+            return
+        are_faults_exhausted = detector.is_budget_spent and self._may_start_fault
+        if are_faults_exhausted and detector.all_properties_hold(self.run):
             self._end_faults(now)
 
     def _is_outage_pending(self) -> bool:
@@ -383,9 +410,10 @@ class TimedAdversary(Adversary):
     def _maybe_disturb_message(
         self, event: RawEvent, kind: Hashable, sender: int, destination: int
     ) -> None:
-        """Hit a message with at most one fault: a uniform one, or else that of its group's rule.
+        """Hit a message with at most one fault.
 
-        The message is also stored if it may be repeated later.
+        The rates that apply to all messages come first. If none of them hits, the rule for the
+        message's group applies. The message is also stored if it may be repeated later.
         """
         rng = self._rng
         style = self._style
@@ -401,7 +429,11 @@ class TimedAdversary(Adversary):
                 self._apply_message_fault(event, rule.fault, rule.severity)
 
     def _rule_for(self, kind: Hashable, sender: int, destination: int) -> _MessageRule:
-        """Return the rule for the group of a message, and draw it if the group is new."""
+        """Return the rule for the group of a message, and draw it if the group is new.
+
+        A group consists of the messages that agree in the traits which the style targets, such as
+        their sender. A group that is not singled out gets a rule with the rate 0.
+        """
         traits = {"kind": kind, "sender": sender, "destination": destination}
         group = tuple(traits[name] for name in self._style.targeted_by)
         if group not in self._message_rules:
@@ -448,9 +480,11 @@ class TimedAdversary(Adversary):
     # -- rare events
 
     def _react_if_rare(self, device: int, kind: Hashable, now: int) -> None:
-        """React if a device has not sent this kind of message, after such a change, for a while.
+        """Record a send of a device, and cause faults if that send is a rare event.
 
-        The device may then get its delayed messages, get old messages again, or have an outage.
+        A send is rare if the device has not recently sent this `kind` of message after the same
+        change of its attributes. The device may then get its delayed messages, get old messages
+        again, or have an outage.
         """
         snapshot = snapshot_attributes(self.run.device_at(device))
         previous_snapshot = self._snapshots.get(device, snapshot)
@@ -462,7 +496,7 @@ class TimedAdversary(Adversary):
         if last_seen is not None and now - last_seen < self._style.rare_after:
             return
 
-        if self._rng.random() < 0.3:
+        if self._rng.random() < _RELEASE_HELD_RATE:
             for held in self._held_messages.pop(device, ()):
                 self.release(held)
         if self._rng.random() < self._style.stale_message_rate:
@@ -471,7 +505,11 @@ class TimedAdversary(Adversary):
             self._maybe_trigger_outage(device, signature)
 
     def _maybe_trigger_outage(self, device: int, signature: Hashable) -> None:
-        """Start an outage of a device if its rare event, described by `signature`, is a trigger."""
+        """Perhaps start an outage of a device that has just had a rare event.
+
+        The `signature` describes the event. When it first occurs, a draw decides whether it is a
+        trigger, and for which fault. If it is not, its rate is 0.
+        """
         rng = self._rng
         if signature not in self._triggers:
             rate = rng.choice((0.5, 1))
@@ -481,14 +519,14 @@ class TimedAdversary(Adversary):
         trigger = self._triggers[signature]
         if rng.random() < trigger.rate:
             # The rate decays, so that the devices eventually get past this event.
-            self._triggers[signature] = trigger._replace(rate=0.8 * trigger.rate)
+            self._triggers[signature] = trigger._replace(rate=_TRIGGER_DECAY * trigger.rate)
             self._start_outage(device, trigger.fault)
 
     def _repeat_some_old_messages(self, device: int) -> None:
         """Send a device duplicates of some old messages, at most one per sender and kind."""
         rng = self._rng
         for send_events in self._old_messages[device].values():
-            if rng.random() < 0.4:
+            if rng.random() < _REPEAT_OLD_MESSAGE_RATE:
                 any_event = rng.choice(send_events)
                 newest_event = send_events[-1]
                 self._repeat_if_allowed(rng.choice((newest_event, any_event)))
@@ -504,6 +542,7 @@ class TimedAdversary(Adversary):
         """Repeat old messages to the devices that have sent nothing, and so had no rare event."""
         if not self._may_start_fault:
             return
+        # A device gets its first snapshot when it sends something.
         silent_devices = self._old_messages.keys() - self._snapshots.keys() - self._crashed
         for device in sorted(silent_devices):
             for send_events in self._old_messages[device].values():
@@ -521,7 +560,7 @@ class TimedAdversary(Adversary):
         rng = self._rng
         victims = self._model.victims
         if seconds(self.run.scheduler.now) - self._last_outage_seconds > self._time_scale:
-            if self._last_active_victim in victims and rng.random() < 0.7:
+            if self._last_active_victim in victims and rng.random() < _BUSIEST_VICTIM_RATE:
                 victim = self._last_active_victim
             else:
                 victim = rng.choice(victims)
@@ -536,13 +575,14 @@ class TimedAdversary(Adversary):
             return
         longest = self._model.longest_outage
         if longest is None:
-            longest = 1.5 * self._time_scale
+            longest = _DEFAULT_OUTAGE_SCALES * self._time_scale
         if fault == "partition":
             self._last_outage_seconds = now
             self._isolate(device, longest * self._rng.uniform(0.3, 1))
         elif self._may_crash(device):
             self._last_outage_seconds = now
             self._crashed.add(device)
+            # Half of all restarts are immediate.
             downtime = longest * self._rng.choice((0, self._rng.random()))
             self.crash(device, restart_after=downtime if fault == "restart" else None)
 
@@ -583,9 +623,10 @@ class TimedAdversary(Adversary):
         """
         model = self._model
         majority = [victim for victim in model.victims if victim not in minority]
-        if majority and (rng.random() < 0.7 or not model.cut_clients):
+        if majority and (rng.random() < _SPARE_CLIENTS_RATE or not model.cut_clients):
             return [minority, majority]
         clients = [device for device in self.run.ids if device not in model.victims]
+        # Only the runs in which clients may join the minority have this generator.
         if self._client_cut_rng is not None and clients and majority:
             count = self._client_cut_rng.randint(1, max(1, len(clients) - 1))
             minority = minority + self._client_cut_rng.sample(clients, count)

@@ -149,10 +149,17 @@ class Trial:
         return self._find_defect_during_run() or self._find_defect_at_end()
 
     def _find_defect_during_run(self) -> Defect | None:
-        """Return a violation that was final before the run ended, or else a device's failure."""
+        """Return a violation that was final before the run ended, or else a device's failure.
+
+        A property that needs a shared clock is ignored if each device has its own. The result is
+        None if there is no such defect; a deadlock does not count here.
+        """
         for checker in self._checkers:
             violation = checker.violation
-            if violation is None or violation.at_end or not checker.final:
+            if violation is None:
+                continue
+            is_final_during_run = checker.final and not violation.at_end
+            if not is_final_during_run:
                 continue
             needs_shared_clock = _needs_shared_clock(checker)
             if needs_shared_clock and self._config.has_own_clocks:
@@ -199,7 +206,10 @@ class Trial:
 
     @property
     def tolerates_early_timeouts(self) -> bool:
-        """Whether each property that depends on time has an `on_timeout`, to allow for them."""
+        """Whether the properties can still be checked if the adversary causes early timeouts.
+
+        A property that depends on time can allow for an early timeout only in its `on_timeout`.
+        """
         return all(
             hasattr(checker, "on_timeout")
             for checker in self._checkers
@@ -248,8 +258,10 @@ def _defect_from_failure(failure: Failure) -> Defect:
     violation = Violation(
         NO_FAILURE_PROPERTY, "The run ends without a failure.", reason, hint=failure.hint
     )
-    if failure.problem == str(Unresponsive()):
+    is_endless_loop = failure.problem == str(Unresponsive())
+    if is_endless_loop:
         return Defect((EFFORT_PROPERTY,), violation, is_safety=False)
+    # The cause identifies the bug: its location, or else the problem without its details.
     if failure.place is None:
         cause, _, _ = failure.problem.partition(":")
     else:
