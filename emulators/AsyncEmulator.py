@@ -29,6 +29,12 @@ class AsyncEmulator(Simulation):
         timing: Callable[[Any], EventTiming] | None = None,
         **options: Any,
     ) -> None:
+        """Set up a run of `number_of_devices` devices of the class `kind`.
+
+        `latency` is the range of message delays in virtual seconds. `timing` replaces these random
+        delays: it is called with the run, and returns the object that times its events.
+        """
+
         def default_timing(run: Simulation) -> EventTiming:
             return EventTiming(run, latency)
 

@@ -83,7 +83,8 @@ class Device:
     def __init__(self, index: int, number_of_devices: int, medium: Medium) -> None:
         self._id = index
         self._number_of_devices = number_of_devices
-        # A class in the legacy syntax writes `self.medium()`, so its medium must be callable.
+        # `_calls` marks a class in the legacy syntax. It writes `self.medium()`, so its medium must
+        # be callable.
         self._medium = callable_medium(medium) if self._calls else medium
         self._finished = False
         if type(self).time_unit == "seconds":
@@ -92,7 +93,7 @@ class Device:
     def __init_subclass__(cls, **options: Any) -> None:
         """Make `index` and `number_of_devices` callable if the class uses the legacy syntax."""
         super().__init_subclass__(**options)
-        cls._calls = class_uses_calls(cls)
+        cls._calls = class_uses_calls(cls)  # whether it writes `self.index()` for `self.index`
         if cls._calls:
             for name, legacy_property in _LEGACY_PROPERTIES.items():
                 is_overridden = getattr(cls, name) is not getattr(Device, name)
@@ -240,7 +241,8 @@ def _user_defined_methods(cls: type[Device]) -> dict[str, FunctionType]:
     """Return the methods of a class by name, except those of `Device` and `WorkerDevice`."""
     methods: dict[str, FunctionType] = {}
     for base in reversed(cls.__mro__):  # base classes first, so that overrides win
-        if base not in WorkerDevice.__mro__:
+        is_user_defined = base not in WorkerDevice.__mro__
+        if is_user_defined:
             members = vars(base).items()
             methods |= {name: value for name, value in members if isinstance(value, FunctionType)}
     return methods

@@ -143,6 +143,7 @@ class Medium:
         """The number of the current round (sync), or the virtual time in seconds (async)."""
         now = self._emulator.now()
         if self._in_seconds and self._emulator.in_rounds:
+            # The device counts in seconds although the network runs in rounds, so convert.
             seconds = max(0, now - 1) / _ROUNDS_PER_SECOND  # round 1 starts at 0 seconds
             return seconds if self._clock is None else self._clock.at(seconds)
         return now
@@ -171,7 +172,7 @@ class Medium:
         for neighbor in self._emulator.neighbors(self._id):
             try:
                 message.destination = neighbor
-            except AttributeError:
+            except AttributeError:  # the type is checked only once the assignment has failed
                 if isinstance(message, MessageStub):
                     raise
                 raise StudentError(

@@ -106,6 +106,7 @@ class MessageStub(_Addressed):
         """Return a text such as ``Vote 1 -> 0: candidate='Ada'``."""
         fields = _format_fields(self)
         route = f"{type(self).__name__} {self._source} -> {self._destination}"
+        # The first release of the framework showed no fields, and its recordings replay unchanged.
         if not fields or is_replaying_first_release():
             return route
         return f"{route}: {', '.join(fields)}"
@@ -113,6 +114,7 @@ class MessageStub(_Addressed):
 
 def _format_fields(message: MessageStub) -> list[str]:
     """Return ``name=value`` for each attribute of a message, except its addresses."""
+    # A name differs from its attribute only for a private slot, whose name Python mangles.
     attribute_by_name = {name: name for name in vars(message)}
     for cls in type(message).__mro__:
         slots = declared_slots(cls)
@@ -123,7 +125,8 @@ def _format_fields(message: MessageStub) -> list[str]:
     fields = []
     for name, attribute in attribute_by_name.items():
         label = name.lstrip("_")
-        if label in ADDRESS_FIELDS or label == "sender" or name.startswith("__pydantic"):
+        is_address = label in ADDRESS_FIELDS or label == "sender"
+        if is_address or name.startswith("__pydantic"):
             continue
         value = getattr(message, attribute, None)
         fields.append(f"{label}={_format_value(value)}")

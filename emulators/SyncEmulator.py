@@ -40,4 +40,5 @@ class SyncEmulator(Simulation):
     def __init__(
         self, number_of_devices: int, kind: Callable[[int, int, Medium], Any], **options: Any
     ) -> None:
+        """Set up a run of `number_of_devices` devices of the class `kind`."""
         super().__init__(number_of_devices, kind, timing=RoundTiming, **options)

@@ -59,18 +59,21 @@ class System:
         """
         if not _are_valid_roles(cls.roles):
             return f"needs device classes and how many there are of each, as in {_EXAMPLE}"
-        open_roles = [role for role, count in cls.roles.items() if count is ...]
-        if len(open_roles) > 1:
+        # A role whose count is `...` takes all remaining devices, and at least one.
+        roles_taking_rest = [role for role, count in cls.roles.items() if count is ...]
+        if len(roles_taking_rest) > 1:
             return f"can give the remaining devices to only one role, as in {_EXAMPLE}"
 
         min_counts = {role: 1 if count is ... else count for role, count in cls.roles.items()}
-        needed = sum(min_counts.values())
-        if number_of_devices == needed or (open_roles and number_of_devices > needed):
+        min_devices = sum(min_counts.values())
+        if number_of_devices == min_devices:
+            return ""
+        if roles_taking_rest and number_of_devices > min_devices:
             return ""
         breakdown = ", ".join(
             f"{count} × {role.__name__}" for role, count in min_counts.items() if count > 0
         )
-        amount = f"at least {needed}" if open_roles else str(needed)
+        amount = f"at least {min_devices}" if roles_taking_rest else str(min_devices)
         return f"needs {amount} devices ({breakdown})"
 
 

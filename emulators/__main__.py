@@ -24,9 +24,10 @@ def main(arguments=None):  # type: (list[str] | None) -> int
 
     has_subcommand = bool(words) and not words[0].startswith("-")
     needs_packages = has_subcommand or _INFORMATION_FLAGS.isdisjoint(words)
-    ensure("run" if needs_packages else "")
+    package_group = "run" if needs_packages else ""  # the empty group has no packages
+    ensure(package_group)
     if owns_process and needs_packages and words:
-        fix_hashes()
+        fix_hashes()  # this may restart the process, so that seeded runs are reproducible
 
     if owns_process and _signal.getsignal(_signal.SIGINT) is _signal.default_int_handler:
         # Until the command line installs its handler, Ctrl-C ends the process without a traceback.
@@ -43,7 +44,8 @@ def run_file(path):  # type: (str) -> int
     from emulators.cli.options.suggestions import suggestion
 
     fix_hashes()
-    options = suggestion(path, known=()).split()  # the options that run this file
+    # For a file name typed as a command, the suggested correction is the options that run it.
+    options = suggestion(path, known=()).split()
     if not options:
         sys.stderr.write("This file contains no devices to run\n")
         return 2

@@ -46,6 +46,7 @@ class _WithinStep(Invocation):
     __slots__ = ()
 
     def __repr__(self) -> str:
+        """Return the `repr` of the plain invocation, which hides this private subclass."""
         return repr(Invocation(*self))
 
 
@@ -55,7 +56,7 @@ class _Quiet(_WithinStep):
     __slots__ = ()
 
     def within_step(self) -> Invocation:
-        """Return the call unchanged, so that it stays quiet."""
+        """Return the call unchanged, because a quiet call is already not a step of its own."""
         return self
 
 

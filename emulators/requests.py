@@ -56,11 +56,11 @@ def request(
     turn = 0  # how many servers have been asked in the current pass through the list
     while True:
         if attempts is not None:
-            attempts = attempts - 1
+            attempts = attempts - 1  # from here on, it counts the attempts that are left
             if attempts < 0:
                 return None
         message.destination = servers[(first_server + turn) % len(servers)]
-        turn = (turn + 1) % len(servers)
+        turn = (turn + 1) % len(servers)  # this wraps to 0 for the last server of a pass
         answer = _attempt(client._medium, message, timeout, accepts, others, is_last=turn == 0)
         if answer is not None:
             return answer
@@ -84,8 +84,9 @@ def _attempt(
 ) -> Any:
     """Send a request once, and return an acceptable reply, or None if none arrives in time.
 
-    `accepts` and `others` are as in `request`. If the server that was asked sends an unacceptable
-    reply, give up at once, unless it `is_last` in the list of servers.
+    `accepts` tests whether a reply is acceptable, and `others` handles messages that are not
+    replies. If the server that was asked sends an unacceptable reply, give up at once, so that the
+    next server can be asked. If it `is_last` in the list of servers, wait for the timeout instead.
     """
     medium.send(message)
     deadline = medium.now + timeout

@@ -87,13 +87,13 @@ def is_framework_fault(error: BaseException) -> bool:
     if _is_never_framework_fault(error):
         return False
     frames = _engine_frames_after_program(error)
-    if not frames:
+    if not frames:  # the program has raised it, or a library that the program called
         return False
     raising_frame = frames[-1]
-    if raising_frame.f_code in _callers_of_programs:
-        return False
+    if is_caller_of_program(raising_frame.f_code):
+        return False  # the call of the program's function has failed
     if _framework_path(raising_frame).startswith(_VALIDATING_PATHS):
-        return False
+        return False  # these files raise on purpose when a program does something wrong
     is_argument_to_blame = _looks_like_argument_error(error) and _may_have_bad_argument(frames)
     return not is_argument_to_blame
 
@@ -111,11 +111,21 @@ def observer_failure(
     if observer_class.__module__.startswith("emulators."):
         return framework_failure(error, when)
     problem = f"{_OBSERVER_BUG} {observer_class.__name__}, not in a device: {describe(error)}"
-    return Failure(None, when, problem, location_of_error(error), ours=True, error=error)
+    return Failure(
+        device=None,
+        when=when,
+        problem=problem,
+        place=location_of_error(error),
+        ours=True,  # the program is not at fault
+        error=error,
+    )
 
 
 def framework_failure(error: BaseException, when: str = "") -> Failure:
-    """Return the report of a bug in the framework, pointing to the framework's innermost line."""
+    """Return the report of a bug in the framework, pointing to the framework's innermost line.
+
+    `when` is the time of the run, in words.
+    """
     if isinstance(error, FrameworkFault):
         return error.failure
     location = None
@@ -124,23 +134,31 @@ def framework_failure(error: BaseException, when: str = "") -> Failure:
         if is_framework_file(code.co_filename):
             location = SourceLocation(display_path(code.co_filename), line_number, code.co_name)
     problem = f"{FRAMEWORK_BUG}: {describe(error)}"
-    return Failure(None, when, problem, location, hint=REPORT_BUG_HINT, ours=True)
+    return Failure(
+        device=None,
+        when=when,
+        problem=problem,
+        place=location,
+        hint=REPORT_BUG_HINT,
+        ours=True,  # the program is not at fault
+    )
 
 
 def raise_if_framework_fault(failures: Iterable[Failure]) -> None:
     """Raise `FrameworkFault` if the framework or an observer has failed in a run."""
     for failure in failures:
-        if failure.ours:
+        if failure.ours:  # as opposed to a failure of the program
             raise FrameworkFault(failure)
 
 
 def _is_never_framework_fault(error: BaseException) -> bool:
-    """Return whether the exception clears the framework, wherever it was raised."""
-    if not isinstance(error, Exception):
+    """Return whether an exception of this kind cannot be a framework bug, wherever it is raised."""
+    if not isinstance(error, Exception):  # such as KeyboardInterrupt
         return True
     # A program that exhausts the stack or the memory can make any function fail.
     if isinstance(error, (StudentError, UsageError, RecursionError, MemoryError)):
         return True
+    # A replay raises an exception with this hint only because an old recording contains it.
     return getattr(error, "hint", "") == OLD_RELEASE_BUG_HINT
 
 
@@ -159,7 +177,10 @@ def _engine_frames_after_program(error: BaseException) -> list[FrameType]:
         file = frame.f_code.co_filename
         if is_engine_file(file) and not _framework_path(frame).startswith(_PROGRAM_PATHS):
             frames.append(frame)
-        elif is_framework_file(file) or not is_library_file(file) or file.startswith("<"):
+            continue
+        has_no_file = file.startswith("<")  # as in "<string>"
+        is_library_frame = is_library_file(file) and not is_framework_file(file)
+        if has_no_file or not is_library_frame:
             frames.clear()  # a frame of the program: only what comes after it matters
     return frames
 
@@ -167,20 +188,21 @@ def _engine_frames_after_program(error: BaseException) -> list[FrameType]:
 def _looks_like_argument_error(error: BaseException) -> bool:
     """Return whether the exception is of a type that an unusable argument typically causes."""
     if isinstance(error, AttributeError):
+        # An attribute that one of the framework's own objects lacks is no fault of an argument.
         is_framework_object = type(error.obj).__module__.startswith("emulators.")
         return not is_framework_object
     return isinstance(error, (TypeError, ValueError, OverflowError))
 
 
-def _is_duration(value: object) -> bool:
-    """Return whether a value is a finite number."""
+def _is_finite_number(value: object) -> bool:
+    """Return whether a value is an integer, or a float other than infinity and NaN."""
     return isinstance(value, (int, float)) and abs(value) < inf
 
 
 _ARGUMENT_CHECKS: dict[str, Callable[[Any], bool]] = {
     "sources": lambda value: isinstance(value, Collection) and not isinstance(value, str),
-    "timeout": lambda value: value is None or _is_duration(value),
-    "delay": _is_duration,
+    "timeout": lambda value: value is None or _is_finite_number(value),
+    "delay": _is_finite_number,
     "name": lambda value: isinstance(value, str),
 }
 """For each parameter of a medium's methods, a test for a valid argument.
@@ -190,7 +212,11 @@ To keep the calls fast, these tests run only after something has gone wrong.
 
 
 def _may_have_bad_argument(frames: list[FrameType]) -> bool:
-    """Return whether the program may have passed an unusable argument to these engine frames."""
+    """Return whether the program may have passed an unusable argument to these engine frames.
+
+    A device enters the engine through methods such as those of its medium. The arguments of these
+    calls are looked up by name in their frames, and tested for validity.
+    """
     entry_frames = [frame for frame in frames if _framework_path(frame) in _ENTRY_POINT_PATHS]
     if not entry_frames:
         return True  # it called something whose arguments we cannot check

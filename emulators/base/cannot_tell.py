@@ -21,6 +21,7 @@ class Missing(CannotTell):
     """
 
     def __init__(self, owner: str, name: str, what: str = "") -> None:
+        """Report that `owner` lacks `name`. `what` may describe it, as in "attribute leader"."""
         super().__init__(
             f"{owner} has no {what or name}, which the grader reads",
             f"keep the name {name} and its contents as they are in the template",

@@ -212,8 +212,9 @@ def _grouping_key(failure: Failure) -> tuple[str, SourceLocation | None]:
 
 
 def describe(error: BaseException) -> str:
-    """Return an exception as one line of text. The name of its class is left out for a
-    `StudentError`.
+    """Return an exception as one line of text.
+
+    The name of its class is left out for a `StudentError`, and for an endless loop.
     """
     if isinstance(error, (StudentError, Unresponsive)):
         return str(error)
@@ -222,6 +223,7 @@ def describe(error: BaseException) -> str:
         one_line = " ".join(str(error).split())
     except Exception as str_error:
         return f"{name}: (and its __str__ raises {type(str_error).__name__})"
+    # Python's message may name an internal `Port` class, but students know only `Medium`.
     text = _PORT_METHOD_PREFIX.sub("Medium.", one_line)
     return f"{name}: {text}" if text else name
 

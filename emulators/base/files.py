@@ -36,6 +36,11 @@ class AtomicWriter:
     """
 
     def __init__(self, path: Path, useful_in_part: bool = False) -> None:
+        """Open a partial file beside `path`, or `path` itself if it has to be written directly.
+
+        `useful_in_part` says that an incomplete file is better than none, so a new file is written
+        directly.
+        """
         self.path = path
         self._target = Path(os.path.realpath(path))
         if path.is_file() and not os.access(path, os.W_OK):
@@ -47,25 +52,26 @@ class AtomicWriter:
             and os.access(self._target.parent, os.W_OK)
             and not _names_open_stream(path)
         )
-        self._partial: Path | None = None
+        self._partial_path: Path | None = None
+        """The file that `commit` moves into place, or None if there is nothing to move."""
         if replaces_file or (not useful_in_part and not path.exists()):
             short_name = self._target.name[:_MAX_PARTIAL_NAME_LENGTH]
-            self._partial = self._target.with_name(f"{short_name}.{os.getpid()}.partial")
+            self._partial_path = self._target.with_name(f"{short_name}.{os.getpid()}.partial")
 
         try:
-            self.file: BinaryIO = (self._partial or path).open("wb")
+            self.file: BinaryIO = (self._partial_path or path).open("wb")
         except OSError as error:
             error.filename = str(path)  # the user does not know the partial file
             raise
-        if replaces_file and self._partial is not None:
-            _copy_permissions(self._target, self._partial)
+        if replaces_file and self._partial_path is not None:
+            _copy_permissions(self._target, self._partial_path)
 
     def commit(self) -> None:
         """Close the new file, and move it into the place of the old one."""
         self.file.close()
-        if self._partial is not None:
-            self._partial.replace(self._target)
-            self._partial = None
+        if self._partial_path is not None:
+            self._partial_path.replace(self._target)
+            self._partial_path = None
 
     def __enter__(self) -> AtomicWriter:  # noqa: PYI034  (Python 3.10 has no typing.Self)
         return self
@@ -74,9 +80,9 @@ class AtomicWriter:
         """Close the file, and remove it if it is a partial file that was not committed."""
         with contextlib.suppress(OSError):  # if the disk is full, writing has already reported it
             self.file.close()
-        if self._partial is not None:
+        if self._partial_path is not None:
             with contextlib.suppress(OSError):
-                self._partial.unlink()
+                self._partial_path.unlink()
 
 
 def _names_open_stream(path: Path) -> bool:
@@ -126,7 +132,7 @@ def _start_cleaner(folder: Path) -> subprocess.Popen[bytes]:
     python = vars(sys)["_base_executable"] if os.name == "nt" else sys.executable
     return subprocess.Popen(
         [python, "-I", "-S", "-c", _CLEANER_CODE, folder],
-        stdin=subprocess.PIPE,
+        stdin=subprocess.PIPE,  # the cleaner waits for this pipe to close, as it does if we die
         stdout=subprocess.DEVNULL,
         stderr=subprocess.DEVNULL,
         start_new_session=True,

@@ -77,14 +77,16 @@ def check_limit(number: int, most: int, what: str) -> None:
 
 def check_memory(devices: int) -> None:
     """Raise `UsageError` if this many devices cannot fit into the memory of this process."""
-    needed = devices * _MIN_BYTES_PER_DEVICE
-    if needed < _MEMORY_CHECK_THRESHOLD or sys.platform == "emscripten":
+    needed_bytes = devices * _MIN_BYTES_PER_DEVICE
+    if needed_bytes < _MEMORY_CHECK_THRESHOLD:  # this little is assumed to fit
         return
-    available = _max_memory()
-    if needed > available:
+    if sys.platform == "emscripten":  # in a browser, the size of the memory is unknown
+        return
+    available_bytes = _max_memory()
+    if needed_bytes > available_bytes:
         raise UsageError(
-            f"{devices:,} devices need at least {needed // MB:,} MB of memory; this machine has "
-            f"{available // MB:,} MB"
+            f"{devices:,} devices need at least {needed_bytes // MB:,} MB of memory; this machine "
+            f"has {available_bytes // MB:,} MB"
         )
 
 
@@ -98,7 +100,8 @@ def _max_memory() -> int:
 
         # The structure MEMORYSTATUSEX as eight 64-bit words. The first must hold its size in
         # bytes, and the second receives the total physical memory.
-        status = (ctypes.c_uint64 * 8)(64)
+        status_type = ctypes.c_uint64 * 8
+        status = status_type(ctypes.sizeof(status_type))
         ctypes.windll.kernel32.GlobalMemoryStatusEx(status)
         return status[1]
     import resource
@@ -145,6 +148,7 @@ def read_bytes(path: Path, what: str, most: int = MAX_TEXT_BYTES) -> bytes:
 def read_text(path: Path, what: str, most: int = MAX_TEXT_BYTES) -> str:
     """Read a file like `read_bytes`, decode it, and normalize its line endings.
 
+    `what` names the purpose of the file for error messages, and `most` is its limit in bytes.
     Raises `UsageError` also if the file cannot be decoded, or contains an overlong number.
     """
     content = read_bytes(path, what, most)
@@ -218,7 +222,7 @@ def parse_literal(text: str, otherwise: Any, where: str) -> Any:
     return value
 
 
-def _next_level(values: list[Any]) -> list[Any]:
+def _elements_of_containers(values: list[Any]) -> list[Any]:
     """Return the elements of all containers among `values`. For a dictionary, take its values."""
     elements: list[Any] = []
     for value in values:
@@ -231,7 +235,7 @@ def is_nested_deeper_than(value: Any, most: int) -> bool:
     """Return whether a value has more than `most` levels of nested containers."""
     level = [value]
     for _ in range(most + 1):  # level by level, because recursion could overflow the stack
-        level = _next_level(level)
+        level = _elements_of_containers(level)
         if not level:
             return False
     return True
@@ -243,5 +247,5 @@ def has_large_number(value: Any) -> bool:
     while level:
         if any(isinstance(element, int) and abs(element) >= MAX_NUMBER for element in level):
             return True
-        level = _next_level(level)
+        level = _elements_of_containers(level)
     return False

@@ -149,14 +149,22 @@ def location_of_function(function: object) -> SourceLocation | None:
 def location_of_frame(
     frame: FrameType | None, is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
-    """Return the innermost line of the student's code in a frame or among its callers."""
+    """Return the innermost line of the student's code in a frame or among its callers.
+
+    `is_given` recognizes provided code, which is reported only if the student's is not involved.
+    Return None if all frames are the framework's.
+    """
     return first_student_location(_walk_stack(frame), is_given)
 
 
 def location_of_frames(
     frames: Iterable[FrameType], is_given: ProvidedCodeTest = never_provided
 ) -> SourceLocation | None:
-    """Return the line of the student's code at which a task with these frames is suspended."""
+    """Return the line of the student's code at which a task with these frames is suspended.
+
+    `is_given` recognizes provided code, which is reported only if the student's is not involved.
+    Return None if all frames are the framework's.
+    """
     lines = ((frame.f_code, frame.f_lineno) for frame in frames)
     return first_student_location(lines, is_given)
 
@@ -167,6 +175,7 @@ def location_of_method(
     """Return the current line of the innermost method of student code on the call stack.
 
     A method is any function whose first parameter is `self`. Without one, any function counts.
+    `is_given` recognizes provided code, which the student has not written.
     """
     lines = [
         (code, line_number)

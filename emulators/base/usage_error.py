@@ -33,6 +33,7 @@ class UnknownArgument(UsageError):
     """
 
     def __init__(self, option: str, problem: str, advice: str, meant: str = "") -> None:
+        """Join `problem` and `advice` into the message. `meant` is the likely intention, if any."""
         super().__init__(problem + advice)
         self.option = option
         self.problem = problem

@@ -77,7 +77,10 @@ def defines_lectures(folder: str) -> bool:
 
 
 def _find_default_course() -> str:
-    """Return the current folder if it is a course, or else the project folder."""
+    """Return the current folder if it is a course, or else the project folder.
+
+    For an installed framework, a project folder that has `exercises` takes precedence.
+    """
     if IS_INSTALLED and os.path.isdir(os.path.join(PROJECT_DIR, "exercises")):
         return PROJECT_DIR
     try:
@@ -112,6 +115,7 @@ def choose_course(folder: str) -> str:
         _chosen_course = ""
         os.environ.pop(COURSE_VARIABLE, None)
 
+    # Course files are searched in the course's own folder first, and then in the provided course.
     course = _chosen_course or _DEFAULT_COURSE
     if os.path.realpath(course) == os.path.realpath(PROVIDED_COURSE_DIR):
         _course_roots = (PROVIDED_COURSE_DIR,)

@@ -148,7 +148,8 @@ CHILD_PREAMBLE = (
 def child_main_code(module: str) -> str:
     """Return the CODE for `python -c CODE FOLDER` that calls the `main` function of a module.
 
-    The garbage collector is off during the imports, and skips their objects afterward.
+    For a faster start, the garbage collector is off during the imports, and `gc.freeze` makes it
+    skip their objects afterward.
     """
     imports = f"import gc; gc.disable(); {CHILD_PREAMBLE} from {module} import main; gc.freeze()"
     return f"{imports}; gc.enable(); sys.exit(main())"

@@ -105,7 +105,8 @@ def _add_course_option(arguments: "list[object]") -> "list[object]":
 
 def _strip_current_folder(path: str) -> str:
     """Make an absolute path relative if it lies inside the current folder."""
-    return path.removeprefix(os.path.join(os.getcwd(), ""))
+    folder_with_separator = os.path.join(os.getcwd(), "")
+    return path.removeprefix(folder_with_separator)
 
 
 _SAFE_ON_WINDOWS = r"[\w./\\:=+-]+"

@@ -11,10 +11,15 @@ from emulators.bootstrap.status_line import show_status_line
 
 Item = TypeVar("Item")
 _BAR_WIDTH = 12
+_MIN_SECONDS_FOR_ESTIMATE = 1
 _MAX_REMAINING_RATIO = 1e9
 """Caps the estimate of the remaining time, as a multiple of the elapsed time."""
 _active: list[Progress] = []
 """The `Progress` objects that have been entered and not left, the innermost last."""
+
+
+def _no_details() -> str:
+    return ""
 
 
 class Progress:
@@ -31,7 +36,7 @@ class Progress:
         total: int | None = None,
         unit: str = "",
         *,
-        details: Callable[[], str] = str,  # `str()` is the empty string
+        details: Callable[[], str] = _no_details,
         budget: float | None = None,
     ) -> None:
         self.title = title
@@ -40,7 +45,7 @@ class Progress:
         self.n = 0
         """The number of pieces that are done."""
         self._unit = unit
-        self._budget = budget
+        self._budget_seconds = budget
         self._start_time = time.monotonic()
         self._cleanup = contextlib.ExitStack()
 
@@ -66,8 +71,8 @@ class Progress:
         fractions = []
         if self.total:
             fractions.append(self.n / self.total)
-        if self._budget:
-            fractions.append((time.monotonic() - self._start_time) / self._budget)
+        if self._budget_seconds:
+            fractions.append((time.monotonic() - self._start_time) / self._budget_seconds)
         if not fractions:
             return None
         return min(1.0, max(fractions))
@@ -102,10 +107,11 @@ class Progress:
         total = self.total
         elapsed = time.monotonic() - self._start_time
         elapsed_text = _format_duration(elapsed)
-        if self._budget is not None and elapsed < self._budget:
-            return f"{elapsed_text} of at most {_format_duration(self._budget)}"
-        if total and 0 < done < total and elapsed >= 1:
-            remaining = elapsed * min(total / done - 1, _MAX_REMAINING_RATIO)
+        if self._budget_seconds is not None and elapsed < self._budget_seconds:
+            return f"{elapsed_text} of at most {_format_duration(self._budget_seconds)}"
+        if total and 0 < done < total and elapsed >= _MIN_SECONDS_FOR_ESTIMATE:
+            remaining_per_done = total / done - 1
+            remaining = elapsed * min(remaining_per_done, _MAX_REMAINING_RATIO)
             return f"{elapsed_text}, about {_format_duration(remaining + 1)} left"  # rounded up
         return elapsed_text
 

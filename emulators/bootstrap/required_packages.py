@@ -73,7 +73,7 @@ def requirement_for(module: str) -> str:
 
 def missing_requirements(group: str) -> "list[str]":
     """Return the requirements of a group that are not installed, without importing any of them."""
-    if not group:
+    if not group:  # the empty name stands for a command that needs no packages
         return []
     return [requirement_for(module) for module in PACKAGE_GROUPS[group] if not is_installed(module)]
 

@@ -21,6 +21,7 @@ _JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE = 0x2000
 _JOB_OBJECT_LIMIT_SILENT_BREAKAWAY_OK = 0x1000  # the command's own children are not in the job
 _LIMITS_LAYOUT = "16xI2NINII48x4N"
 """The `struct` format of JOBOBJECT_EXTENDED_LIMIT_INFORMATION: the flags, and ten other fields."""
+_LIMITS_FIELDS_AFTER_FLAGS = 10
 
 
 def restart(command: list[str], environment: dict[str, str]) -> NoReturn:
@@ -51,7 +52,7 @@ def _start_in_job(command: list[str], environment: dict[str, str]) -> subprocess
     job = ctypes.c_void_p(kernel32.CreateJobObjectW(None, None))
 
     flags = _JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE | _JOB_OBJECT_LIMIT_SILENT_BREAKAWAY_OK
-    unused_fields = [0] * 10
+    unused_fields = [0] * _LIMITS_FIELDS_AFTER_FLAGS
     limits = struct.pack(_LIMITS_LAYOUT, flags, *unused_fields)
     kernel32.SetInformationJobObject(
         job, _JOB_OBJECT_EXTENDED_LIMIT_INFORMATION, limits, len(limits)

@@ -105,7 +105,7 @@ class _StatusLine:
             self._draw("")
 
     def _redraw_loop(self) -> None:
-        """Keep the line up to date whenever the command is silent, until the context ends."""
+        """Keep the line up to date while the command prints nothing, until the context ends."""
         while not self._closed.wait(_REDRAW_SECONDS):
             with self._lock, contextlib.suppress(OSError, ValueError):  # the terminal may be gone
                 is_silent = time.monotonic() - self._last_output_time >= SILENCE_SECONDS
@@ -168,7 +168,7 @@ def show_status_line(text: Callable[[], str]) -> Iterator[None]:
     `text` is called from another thread. If contexts are nested, the innermost one is shown.
     """
     global _line
-    if _line is not None:
+    if _line is not None:  # an outer context has already created the line
         sources = _line.text_sources
         depth = len(sources)
         sources.append(text)
@@ -179,8 +179,10 @@ def show_status_line(text: Callable[[], str]) -> Iterator[None]:
     elif _can_show_status_line():
         try:
             # Once the line exists, the recursive call takes the first branch.
-            with _StatusLine(sys.stderr) as _line, show_status_line(text):
-                yield
+            with _StatusLine(sys.stderr) as new_line:
+                _line = new_line
+                with show_status_line(text):
+                    yield
         finally:
             _line = None
     else:
@@ -194,7 +196,7 @@ def hide_status_line() -> Iterator[None]:
     if line is None:
         yield
         return
-    with show_status_line(lambda: ""):
+    with show_status_line(lambda: ""):  # an empty status covers that of the outer context
         line.erase()
         try:
             yield

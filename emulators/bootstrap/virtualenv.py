@@ -58,6 +58,9 @@ _LOCK_OFFSET = 1 << 30
 """Windows blocks reading of locked bytes, so the lock lies far beyond the end of the file."""
 _LOCK_POLL_SECONDS = 0.1
 
+_Command = list[str]
+"""A program and its arguments."""
+
 
 def install_packages(requirements: list[str], purpose: str = "", restarted: bool = False) -> None:
     """Install packages into the running Python, or into `.venv` and restart the command there.
@@ -68,6 +71,8 @@ def install_packages(requirements: list[str], purpose: str = "", restarted: bool
     if _can_install_here():
         _install_here(requirements, purpose)
     elif IS_INSTALLED or restarted or _is_interactive():
+        # A restart in `.venv` is not possible. Only a checkout of the framework has one, a second
+        # restart would not help, and an interactive session would lose its input.
         advice = format_pip_command(*requirements, python=sys.executable)
         raise SetupError(f"{_list_names(requirements)} cannot be imported here; type: {advice}")
     else:
@@ -82,6 +87,7 @@ def _install_here(requirements: list[str], purpose: str) -> None:
     with _install_lock():
         # Another command may have installed some of them while we waited for the lock.
         importlib.invalidate_caches()
+        # A requirement without a known module, such as a tool of the tests, counts as missing.
         still_missing = [
             requirement
             for requirement in requirements
@@ -101,7 +107,8 @@ def _can_install_here() -> bool:
         return True
     if not _is_environment_writable():
         return False
-    # A checkout adds packages only to a Python that already has those for a plain run.
+    # An installed framework always uses its Python. A checkout of the source adds packages only to
+    # a Python that already has those for a plain run, and otherwise uses `.venv`.
     return IS_INSTALLED or not missing_requirements("run")
 
 
@@ -118,7 +125,8 @@ def _is_managed() -> bool:
 
 def _is_interactive() -> bool:
     """Return whether this is a prompt, notebook or pipe, where a restart would lose the input."""
-    return hasattr(sys, "ps1") or "ipykernel" in sys.modules or sys.argv[0] in ("", "-")
+    is_prompt_or_notebook = hasattr(sys, "ps1") or "ipykernel" in sys.modules
+    return is_prompt_or_notebook or sys.argv[0] in ("", "-")  # the script comes from standard input
 
 
 # -- the virtual environment
@@ -131,9 +139,11 @@ def _is_venv_usable() -> bool:
     """
     try:
         config = _read_venv_config()
-        if _is_too_old(config.get("version") or config.get("version_info", "")):
+        version = config.get("version") or config.get("version_info", "")  # the key varies by tool
+        if _is_too_old(version):
             return False
-        if not os.path.isdir(config.get("home", "")) or not os.access(VENV_PYTHON, os.X_OK):
+        base_python_folder = config.get("home", "")
+        if not os.path.isdir(base_python_folder) or not os.access(VENV_PYTHON, os.X_OK):
             return False
         if VENV_PYTHON.is_symlink() or os.name == "nt":
             return True
@@ -155,8 +165,9 @@ def _read_venv_config() -> dict[str, str]:
 
 def _is_too_old(version: str) -> bool:
     """Return whether a Python version such as "3.9.2" is unsupported. An unknown one is not."""
-    major_and_minor = tuple(int(number) for number in re.findall(r"\d+", version)[:2])
-    is_known = major_and_minor > (0,)  # false for the empty tuple of a text without numbers
+    numbers = re.findall(r"\d+", version)
+    major_and_minor = tuple(int(number) for number in numbers[:2])
+    is_known = major_and_minor not in ((), (0,))  # neither a text without numbers, nor just "0"
     return is_known and major_and_minor < MIN_PYTHON_VERSION
 
 
@@ -193,10 +204,13 @@ def _set_up_interpreter() -> None:
 
     for old_interpreter in VENV_PYTHON.parent.glob("python*"):
         old_interpreter.unlink()
-    if sys.version_info < (3, 11) and os.name != "nt" and sys.prefix != sys.base_prefix:
-        # Otherwise `.venv` would link to the active environment, and break when that is removed.
+    uses_symlinks = os.name != "nt"
+    is_in_environment = sys.prefix != sys.base_prefix
+    if sys.version_info < (3, 11) and uses_symlinks and is_in_environment:
+        # `venv` links to `sys._base_executable`, which here is the Python of the active
+        # environment. Point it to the real one, or `.venv` breaks when that environment is removed.
         vars(sys)["_base_executable"] = os.path.realpath(sys.executable)
-    venv.create(VENV, symlinks=os.name != "nt")
+    venv.create(VENV, symlinks=uses_symlinks)
 
 
 # -- running pip
@@ -212,20 +226,17 @@ def _install(python: str, requirements: list[str], purpose: str = "") -> None:
     options = ["--force-reinstall"] if marker.exists() else []
     marker.write_text("\n".join(requirements), encoding="utf-8")
 
-    failed = requirements
+    failed_requirements = requirements  # all of them, unless separate attempts narrow it down
     error_output = _pip(python, [*options, *requirements])
-    if (
-        error_output
-        and len(requirements) > 1
-        and not install_problems.is_index_unreachable(error_output)
-    ):
+    has_failed_for_several = bool(error_output) and len(requirements) > 1
+    if has_failed_for_several and not install_problems.is_index_unreachable(error_output):
         # One package that cannot be installed must not keep out the others.
         errors = _install_separately(python, requirements, options)
-        failed = list(errors)
+        failed_requirements = list(errors)
         error_output = "".join(errors.values())
     marker.unlink()
     if error_output:
-        raise SetupError(_describe_failure(failed, error_output, python))
+        raise SetupError(_describe_failure(failed_requirements, error_output, python))
 
 
 def _install_separately(python: str, requirements: list[str], options: list[str]) -> dict[str, str]:
@@ -260,7 +271,7 @@ def _pip(python: str, arguments: list[str]) -> str:
     )
 
 
-def _installation_methods(python: str, arguments: list[str]) -> list[list[list[str]]]:
+def _installation_methods(python: str, arguments: list[str]) -> list[list[_Command]]:
     """Return the ways to install packages for `python`, best first. Each is a list of commands."""
     # The empty --target overrides one in pip's configuration.
     install = ["install", *_PIP_OPTIONS, "--target=", *arguments]
@@ -278,7 +289,7 @@ def _installation_methods(python: str, arguments: list[str]) -> list[list[list[s
     return methods
 
 
-def _run_until_failure(commands: list[list[str]]) -> str:
+def _run_until_failure(commands: list[_Command]) -> str:
     """Run commands in order. Return the output of the first that fails, or an empty string."""
     for command in commands:
         error_output = _run_installer(command)
@@ -287,7 +298,7 @@ def _run_until_failure(commands: list[list[str]]) -> str:
     return ""
 
 
-def _run_installer(command: list[str]) -> str:
+def _run_installer(command: _Command) -> str:
     """Run a command, and announce its large downloads.
 
     Return its output if it fails, or an empty string if it succeeds.
@@ -313,7 +324,7 @@ def _run_installer(command: list[str]) -> str:
                 print_to_stderr(f"  downloading {download['package']} ({download['size']})")
     if process.returncode == 0:
         return ""
-    return "".join(lines) or "no output"
+    return "".join(lines) or "no output"  # an empty string would mean success
 
 
 def pip_install_into(folder: Path, package: str, *options: str) -> None:
@@ -330,7 +341,7 @@ def _install_lock() -> Iterator[None]:
     The lock is on this source file. The operating system releases it if its holder dies.
     """
     with open(__file__, "rb") as file:
-        file.seek(_LOCK_OFFSET)
+        file.seek(_LOCK_OFFSET)  # far past the end, because Windows blocks reading of locked bytes
         if not _try_lock(file.fileno()):
             print_to_stderr("Another command is installing packages; waiting for it.")
             with Progress("Waiting"):
@@ -424,6 +435,7 @@ def _describe_failure(requirements: list[str], pip_output: str, python: str) -> 
     if cause:
         return f"{names} could not be installed: {cause}"
     lines = [line.strip() for line in pip_output.splitlines() if line.strip()]
+    # Errors start with "ERROR:" or "error:", and some summaries with a cross.
     error_lines = [line for line in lines if line.lower().startswith(("error", "× "))]
     last_line = error_lines[-1] if error_lines else lines[-1]
     command = format_pip_command(*requirements, python=python)

@@ -79,7 +79,7 @@ Carrier = CoroutineBackend  # its published name
 
 
 def make_same_thread_test(ident: Callable[[], int]) -> Callable[[], bool]:
-    """Return a function that tests whether it is called in the thread that is running now.
+    """Return a function that tests whether it is called in the thread that has created it.
 
     `ident` returns the identifier of the calling thread.
     """
@@ -131,6 +131,7 @@ class GreenletBackend:
 
     def __init__(self) -> None:
         self._hub = getcurrent()
+        """The greenlet that runs the scheduler's loop, to which a suspending coroutine switches."""
         self.suspend: Callable[[], Any] = self._hub.switch
 
     def spawn(self, function: Callable[[], None]) -> GreenletCoroutine:
@@ -138,7 +139,11 @@ class GreenletBackend:
         return GreenletCoroutine(function, self._hub)
 
     def move(self, coroutines: Iterable[Any]) -> None:
-        """Make the running greenlet the hub, to which these coroutines return control."""
+        """Make the running greenlet the hub of this backend and of its existing `coroutines`.
+
+        The hub is the greenlet that runs the scheduler's loop. A coroutine switches to it when it
+        suspends, and also when it ends, because the hub is its parent.
+        """
         hub = getcurrent()
         if hub is not self._hub:
             self._hub = hub

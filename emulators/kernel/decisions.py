@@ -115,23 +115,24 @@ class InterceptedDecisions:
 
     def __init__(self, inner: DecisionSource, around: Callable[[Callable[[], Any]], Any]) -> None:
         self._inner = inner
-        self._around = around
+        self._wrapper = around
+        """Called for each decision with a function that draws it. Returns the decision to use."""
 
     def between(self, low: int, high: int) -> Callable[[], int]:
         """Return a function that draws a duration in ticks from `low` to below `high`."""
-        return partial(self._around, self._inner.between(low, high))
+        return partial(self._wrapper, self._inner.between(low, high))
 
     def below(self, count: int) -> int:
         """Return an integer from 0 to `count` - 1."""
-        return cast("int", self._around(partial(self._inner.below, count)))
+        return cast("int", self._wrapper(partial(self._inner.below, count)))
 
     def random(self) -> float:
         """Return a number from 0.0 up to, not including, 1.0."""
-        return cast("float", self._around(self._inner.random))
+        return cast("float", self._wrapper(self._inner.random))
 
     def bits(self, count: int) -> int:
         """Return an integer made of `count` random bits."""
-        return cast("int", self._around(partial(self._inner.bits, count)))
+        return cast("int", self._wrapper(partial(self._inner.bits, count)))
 
 
 class ReplayDiverged(BaseException):
@@ -211,7 +212,11 @@ class PrescribedThenRandom:
         high: float,
         draw_fallback: Callable[[], _Number],
     ) -> _Number:
-        """Return the next prescribed decision if it fits the type and range, or else draw one."""
+        """Return the next prescribed decision if it fits, or else the result of `draw_fallback`.
+
+        A decision fits if it has `expected_type` and is at least `low` and below `high`. Once one
+        does not fit, all remaining ones are discarded too.
+        """
         if self._decisions:
             decision = self._decisions.popleft()
             if type(decision) is expected_type and low <= decision < high:

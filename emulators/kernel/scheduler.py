@@ -158,6 +158,7 @@ class TimerHandle:
 
     def __init__(self, function: Callable[[], Any]) -> None:
         self.resume = function
+        """What the scheduler calls when the timer is due. A task has the same attribute."""
 
     def cancel(self) -> None:
         """Cancel the call. The timer stays in its queue, and does nothing when it is due."""
@@ -165,7 +166,7 @@ class TimerHandle:
 
     @property
     def is_done(self) -> bool:
-        """Whether the timer was canceled."""
+        """Whether the timer was canceled. Firing does not count, as it only leaves the queue."""
         return self.resume is _do_nothing
 
 
@@ -195,7 +196,8 @@ class Scheduler:
         self.clocks: dict[Any, DriftingClock] = {}
         """The clock of each owner that does not have the true time."""
         self.actual_duration: Callable[[int], int] = int
-        """Maps the requested ticks of a wait to those it takes, which a real clock makes more."""
+        """Maps the requested ticks of a wait to the ticks that it really takes. By default they
+        are the same, but a wait on a real clock takes longer."""
         self.steps = 0
         """How many items were resumed, not counting the direct switches of `pause`."""
         self.input_count = 0
@@ -224,7 +226,8 @@ class Scheduler:
         self.on_task_end: Callable[[Task, BaseException | None], None] = lambda task, error: None
         """Called with every task that ends, and its exception or None."""
         self.on_refusal: Callable[[Exception], None] = lambda error: None
-        """Called with an error that is about to be raised, and that counts even if it is caught."""
+        """Called with the error for a forbidden action just before it is raised, so that the
+        error is reported even if the program catches it."""
         self.after_step: list[Callable[[Resumable | None], None]] = []
         """Called with each task or timer that has run, and with None before the first."""
         self.on_switch: Callable[[Any], None] | None = None
@@ -275,7 +278,10 @@ class Scheduler:
         self.is_on_run_thread = make_same_thread_test(backend.ident)
 
     def attach_to_current_greenlet(self) -> None:
-        """Let the caller run the tasks, even if it is itself a task of another scheduler."""
+        """Make the tasks return control to the calling greenlet, so that it can run the loop.
+
+        The caller may itself be a task of another scheduler, as for a run within a run.
+        """
         assert self._backend is not None, "attach() comes first"
         self._backend.move(task.coroutine for task in self.tasks if task.coroutine is not None)
         self.suspend = self._backend.suspend
@@ -292,17 +298,17 @@ class Scheduler:
             job = [task, function]
             task.coroutine = self._backend.spawn(lambda: self._run_jobs(job))
         task.resume = task.coroutine.resume
-        self.tasks[task] = None
+        self.tasks[task] = None  # the dictionary serves as an ordered set
         self.ready.append(task)
         return task
 
     def _run_jobs(self, job: list[Any]) -> None:
         """Run one task after another in the same coroutine, for as long as it can be reused.
 
-        `job` holds a task and its function. After the task has ended, the coroutine empties the
-        list and waits as a spare one, until `spawn` refills the list.
+        `job` is the list ``[task, function]``, which is shared with `spawn`. After the task has
+        ended, the coroutine empties the list and waits as a spare one, until `spawn` refills it.
         """
-        coroutine = job[0].coroutine
+        coroutine = job[0].coroutine  # read it now, because a task that ends forgets its coroutine
         while True:
             ended_by_itself = self._body(*job)
             if not ended_by_itself or len(self._spare_coroutines) >= self.max_spare_coroutines:
@@ -330,7 +336,7 @@ class Scheduler:
         try:
             function()
         except (Killed, SystemExit):
-            pass
+            pass  # these end the task, but are not errors
         except (KeyboardInterrupt, ReplayDiverged):  # these end the whole run
             self._retire(task)
             raise
@@ -426,13 +432,16 @@ class Scheduler:
     def pause(self, duration: int) -> None:
         """Suspend the running task for `duration` ticks.
 
-        If the earliest item is a started task, switch to it directly instead of through the loop.
+        If nothing is ready and the item that is due first is a started task, advance the clock and
+        switch to that task directly, which saves a switch to the loop. If it is the running task
+        itself, it simply continues.
         """
         # This is the hot path, so `next_serial` is inlined.
         current = self.current
         assert current is not None
         timers = self.timers
-        self._serial = serial = self._serial + 1
+        serial = self._serial + 1
+        self._serial = serial
         entry = (self.now + duration, serial, current)
         if self.switch_directly_timed and not self.ready and not self._halt:
             earliest = heappushpop(timers, entry)
@@ -488,7 +497,11 @@ class Scheduler:
         return self.now
 
     def time_stamp(self) -> int:
-        """Return the local time for a log entry, on which nothing in the run depends."""
+        """Return the local time for a log entry.
+
+        Nothing in the run depends on the result. This is separate from `local_time` so that a
+        subclass which tracks readings of the clock can leave these out.
+        """
         return self.local_time()
 
     def local_clock(self) -> DriftingClock:
@@ -508,11 +521,19 @@ class Scheduler:
         return duration
 
     def local_time_after(self, duration: int) -> int:
-        """Return the local time at which a wait of `duration` ticks ends."""
+        """Return the local time at which a wait of `duration` ticks ends.
+
+        The local time is what the clock of the running code shows. On a real clock, the wait may
+        take longer than requested.
+        """
         return self.local_time() + self.actual_duration(duration)
 
     def time_after(self, duration: int) -> int:
-        """Return the true time at which a wait of `duration` local ticks ends, for `call_at`."""
+        """Return the true time at which a wait of `duration` ticks ends.
+
+        `duration` is measured on the clock of the running code, which may drift. The result is on
+        the scheduler's clock, as `call_at` expects it.
+        """
         actual_duration = self.actual_duration  # hot path: a call through a variable is faster
         if self.clocks:
             duration = self.true_duration(duration)
@@ -522,10 +543,12 @@ class Scheduler:
 
     def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
         """Call `function` outside every task when the clock reaches `time`, in ticks."""
-        # This is the hot path: each wait needs a timer, and `__init__` would double the cost.
+        # This is the hot path, because each wait needs a timer. So `next_serial` is inlined, and
+        # the timer is created without calling `__init__`, which would double the cost.
         timer = _allocate(TimerHandle)
         timer.resume = function
-        self._serial = serial = self._serial + 1
+        serial = self._serial + 1
+        self._serial = serial
         heappush(self.timers, (time, serial, timer))
         return timer
 
@@ -628,15 +651,19 @@ class Scheduler:
         return False
 
     def _prepare_loop(self, once: bool) -> None:
-        """Notify the step hooks, decide whether tasks may bypass the loop, and end an interrupt."""
+        """Prepare a call of `run`: notify the hooks, set up switching, and clear any interrupt.
+
+        Tasks may switch to each other directly, bypassing the loop, unless the loop has to see each
+        step. That is so if it runs only `once`, or has `after_step` hooks to call.
+        """
         for hook in self.after_step:
-            hook(None)
+            hook(None)  # None says that no item has run yet
         loop_must_see_each_step = once or bool(self.after_step)
         can_switch = self._backend is not None and self._backend.can_switch_directly
         self.switch_directly_ready = can_switch and not loop_must_see_each_step
         # `pause` advances the clock, and only the loop calls `on_idle` before that.
         self.switch_directly_timed = self.switch_directly_ready and self.on_idle is None
-        self._halt = bool(self.stop_reason)
+        self._halt = bool(self.stop_reason)  # a stop lasts, whereas an interrupt ends here
         self.interrupted = False
 
     def _resume_with_hooks(self, item: Resumable) -> None:

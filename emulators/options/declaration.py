@@ -52,7 +52,7 @@ class Option(NamedTuple):
     @property
     def is_on_command_line(self) -> bool:
         """Whether the option is available on the command line, and not only in scripts."""
-        return bool(self.flags or self.metavar)
+        return bool(self.flags or self.metavar)  # a positional argument has only a metavar
 
     @property
     def is_switch(self) -> bool:
@@ -62,7 +62,7 @@ class Option(NamedTuple):
     @property
     def is_repeated(self) -> bool:
         """Whether the option may be repeated, and collects its values in a tuple or dictionary."""
-        return self.default in ((), {})
+        return self.default in ((), {})  # an empty collection as the default declares this
 
     def is_default(self, value: object) -> bool:
         """Return whether a value equals the default and has its type, so that 0 is not False."""
@@ -209,8 +209,8 @@ def _make_option(class_field: Field[Any], declaration: Mapping[str, Any]) -> Opt
     # Only a field whose default is a dictionary has a factory instead of a default.
     default = {} if class_field.default is MISSING else class_field.default
     arguments = dict(declaration)
-    if _FLAG_FROM_NAME in arguments["flags"]:
+    if _FLAG_FROM_NAME in arguments["flags"]:  # the placeholder for "no flags were specified"
         arguments["flags"] = (f"--{name.replace('_', '-')}",)
-    if not arguments["key"]:
+    if not arguments["key"]:  # the name of the option in a recording
         arguments["key"] = name
     return Option(name=name, default=default, **arguments)

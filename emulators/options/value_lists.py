@@ -48,9 +48,10 @@ def expand_range(text: str, are_fractions: bool = False) -> list[str]:
     else:
         step = Decimal(1)
 
-    if match["times"] and step > 1 and first > 0:
+    is_geometric = bool(match["times"])  # the step is a factor, as in 4:64:x2
+    if is_geometric and step > 1 and first > 0:
         candidates = _geometric_sequence(first, last, step)
-    elif not match["times"] and step > 0:
+    elif not is_geometric and step > 0:
         candidates = _arithmetic_sequence(first, last, step)
     else:
         raise BadValue(f"{text!r} is not an increasing range such as 3:30:3 or 4:64:x2")
