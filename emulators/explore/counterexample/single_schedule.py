@@ -36,11 +36,17 @@ class FairReplayPolicy(ReplayPolicy):
     ) -> None:
         super().__init__(config, steps)
         self._last_device = -1
+        """The device that had the last turn, or -1 so that the lowest index begins."""
         self._held = held
+        """The step whose message is being held back, or None."""
         self._hold_moves_left = _MAX_HOLD_MOVES
 
     def choose_after_schedule(self, menu: Sequence[EnabledAction]) -> int:
-        """Choose an action of the device whose turn it is, and return its index in `menu`."""
+        """Choose an action of the device whose turn it is, and return its index in `menu`.
+
+        No fault is ever chosen. The message that is held back is chosen only if nothing else can
+        happen. The hold ends when its device receives a message, or after `_MAX_HOLD_MOVES` moves.
+        """
         candidates = [action for action in menu if action.kind not in FAULT_STEP_KINDS]
         if self._held is not None:
             held_action = self.action_of(self._held)

@@ -97,6 +97,7 @@ class CodeAnalysis:
         self.code = code
         self.instructions = list(dis.get_instructions(code))
         self._offsets = [instruction.offset for instruction in self.instructions]
+        # These caches belong to the instance, so they are freed with it.
         self._call_at = cache(self._analyze_call)
         self.is_result_iterated = cache(self._is_result_iterated)
 
@@ -233,8 +234,9 @@ class CodeAnalysis:
     def _initial_depth(self) -> int:
         """Return the stack depth to assume before the first instruction.
 
-        It is 0, except that a generator begins by popping the value sent to it, which no
-        instruction may have pushed. The depth is chosen so that the stack is empty after that.
+        For an ordinary function it is 0. A generator begins by popping the value that was sent to
+        it, and in some versions of Python no instruction accounts for pushing that value. So its
+        initial depth is the one that leaves the stack empty after this pop.
         """
         total_effect = 0
         previous_opname = ""
@@ -293,7 +295,7 @@ class CodeAnalysis:
             body_start = opnames.index("RESUME", index)
             return self._depths[body_start] or 0
         depth = self._depths[index]
-        if depth:
+        if depth:  # a yield is reachable, and has at least the yielded value on the stack
             if self._is_suspended_at(index, "YIELD_VALUE"):
                 return depth - 1  # the yielded value has left the stack
             # Python 3.10 steps back by one instruction, so that it executes YIELD_FROM again.
@@ -342,6 +344,7 @@ class CodeAnalysis:
         # A call replaces the function and its arguments by one result.
         depth_after = depth + dis.stack_effect(instruction.opcode, instruction.arg, jump=False)
         depth_below = depth_after - 1
+        # Most calls have a slot for `self` next to the function.
         function_slots = 1 if opname in _CALLS_WITHOUT_SELF else 2
         name = self._called_function_name(index, depth_below + function_slots)
         return _Call(name, depth_below)
@@ -353,17 +356,20 @@ class CodeAnalysis:
         ends at an instruction that has loaded the function, and these must agree on its name.
         """
         names = set()
-        reached = [call_index]
-        for index in reached:  # the list grows during the loop
+        visited = {call_index}
+        pending = [call_index]
+        while pending:
+            index = pending.pop()
             depth = self._depths[index]
-            if depth is None:
+            if depth is None:  # the instruction is unreachable
                 continue
             for predecessor in self._predecessors[index]:
                 instruction = self.instructions[predecessor]
                 if depth <= depth_below_arguments and _produces_value(instruction):
                     names.add(_loaded_name(instruction))
-                elif predecessor not in reached:
-                    reached.append(predecessor)
+                elif predecessor not in visited:
+                    visited.add(predecessor)
+                    pending.append(predecessor)
         return names.pop() if len(names) == 1 else _UNNAMED
 
 

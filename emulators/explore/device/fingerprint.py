@@ -113,9 +113,12 @@ _TRANSPARENT_C_CLASSES = frozenset(
 
 
 def fingerprint(device: object, frames: Iterable[FrameType], *more: Any) -> Fingerprint:
-    """Return the fingerprint of a device or any other value, its `frames`, and `more` values.
+    """Return a key that is equal for two devices only if they are in the same state.
 
-    Raises `NotComparable` if any of them hides its state.
+    `frames` are the suspended frames of the device, and `more` are further parts of its state. To
+    take the fingerprint of any other value, pass it as `device`, with no frames.
+
+    Raises `NotComparable` if a value or frame hides its state.
     """
     encoder = FingerprintEncoder()
     encoder.encode(device)
@@ -186,6 +189,7 @@ class FingerprintEncoder:
     def __init__(self) -> None:
         self.tokens: Tokens = []
         self._numbers_by_id: dict[int, int] = {}
+        """Numbers the objects that were encoded so far, so that later uses can refer to them."""
         self._kept_alive: list[Any] = []
         self._depth = 0
 
@@ -230,6 +234,7 @@ class FingerprintEncoder:
             return
         number = self._numbers_by_id.get(id(value))
         if number is not None:
+            # An object that was encoded before becomes a reference, which also ends any cycle.
             tokens += ("again", number)
             return
         self._numbers_by_id[id(value)] = len(self._numbers_by_id)

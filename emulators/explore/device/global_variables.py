@@ -36,6 +36,9 @@ from emulators.explore.transition import SearchInconclusive
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.inspection.generated_messages import complete_message_classes
 
+INITIAL_VALUES = 0
+"""The number that stands for the values of the shared variables before any device has run."""
+
 _UNCHANGING_TYPES = (
     type,
     ModuleType,
@@ -116,7 +119,7 @@ class SharedVariableStore:
         self._initial_values = [vars(owner)[name] for owner, name in self._variables]
         self._numbers: dict[tuple[Hashable, ...], int] = {}
         self._values_by_number: list[list[Any]] = []
-        self.current_number = 0
+        self.current_number = INITIAL_VALUES
         """The number of the values that were last captured or restored."""
         self.capture()
 
@@ -194,7 +197,8 @@ class SharedVariableStore:
 def _comparison_key(variable: _Variable, value: Any, initial_value: Any) -> Hashable:
     """Return a key for the value of a variable, or raise `UnsupportedSharing` if it is mutable.
 
-    The initial value may be anything, because `capture` notices a change inside it.
+    The variable's initial value is allowed to be mutable, because `capture` notices a change inside
+    it. Its key is None.
     """
     if _is_immutable(value):
         return type(value), value

@@ -40,6 +40,7 @@ class IncarnationTable:
     def __init__(self) -> None:
         self._numbers: dict[Hashable, int] = {}
         self.by_number: list[IncarnationStart | None] = [None]
+        """What each incarnation starts with. The very first start has nothing saved, so None."""
 
     def number_of(self, life: IncarnationStart, origin: Hashable) -> int:
         """Return the number of the incarnation `life`, and add it to the table if it is new.

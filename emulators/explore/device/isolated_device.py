@@ -120,6 +120,10 @@ class IsolatedDevice(EmulatorStub):
         responses: Sequence[Any] = (),
         life: IncarnationStart | None = None,
     ) -> None:
+        """Construct device `index`, replay `responses`, and run it to its next request.
+
+        `life` is what the device has kept from before a restart, or None for its first start.
+        """
         self.program = program
         self.index = index
         self.device: Any = None
@@ -138,8 +142,9 @@ class IsolatedDevice(EmulatorStub):
         self.rounds_left = 0
         """For how many more rounds a synchronous wait for a message may last."""
         self.in_lazy_loop = False
-        self.calls_since_stop = 0
-        """0 while the device runs. `stop` sets it to 1, and each later request adds 1."""
+        """Whether the device is inside the body of a loop over a `LazyInbox`."""
+        self._is_stopped = False
+        self._requests_since_stop = 0
 
         # The search checks these after each step, because they refute its assumptions.
         self.unsupported_reason = ""
@@ -167,7 +172,7 @@ class IsolatedDevice(EmulatorStub):
 
         self.main_task = self.scheduler.spawn(self._run_device, f"device {index}", self)
         self.scheduler.ready.clear()  # `advance` resumes the task, not the scheduler's loop
-        self.advance(ScheduleStep("go"), None)
+        self.advance(ScheduleStep("go"), response=None)
 
     def _create_scheduler(self) -> IsolatedScheduler:
         """Create the scheduler of the device, with callbacks that report to this emulator."""
@@ -244,6 +249,7 @@ class IsolatedDevice(EmulatorStub):
     def _start_new_tasks(self) -> None:
         """Run the tasks that a timer has just spawned. Other ready tasks wait for their turn."""
         ready = self.scheduler.ready
+        # A task that has run before has a request.
         new_tasks = [task for task in ready if task not in self.requests]
         for task in new_tasks:
             ready.remove(task)
@@ -253,7 +259,7 @@ class IsolatedDevice(EmulatorStub):
     def _resume(self, task: Task) -> None:
         """Run a task until it is suspended again or ends."""
         self.scheduler.current = task
-        # A task that blocks on a lock or the like makes no request, so this one remains.
+        # The task's next request replaces this. It makes none if it blocks on a lock or the like.
         self.requests[task] = PARKED
         task.resume()
         self.scheduler.current = None
@@ -266,6 +272,7 @@ class IsolatedDevice(EmulatorStub):
         ready = self.scheduler.ready
         while ready:
             task = ready.popleft()
+            # The threads of a device end with its main task.
             if isinstance(task, Task) and task.alive and self.main_task.alive:
                 self.requests[task] = BEGIN
 
@@ -301,15 +308,16 @@ class IsolatedDevice(EmulatorStub):
         During a replay, return the next past response at once. If the device has been stopped,
         raise `Killed` to unwind the task.
         """
-        if self.calls_since_stop:
-            self.calls_since_stop += 1
-            if self.calls_since_stop <= _MAX_CALLS_AFTER_STOP:
+        if self._is_stopped:
+            self._requests_since_stop += 1
+            if self._requests_since_stop < _MAX_CALLS_AFTER_STOP:
                 raise Killed
+            # The program keeps catching `Killed`, so suspending it is the only way to get out.
             return self.scheduler.suspend()
         task = self.scheduler.current
         assert isinstance(task, Task)
         if self.in_lazy_loop and self._interrupts_lazy_loop(request):
-            self.left_lazy_loop = True
+            self.left_lazy_loop = True  # makes the search start over without `LazyInbox`
         if self.past_responses:
             response = self.past_responses.pop()
             if not self.past_responses:
@@ -327,7 +335,11 @@ class IsolatedDevice(EmulatorStub):
         return request.kind not in (RECEIVE_NEXT.kind, DRAW) or len(self.requests) > 1
 
     def _offer_switch(self, task: Task, next_action: str) -> None:
-        """At a thread's switch point, let the search decide which of several threads continues."""
+        """Let the search decide which thread continues, if the device has several.
+
+        The running `task` is about to do `next_action`, such as taking a lock. The search switches
+        threads only before the actions in `EXPLORED_SWITCH_POINTS`.
+        """
         is_running = self._has_begun and self.main_task in self.requests
         has_threads = len(self.scheduler.tasks) > 1
         if is_running and has_threads and next_action in EXPLORED_SWITCH_POINTS:
@@ -347,7 +359,7 @@ class IsolatedDevice(EmulatorStub):
     def _handle_task_end(self, task: Task, error: BaseException | None) -> None:
         """Record the error of a task that has ended. If it is the main task, end the device."""
         self.requests.pop(task, None)
-        if self.calls_since_stop:
+        if self._is_stopped:
             return
         if error is not None:
             if is_framework_fault(error):
@@ -364,13 +376,14 @@ class IsolatedDevice(EmulatorStub):
                 self.record_output("end")
 
     def _record_failure(self, error: BaseException) -> None:
+        """Record a ``fail`` output for an error in the student's code, with its hint if any."""
         hint = getattr(error, "hint", "")
         failure = FailureOutput(describe(error), errors.location_of_error(error), hint)
         self.record_output("fail", failure)
 
     def record_output(self, kind: str, subject: Any = None) -> None:
         """Record an event of the device, such as a send, unless it is stopped or replaying."""
-        if self.calls_since_stop or self.past_responses:
+        if self._is_stopped or self.past_responses:
             return
         # Properties that inspect devices get a snapshot of the device as it is before the event.
         if self.reporter is not None and self.device is not None and kind != "todo":
@@ -379,7 +392,8 @@ class IsolatedDevice(EmulatorStub):
 
     def stop(self) -> None:
         """Stop the device. Its ``finally`` blocks run, but their outputs are discarded."""
-        self.calls_since_stop = 1
+        self._is_stopped = True
+        self._requests_since_stop = 0
         previous_emulator = set_active_emulator(self)
         try:
             with activate_scheduler(self.scheduler):
@@ -391,8 +405,9 @@ class IsolatedDevice(EmulatorStub):
 
     def queue(self, index: int, message: MessageStub) -> None:
         """Send a message. If the device is Byzantine, send what its behavior makes of a copy."""
-        if self.calls_since_stop:
-            self.await_response(WAIT)  # kills a stopped device that does nothing but send
+        if self._is_stopped:
+            # This raises `Killed`. Without it, a loop that only sends would never end.
+            self.await_response(WAIT)
         if self.byzantine_behavior is None:
             self._send(message)
             return
@@ -403,7 +418,7 @@ class IsolatedDevice(EmulatorStub):
     def _send(self, message: MessageStub) -> None:
         """Record that a message is sent, or that its destination cannot be reached."""
         self.sent_count += 1
-        if self.past_responses:
+        if self.past_responses:  # a replayed step has no outputs
             return
         check_message(message)
         fields = copy_message_fields(message)
@@ -414,6 +429,7 @@ class IsolatedDevice(EmulatorStub):
             return
         incarnation = self.next_incarnation()
         if incarnation is not None:
+            # The device may crash at this send, and would then restart with what it has now.
             self.outputs.append(DeviceOutput(RESTART_POINT, incarnation))
         self.record_output("send", sent)
 
@@ -439,7 +455,7 @@ class IsolatedDevice(EmulatorStub):
             self.program.abstraction.lazy_loops
             and analysis_of(caller.f_code).is_result_iterated(caller.f_lasti)
             and is_stack_readable()
-            and len(self.requests) == 1
+            and len(self.requests) == 1  # no other thread could receive during the loop
         )
         if can_be_lazy:
             return LazyInbox(self)
@@ -556,7 +572,8 @@ class IsolatedDevice(EmulatorStub):
     def draw(self, count: int) -> int:
         """Draw an integer below `count` for a `WorkerDevice`, within the bounds of the search.
 
-        `count` identifies the question: whether the worker has work, or how long the work takes.
+        A worker makes two kinds of draws, which are recognized by their `count`: `HAS_WORK_CHOICES`
+        for whether it has work, and `WORK_LENGTH_CHOICES` for how long the work takes.
         """
         if count == WORK_LENGTH_CHOICES and not self.program.synchronous:
             return 0  # the schedule can already make the work take any length of time
@@ -564,7 +581,7 @@ class IsolatedDevice(EmulatorStub):
             return self.decide(count)
         bounds = self.program.bounds
         outcome = bounds.draw_work(self.work_count, self.decide)
-        has_work = outcome == 1
+        has_work = outcome == 1  # the answer is 1 for yes, and 0 for no
         # Without a limit on work, counting it would only make equal states differ.
         if has_work and bounds.work is not None:
             self.work_count += 1
@@ -588,7 +605,7 @@ class IsolatedDevice(EmulatorStub):
 
     def leave(self, index: int) -> None:
         """Record that the device leaves the critical section."""
-        if self.in_critical_section and not self.calls_since_stop:
+        if self.in_critical_section and not self._is_stopped:
             self.in_critical_section = False
             self.record_output("leave")
 
@@ -601,7 +618,7 @@ class IsolatedDevice(EmulatorStub):
             return None
         try:
             stable = {name: deepcopy(getattr(device, name)) for name in stable_attributes(device)}
-        except Exception:
+        except Exception:  # copying runs the student's code, which may raise anything
             self.unsupported_reason = "has a stable attribute that cannot be saved across a crash"
             return None
         # Counters that nobody can observe are reset, so that more incarnations are equal.
@@ -703,7 +720,7 @@ class LazyInbox:
         """Ask the search for a message. It responds with an envelope, or None to end the loop."""
         envelope = self._isolated.await_response(self._request)
         self._request = RECEIVE_NEXT
-        has_message = isinstance(envelope, tuple)
+        has_message = isinstance(envelope, tuple)  # an envelope is a plain tuple
         self._isolated.in_lazy_loop = has_message
         if not has_message:
             raise StopIteration
@@ -712,11 +729,13 @@ class LazyInbox:
 
 def _open_response(response: Any) -> MessageStub | None:
     """Return the message in a response, or None if the response is not an envelope."""
-    return open_envelope(response) if isinstance(response, tuple) else None
+    is_envelope = isinstance(response, tuple)
+    return open_envelope(response) if is_envelope else None
 
 
 def _copy_message(message: MessageStub) -> MessageStub:
     """Copy a message in the way that the network does, by putting it through an envelope."""
+    # Only the class and the fields matter for the copy. The rest are placeholders.
     envelope = Envelope(
         arrives=0,
         serial=0,

@@ -37,9 +37,11 @@ class MessageTable:
         """Return the number of a message, and add the message to the table if it is new.
 
         Messages with the same sender and content get the same number, unless their `serial`
-        numbers differ. `origin` says where the message was sent: the device, the stimulus of its
-        step, and the index among the outputs of that step. It identifies a message whose content
-        cannot be compared.
+        numbers differ. A `serial` of 0 means that the search uses no serial numbers.
+
+        `origin` says where the message was sent: the device, the stimulus of its step, and the
+        index among the outputs of that step. It identifies a message whose content cannot be
+        compared.
         """
         try:
             content: tuple[Any, ...] = (sent.destination, sent.cls, *fingerprint(sent.fields, ()))
@@ -48,7 +50,8 @@ class MessageTable:
         key = (sender, serial, *content)
         number = self._numbers.get(key)
         if number is None:
-            number = self._numbers[key] = len(self.envelopes)
+            number = len(self.envelopes)
+            self._numbers[key] = number
             self.origins.append(origin)
             self.senders.append(sender)
             self.destinations.append(sent.destination)
@@ -60,7 +63,8 @@ class MessageTable:
 
 def _make_envelope(sender: int, sent: SentMessage, serial: int) -> RawEnvelope:
     """Wrap a message as the simulator does. A search has no clock, so both of its times are 0."""
-    send_time = arrival_time = 0
+    send_time = 0
+    arrival_time = 0
     field_types = map(type, sent.fields.values())
     is_plain = all_immutable(field_types) and not has_slots_or_is_frozen(sent.cls)
     destination, cls, fields = sent

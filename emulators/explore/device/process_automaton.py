@@ -18,7 +18,7 @@ from typing import Any, NamedTuple, NoReturn
 from emulators.Device import serves
 from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import Fingerprint
-from emulators.explore.device.global_variables import SharedVariableStore
+from emulators.explore.device.global_variables import INITIAL_VALUES, SharedVariableStore
 from emulators.explore.device.incarnations import RESTART_POINT, IncarnationTable
 from emulators.explore.device.isolated_device import IsolatedDevice
 from emulators.explore.device.program_model import ProgramModel
@@ -98,9 +98,12 @@ class AutomatonState(NamedTuple):
 
     @property
     def is_waiting(self) -> bool:
-        """Whether the device waits for the critical section, or for messages or locks only."""
-        endless_kinds = (LISTEN.kind, LISTEN_FROM, PARKED.kind)
-        return self.has_work or all(request.kind in endless_kinds for request in self.requests)
+        """Whether the device waits for something that may never come.
+
+        Either it has work for the critical section, or all its tasks wait without a timeout.
+        """
+        untimed_waits = (LISTEN.kind, LISTEN_FROM, PARKED.kind)
+        return self.has_work or all(request.kind in untimed_waits for request in self.requests)
 
 
 class ProcessAutomaton:
@@ -121,7 +124,9 @@ class ProcessAutomaton:
         self.shared = shared
         self.monitors = monitors
         self.message_table = monitors.message_table
-        self.states = {ABSENT: AutomatonState((ENDED,), origin=(ABSENT, _CONSTRUCT, 0))}
+        self.states = {
+            ABSENT: AutomatonState((ENDED,), origin=(ABSENT, _CONSTRUCT, INITIAL_VALUES))
+        }
         self.state_numbers: Numbering[Any] = Numbering()
         self.step_cache: dict[Stimulus, Transition] = {}
         """The transition of each single step that has been executed."""
@@ -166,7 +171,11 @@ class ProcessAutomaton:
         return steps
 
     def timeout_steps(self, state: int) -> list[ScheduleStep]:
-        """Return the steps in which a wait for a message times out, or the next timer fires."""
+        """Return the steps in which a wait for a message times out, or the next timer fires.
+
+        In a schedule, the first is a ``nothing`` step (no message came), and the second an
+        ``alarm``.
+        """
         steps = [
             ScheduleStep("nothing", self.index, task)
             for task, request in enumerate(self.states[state].requests)
@@ -176,18 +185,19 @@ class ProcessAutomaton:
             steps.append(ScheduleStep("alarm", self.index))
         return steps
 
-    def take_step(self, state: int, step: ScheduleStep, shared: int = 0) -> Transition:
+    def take_step(self, state: int, step: ScheduleStep, shared: int = INITIAL_VALUES) -> Transition:
         """Return the transition of a single step, running the device if it is not cached yet.
 
-        `shared` is the number of the values that the shared variables have before the step.
+        `shared` identifies the values of the shared variables before the step.
         """
         stimulus = (state, step, shared)
         transition = self.step_cache.get(stimulus)
         if transition is None:
             self.check_deadline()
-            isolated = None if state == ABSENT else self._take_device_in(state)
+            isolated = None if state == ABSENT else self._claim_device(state)
             isolated = self._execute(isolated, stimulus)
-            transition = self.step_cache[stimulus] = self._record_transition(isolated, stimulus)
+            transition = self._record_transition(isolated, stimulus)
+            self.step_cache[stimulus] = transition
             self._keep_suspended(isolated, transition.device_state)
         return transition
 
@@ -260,16 +270,19 @@ class ProcessAutomaton:
         outputs = self._number_outputs(isolated, stimulus)
         self._check_assumptions(isolated, shared)
         observed = self.states[state].observed
-        if observed != self.states[previous_state].observed:
+        if observed != self.states[previous_state].observed:  # conditions see new values
             outputs.append(DeviceOutput(OBSERVE, observed))
-        # Construction is no decision of a schedule.
+        # A schedule has no step for the construction of a device.
         steps = [] if previous_state == ABSENT else self._schedule_steps(step, outputs)
         return self.build_transition(state, shared, steps, outputs)
 
     def _schedule_steps(
         self, step: ScheduleStep, outputs: Sequence[DeviceOutput]
     ) -> list[ScheduleStep]:
-        """Return the steps by which an ordinary run repeats `step`, the last one with its sends."""
+        """Return the steps by which an ordinary run repeats `step`.
+
+        The last of them records how many messages are sent in `outputs`.
+        """
         if step.kind == "batch":
             # An ordinary run receives the messages one by one, until it finds no more.
             steps = [
@@ -278,7 +291,8 @@ class ProcessAutomaton:
             steps.append(ScheduleStep("nothing", self.index, step.task))
         else:
             steps = [step]
-        if sends := count_sends(outputs):
+        sends = count_sends(outputs)
+        if sends:
             steps[-1] = steps[-1]._replace(sends=sends)
         return steps
 
@@ -288,7 +302,7 @@ class ProcessAutomaton:
         Raises `RestartSearch` if a finer abstraction is needed, and `Unsupported` if none helps.
         """
         abstraction = self.program.abstraction
-        has_changed_shared_variables = shared != 0
+        has_changed_shared_variables = shared != INITIAL_VALUES
         if has_changed_shared_variables:
             if self.program.faults.restarts:
                 raise Unsupported("devices share variables, and restart")
@@ -372,14 +386,16 @@ class ProcessAutomaton:
         """Store what the search needs to know about the new state that `isolated` is in."""
         has_work = bool(getattr(isolated.device, "_has_work", False))
         restart = isolated.next_incarnation()
-        next_incarnation = 0 if restart is None else self.incarnations.number_of(restart, origin)
+        next_incarnation = 0  # the device cannot restart here
+        if restart is not None:
+            next_incarnation = self.incarnations.number_of(restart, origin)
         self.states[state] = AutomatonState(
-            isolated.all_requests,
-            origin,
-            fingerprint,
-            observed,
-            has_work,
-            isolated.work_count,
+            requests=isolated.all_requests,
+            origin=origin,
+            fingerprint=fingerprint,
+            observed=observed,
+            has_work=has_work,
+            work_count=isolated.work_count,
             has_timer=bool(isolated.scheduler.alarms),
             next_incarnation=next_incarnation,
         )
@@ -394,7 +410,7 @@ class ProcessAutomaton:
     def _observed_by_conditions(
         self, isolated: IsolatedDevice, previous_state: int, state_key: Any
     ) -> int:
-        """Return the number of the values that conditions read from the device's attributes.
+        """Return the number that stands for the attribute values which conditions read.
 
         An ordinary run evaluates no conditions in the middle of a step: at a random draw, inside
         a loop over messages, or at a receive in rounds. There, the previous number remains.
@@ -414,19 +430,18 @@ class ProcessAutomaton:
     # -- several steps
 
     def joined_transitions(self, state: int, step: ScheduleStep, shared: int) -> list[Transition]:
-        """Return the transitions that begin with `step` and go on while nobody needs to interrupt.
+        """Return the transitions that begin with `step`, and join the steps that follow it.
 
-        Random draws are always joined, with one transition for each distinct result. The device
-        also continues after a wait, if nothing is shared and no monitor sees what follows: another
-        device that could act during the wait could just as well act before or after. A device that
-        may restart stops at each wait, because it may crash there.
+        Steps are joined for as long as no other device needs to act between them (see
+        `_continuations`). Random draws branch, with one transition for each distinct result.
         """
         cached = self._joined_cache.get((state, step, shared))
         if cached is not None:
             return cached
         finished: dict[Any, Transition] = {}
         seen: set[Any] = set()
-        # A depth-first search. Each transition comes with the results of its own prefixes.
+        # A depth-first search. To detect cycles, each transition is paired with the results that it
+        # has passed through.
         pending = [(self.take_step(state, step, shared), frozenset[Any]())]
         while pending:
             self.check_deadline()
@@ -436,27 +451,39 @@ class ProcessAutomaton:
             if result in seen and not is_cycle:
                 continue
             seen.add(result)
-            continuations = self._continuations(transition, is_cycle, state == ABSENT)
+            continuations = self._continuations(
+                transition, is_cycle=is_cycle, is_construction=state == ABSENT
+            )
             if not continuations:
                 finished.setdefault(result, transition)
             pending += [
                 (transition.then(continuation), earlier_results | {result})
                 for continuation in continuations
             ]
-        transitions = self._joined_cache[state, step, shared] = list(finished.values())
+        transitions = list(finished.values())
+        self._joined_cache[state, step, shared] = transitions
         return transitions
 
     def construction_transitions(self, shared: int, life: int = 0) -> list[Transition]:
-        """Return the transitions that construct incarnation `life`, up to the start of `run`."""
+        """Return the transitions that construct the device, up to the start of `run`.
+
+        `shared` identifies the values of the shared variables. `life` is the number of the
+        incarnation: 0 for the first start, or another entry of `incarnations` for a restart.
+        """
         # A construction step has no task, so that field carries the number of the incarnation.
         return self.joined_transitions(ABSENT, _CONSTRUCT._replace(task=life), shared)
 
     def _continuations(
-        self, transition: Transition, is_cycle: bool, is_construction: bool
+        self, transition: Transition, *, is_cycle: bool, is_construction: bool
     ) -> list[Transition]:
         """Return the single steps to join to `transition`, or [] if other devices may act now.
 
-        `is_cycle` says that the transition has come back to where it was before.
+        Random draws are always joined. The step after a wait is joined if nothing is shared and no
+        monitor observes it: another device could just as well act before or after the wait.
+        A device that may restart stops at each wait, because it may crash there.
+
+        `is_cycle` says that the transition has come back to where it was before. `is_construction`
+        says that it constructs the device, and so must end before the device begins to run.
         """
         state = transition.device_state
         shared = transition.shared_state
@@ -488,7 +515,11 @@ class ProcessAutomaton:
     # -- suspended devices
 
     def _keep_suspended(self, isolated: IsolatedDevice, state: int) -> None:
-        """Keep a device for the next step from its state, and stop the oldest ones if too many."""
+        """Keep a device for the next step from its state, and stop the oldest ones if too many.
+
+        A device that has ended is stopped instead. So is a second one in the same state, until
+        replays have become frequent enough to make it worth keeping.
+        """
         devices_in_state = self._suspended.setdefault(state, [])
         keeps_duplicates = self._replay_count >= _REPLAYS_BEFORE_KEEPING_DUPLICATES
         if isolated.main_request is ENDED or (devices_in_state and not keeps_duplicates):
@@ -502,7 +533,7 @@ class ProcessAutomaton:
                 oldest.stop()
                 self._suspended_count -= 1
 
-    def _take_device_in(self, state: int) -> IsolatedDevice:
+    def _claim_device(self, state: int) -> IsolatedDevice:
         """Return a device in `state` that the caller may resume: a kept one, or else a new one."""
         devices_in_state = self._suspended.get(state)
         if not devices_in_state:
@@ -546,15 +577,19 @@ class ProcessAutomaton:
     def _can_replay_at_once(self, history: list[Stimulus]) -> bool:
         """Return whether this replay may take the fast way, which checks only where it ends."""
         count = self._replay_count
-        if count < _FULLY_CHECKED_REPLAYS or count % _REPLAY_CHECK_INTERVAL == 0:
+        is_due_for_full_check = (
+            count < _FULLY_CHECKED_REPLAYS or count % _REPLAY_CHECK_INTERVAL == 0
+        )
+        if is_due_for_full_check:
             return False
         if self.program.snapshots is not None:  # the reporter has to see each step
             return False
         # A plain list of responses cannot restore shared variables, fire timers or pick tasks.
-        return all(
-            shared == 0 and step.kind != "alarm" and len(self.states[state].requests) == 1
-            for state, step, shared in history
-        )
+        for state, step, shared in history:
+            has_several_tasks = len(self.states[state].requests) != 1
+            if shared != INITIAL_VALUES or step.kind == "alarm" or has_several_tasks:
+                return False
+        return True
 
     def _replay_at_once(self, history: list[Stimulus], expected: AutomatonState) -> IsolatedDevice:
         """Give a new device all responses of a history in advance, and check where it stops."""

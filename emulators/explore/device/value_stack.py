@@ -88,10 +88,12 @@ def _read_stack_words(frame: FrameType, count: int) -> list[int]:
 def _decode_word(word: int) -> Any:
     """Return the Python value that a word on the stack stands for."""
     if python_version() >= (3, 14):
-        if word & _TAG_MASK == _TAG_MASK:
+        # The lowest bits are a tag, and the others hold either an integer or an address.
+        is_integer = word & _TAG_MASK == _TAG_MASK
+        if is_integer:
             return word >> _TAG_BITS
         word &= ~_TAG_MASK
-    if word == 0:
+    if word == 0:  # a null pointer
         return EMPTY_SLOT
     return ctypes.cast(word, ctypes.py_object).value
 
@@ -145,7 +147,7 @@ def _addresses_on_stack(frame: FrameType) -> list[int]:
     """Return the non-null addresses on the stack of a calling frame, without following them."""
     depth = analysis_of(frame.f_code).depth_below_call(frame.f_lasti)
     addresses = _read_stack_words(frame, depth)
-    if python_version() >= (3, 14):
+    if python_version() >= (3, 14):  # the lowest bits are a tag, not a part of the address
         addresses = [word & ~_TAG_MASK for word in addresses]
     return [address for address in addresses if address != 0]
 
@@ -153,7 +155,10 @@ def _addresses_on_stack(frame: FrameType) -> list[int]:
 def _pause_in_one_loop(
     outer: Iterator[int], inner: Iterator[int], pause: Callable[[], Any]
 ) -> None:
-    """A sample for the self-test, which is suspended with the iterator `outer` on its stack."""
+    """A sample for the self-test, which is suspended with the iterator `outer` on its stack.
+
+    `inner` is unused. It is there because all samples are called with the same arguments.
+    """
     for _ in outer:
         pause()
 
@@ -166,5 +171,6 @@ def _pause_in_two_loops(
     for _ in outer:
         for _ in inner:
             pause()
-    # Up to 3.11 this makes `captured` a cell variable, so that the test covers those too.
+    # Up to 3.11 a comprehension is a nested function, so this makes `captured` a cell variable.
+    # Cells move the start of the stack, and the self-test has to cover that.
     [captured for _ in ()]

@@ -64,22 +64,17 @@ class StateCondition:
 
     def __init__(self, source: str | Predicate, devices: int, role: str = "") -> None:
         self.role = role
+        """``goal``, ``prune`` or ``stage``, or "" for an invariant."""
         self._function: Predicate | None = None
         self._expression: ConditionExpression | None = None
         self._found_attributes: set[str] = set()
         self._missing_attributes: set[str] = set()
-        if not isinstance(source, str):
-            self._function = source
+        if isinstance(source, str):
+            self.text = source.strip()
+            self._expression = _parse_condition(self.text, devices)
+        else:
             self.text = _describe_function(source)
-            return
-        self.text = source.strip()
-        self._expression = ConditionExpression(self.text, dict.fromkeys(_VARIABLE_NAMES))
-        for index in self._expression.device_indices:
-            if index not in range(devices):
-                raise UsageError(
-                    f"the condition {self.text}: there is no device {index!r}; the devices are 0 "
-                    f"to {devices - 1}"
-                )
+            self._function = source
 
     @property
     def attributes(self) -> list[str] | None:
@@ -94,7 +89,7 @@ class StateCondition:
     def is_triggered(self, devices: DevicesByIndex) -> bool:
         """Return whether an invariant is false, or any other condition is true."""
         value = self._evaluate(devices)
-        if value is None:
+        if value is None:  # the condition has read something that is missing
             return False
         is_invariant = not self.role
         return not value if is_invariant else value
@@ -141,25 +136,38 @@ class StateCondition:
 
     def build_violation(self, devices: DevicesByIndex) -> Violation:
         """Return the violation of the condition, with the attribute values that it has read."""
-        sentence = f"{self.text}." if self.role else f"In every state: {self.text}."
+        is_invariant = not self.role
+        sentence = f"In every state: {self.text}." if is_invariant else f"{self.text}."
         if self._function is not None:
-            about = subjects_read_by(self._function, devices.values())
-            return Violation(self.name, sentence, "it does not hold", about=tuple(about))
+            values_read = subjects_read_by(self._function, devices.values())
+            return Violation(self.name, sentence, "it does not hold", about=tuple(values_read))
 
         assert self._expression is not None
         named_indices = self._expression.device_indices
         names = sorted(self._expression.attributes)
         descriptions = []
-        about = []
+        values_read = []
         for index, device in devices.items():
             if named_indices and index not in named_indices:
                 continue
             values = _existing_attributes(device, names)
             if values:
                 descriptions.append(f"device {index} has {_format_attributes(values)}")
-                about += [subjects.value(index, name) for name in values]
+                values_read += [subjects.value(index, name) for name in values]
         reason = "; ".join(descriptions) or "it does not hold"
-        return Violation(self.name, sentence, reason, about=tuple(about))
+        return Violation(self.name, sentence, reason, about=tuple(values_read))
+
+
+def _parse_condition(text: str, device_count: int) -> ConditionExpression:
+    """Parse a condition. Raises `UsageError` if it is invalid, or names an unknown device."""
+    expression = ConditionExpression(text, dict.fromkeys(_VARIABLE_NAMES))
+    for index in expression.device_indices:
+        if index not in range(device_count):
+            raise UsageError(
+                f"the condition {text}: there is no device {index!r}; the devices are 0 "
+                f"to {device_count - 1}"
+            )
+    return expression
 
 
 def _describe_function(function: Predicate) -> str:
@@ -205,6 +213,7 @@ class ObservedStates:
         """For each device and number, a state of the automaton in which it has these values."""
         self._numbers: list[dict[Any, int]] = [{} for _ in range(devices)]
         self._triggered_cache: dict[tuple[int, tuple[tuple[int, int], ...]], bool] = {}
+        """The results of `is_triggered`, by its arguments."""
         self._reads_everything = any(condition.attributes is None for condition in conditions)
         names = {name for condition in conditions for name in condition.attributes or ()}
         self._attribute_names = sorted(names)
@@ -230,8 +239,9 @@ class ObservedStates:
         encoder = FingerprintEncoder()
         for name in self._attribute_names:
             value = encoder.keep_alive(_attribute_or_missing(device, name))
-            # This marker distinguishes a missing attribute from any real value.
-            encoder.encode(None if value is MISSING else (name,))
+            # `MISSING` might be encoded like a real value, so a marker says which of the two it is.
+            presence_marker = None if value is MISSING else (name,)
+            encoder.encode(presence_marker)
             encoder.encode(value)
         if self._reads_everything:
             encoder.encode(device)

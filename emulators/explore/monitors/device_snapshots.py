@@ -35,6 +35,7 @@ class SnapshotTable:
     """
 
     def __init__(self, listens: bool) -> None:
+        """`listens` says whether any property wants to know when the network becomes quiet."""
         self.detects_quiet = listens
         self._numbers: Numbering[Hashable] = Numbering()
         self.by_number: list[ValueSnapshot] = []
@@ -81,9 +82,8 @@ class SnapshotReporter:
 
         A device is idle if all its `unblocked` tasks only poll, without any effect.
         """
-        is_idle = self._snapshots.detects_quiet and self._polling_detector.are_all_polling(
-            unblocked
-        )
+        detects_quiet = self._snapshots.detects_quiet
+        is_idle = detects_quiet and self._polling_detector.are_all_polling(unblocked)
         if is_idle == self._is_idle:
             return []
         self._is_idle = is_idle
@@ -115,6 +115,7 @@ class VisibleState:
     """
 
     def __init__(self, devices: int, listens: bool) -> None:
+        """`listens` says whether any property wants to know when the network becomes quiet."""
         self._device_count = devices
         self._detects_quiet = listens
         self.snapshot_numbers: dict[int, int] = {}
@@ -156,6 +157,9 @@ class VisibleState:
 
         A snapshot becomes a `CHANGE` event, an `IDLE` output is swallowed, and any other output is
         passed on. A `QUIET` event follows if the network has just become quiet.
+
+        Changes are withheld until all devices are constructed, and then each device gets one. The
+        time of every new event is 0, because a search has no clock.
         """
         kind, _, device, subject = event
         if self._detects_quiet and kind != "round":
@@ -172,7 +176,8 @@ class VisibleState:
             if kind == "crash":
                 self.snapshot_numbers.pop(device, None)
             yield event
-        if self._detects_quiet and kind in (IDLE, "lose", "crash") and self._is_newly_quiet():
+        may_have_become_quiet = self._detects_quiet and kind in (IDLE, "lose", "crash")
+        if may_have_become_quiet and self._is_newly_quiet():
             self._active_since_quiet = False
             yield QUIET, 0, None, None
 
@@ -180,9 +185,9 @@ class VisibleState:
         """Update which devices are idle or stopped, and how many messages are in transit."""
         if kind != IDLE:
             self._active_since_quiet = True
-        if kind == IDLE and subject:
+        if kind == IDLE and subject:  # the subject says whether the device is idle now
             self._idle_devices.add(device)
-        elif kind not in CHANNEL_FAULT_KINDS:
+        elif kind not in CHANNEL_FAULT_KINDS:  # those are not actions of the device
             self._idle_devices.discard(device)
 
         if kind in ("end", "crash"):

@@ -10,6 +10,7 @@ are fine in a single run, but would make a search wrong or impossible. Each of t
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable, Hashable, Iterator, Mapping
 from functools import partial
 from types import CodeType, FunctionType, ModuleType
@@ -40,8 +41,8 @@ class _UnavailableDevices(Mapping[int, Any]):
     def __iter__(self) -> Iterator[int]:
         self._refuse_access()
 
-    def __len__(self) -> int:
-        return sum(1 for _ in self)  # Iterating refuses the access.
+    def __len__(self) -> int:  # noqa: PLE0303
+        self._refuse_access()
 
     def __getitem__(self, index: int) -> Any:
         self._refuse_access()
@@ -59,7 +60,7 @@ class _TimelessEvent(Event):
 
     @property
     def time(self) -> int:
-        """Always 0."""
+        """Always 0, as a search has no clock. Reading it is reported through `note`."""
         self.note("the time of an event")
         return 0
 
@@ -90,7 +91,11 @@ class PropertyCaller:
         ]
 
     def is_sealed(self, judge: Property) -> bool:
-        """Return whether a property gets copies of events, and all its attributes are compared."""
+        """Return whether a property is "sealed", so that the search takes no shortcuts with it.
+
+        It then gets copies of events, and all its attributes are compared. A property can ask for
+        this. Once devices are inspected, it applies to every user's property.
+        """
         return judge.sealed or (self.inspects_devices and is_user_defined(judge))
 
     def dispatch_event(
@@ -106,13 +111,17 @@ class PropertyCaller:
         self.call(judge, method, devices, event)
 
     def _event_for_user_code(self, checker: Property, raw_event: RawEvent) -> Event:
-        """Return an event in the form that a user's property expects, with named fields."""
+        """Return an event in the form that a user's property expects, with named fields.
+
+        If the property reads a time or a round number from it, that is recorded as a doubt.
+        """
         kind, time, device, subject = raw_event
-        if checker.sealed or (self.inspects_devices and not checker.events_only):
+        may_inspect_devices = self.inspects_devices and not checker.events_only
+        if checker.sealed or may_inspect_devices:
             subject = copy_event_subject(subject)
         if kind in _KINDS_WITHOUT_DEVICE:
             device = None
-        if checker.clock_optional:
+        if checker.clock_optional:  # the property stays correct although all times are 0
             return as_event((kind, time, device, subject))
         if kind in MESSAGE_KINDS:
             subject = as_envelope(subject)
@@ -149,11 +158,16 @@ class PropertyCaller:
             ) from None
         finally:
             self.is_in_user_code = False
+            # The property may have caught the error, so this is checked however the call ends.
             if unavailable.was_accessed:
                 self._abstraction.require(inspects_devices=True)
 
     def fork(self, judge: Property) -> Property:
-        """Return an independent copy of a property."""
+        """Return an independent copy of a property.
+
+        A user's property is copied by its `fork` method in a guarded call. The inherited `fork` is
+        replaced by a deep snapshot if the property is sealed (see `is_sealed`).
+        """
         if not is_user_defined(judge):
             return judge.fork()
         copied: Property
@@ -161,15 +175,22 @@ class PropertyCaller:
         if inherits_fork and self.is_sealed(judge):
             copied = _take_snapshot(judge).copy()
         else:
-            copied = self.call(judge, judge.fork, {})
+            copied = self.call(judge, judge.fork, devices={})
         return copied
 
     def state_key(self, judge: Property) -> Hashable:
-        """Return a key that is equal for two copies of a property if they will behave the same."""
+        """Return a key that is equal for two copies of a property if they will behave the same.
+
+        The key comes from the property's `state` method. The inherited `state` is replaced by a
+        deep snapshot if the property is sealed (see `is_sealed`). Raises `PropertyMistake` if the
+        state is not hashable.
+        """
         inherits_state = type(judge).state is Property.state
         if inherits_state and self.is_sealed(judge):
             return _take_snapshot(judge).key
-        state = self.call(judge, judge.state, {}) if is_user_defined(judge) else judge.state()
+        state = (
+            self.call(judge, judge.state, devices={}) if is_user_defined(judge) else judge.state()
+        )
         try:
             hash(state)
         except TypeError as error:
@@ -250,17 +271,20 @@ def _values_reachable_from(methods: list[FunctionType]) -> dict[str, object]:
     This includes those of the helper functions in the same file that they refer to.
     """
     values: dict[str, object] = {}
-    functions = list(methods)
-    for function in functions:  # The list grows as helpers are discovered.
+    seen = set(methods)
+    pending = deque(methods)
+    while pending:
+        function = pending.popleft()
         name = function.__name__
         values[f"a default of {name}"] = (function.__defaults__, function.__kwdefaults__)
         values[f"an attribute of {name}"] = vars(function)
         variables = _nonlocal_variables(function)
         values.update(variables)
         for value in variables.values():
-            is_new_function = isinstance(value, FunctionType) and value not in functions
+            is_new_function = isinstance(value, FunctionType) and value not in seen
             if is_new_function and value.__code__.co_filename == function.__code__.co_filename:
-                functions.append(value)
+                seen.add(value)
+                pending.append(value)
     return values
 
 

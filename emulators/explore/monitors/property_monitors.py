@@ -243,7 +243,8 @@ class PropertyMonitors:
         if number is not None:
             return number
 
-        number = self._numbers[key] = len(self._properties)
+        number = len(self._properties)
+        self._numbers[key] = number
         self._properties.append(properties)
         self._visible_states.append(visible_state)
         if violation is not None:

@@ -28,10 +28,12 @@ class VacuityTracker:
     """
 
     def __init__(self, begun: list[Property]) -> None:
+        """Track the properties in `begun`, whose `begin` methods have been called already."""
         self.seen_kinds: set[str] = set()
         """The kinds of events that have occurred so far."""
         self._unchecked = {checker.name: checker for checker in begun}
-        self._reasons = {checker.name: _vacuity_reason(checker, {}) for checker in begun}
+        """The properties that have had nothing to check so far, by name."""
+        self._reasons = {checker.name: _vacuity_reason(checker, devices={}) for checker in begun}
         # If a property has an `end` method and gives no reason at first, it will know only at the
         # end of a run whether there was anything to check.
         self._known_only_at_end = {
@@ -44,7 +46,7 @@ class VacuityTracker:
         """Inspect the copies of the properties that have just handled some events."""
         for checker in copies:
             if checker.name in self._unchecked and checker.name not in self._known_only_at_end:
-                self._inspect(checker, {})
+                self._inspect(checker, devices={})
 
     def update_at_end(self, judge: Property, devices: Mapping[int, Any]) -> None:
         """Inspect the copy of a property that has just seen the end of a run."""

@@ -45,6 +45,10 @@ _SYNCHRONOUS_RUN_COST = 200
 """A whole synchronous run takes about as long as this many moves."""
 _NO_FAULT_PROBABILITY = 0.5
 """How often a random run ends, instead of injecting a fault, when only faults are possible."""
+_FAULT_STEP_DIVISOR = 10
+"""A run's fault rate, divided by this, is the weight of a fault among the enabled actions."""
+_FAULT_AT_SEND_DIVISOR = 5
+"""A run's fault rate, divided by this, is the probability that a device stops at a send."""
 
 
 def run_default_search(
@@ -57,6 +61,9 @@ def run_default_search(
 
     `search` runs one search with the given options. `run_config` returns the configuration for
     random runs, which is known only after the first search has loaded the program.
+
+    With goals, prunes or stages, there is just one breadth-first search. With a limit on the depth,
+    the first search is the only one.
     """
     options = replace(options, strategy="bfs")
     if options.goals or options.guiding_conditions():
@@ -67,7 +74,8 @@ def run_default_search(
         first_limit = min(first_limit, options.states)
     first = search(replace(options, states=first_limit, jobs=1, seconds=_phase_seconds(options)))
     is_unfinished = first.verdict == UNKNOWN or first.stop_reason in ("states", "time")
-    if first.interrupted or options.depth is not None or not is_unfinished:
+    has_depth_limit = options.depth is not None
+    if first.interrupted or has_depth_limit or not is_unfinished:
         return first
 
     violating_run = _try_random_runs(options, run_config(), first, progress)
@@ -75,7 +83,9 @@ def run_default_search(
         return _answer_for_random_run(violating_run, first, options, search)
 
     has_reached_state_limit = options.states == first_limit
-    if first.stop_reason == "interrupted" or first.verdict != BOUNDED or has_reached_state_limit:
+    can_search_further = first.verdict == BOUNDED and not has_reached_state_limit
+    # The random runs record an interrupt in `first`, too.
+    if first.stop_reason == "interrupted" or not can_search_further:
         return first
     return _combine_answers(first, search(options))
 
@@ -136,7 +146,7 @@ def _try_random_runs(
 ) -> ScheduledRun | None:
     """Run random schedules up to a limit, and return the first run with a violation, or None.
 
-    The runs are counted in `answer`, which also records an interrupt.
+    This updates `answer`: it counts the runs in `walks`, and records a keyboard interrupt.
     """
     max_moves = RANDOM_MOVES if options.moves is None else options.moves
     if answer.verdict == UNKNOWN:
@@ -147,7 +157,7 @@ def _try_random_runs(
     moves = 0
     try:
         while moves < max_moves and time.monotonic() < deadline:
-            policy = RandomPolicy(config, answer.walks, options.timeouts)
+            policy = RandomPolicy(config, number=answer.walks, timeouts=options.timeouts)
             run = ScheduledRun(config, checks, policy, program=program)
             if budget.is_exhausted() and not run.violations:
                 break  # the run may have been cut off, so it does not count
@@ -156,7 +166,8 @@ def _try_random_runs(
                 answer.completed_runs += 1
             answer.checked_in_walks |= run.newly_checked_properties(answer.checked_in_walks)
             moves += _SYNCHRONOUS_RUN_COST if options.in_rounds else policy.moves + _RUN_START_COST
-            progress(answer.states, moves // answer.walks, answer.walks)
+            moves_per_run = moves // answer.walks
+            progress(answer.states, moves_per_run, answer.walks)
             if run.violations:
                 return run
     except EndOfSchedule:  # the budget ran out while the devices were being constructed
@@ -178,13 +189,25 @@ class RandomPolicy(SchedulingPolicy):
     """
 
     def __init__(self, config: RunConfig, number: int, timeouts: bool) -> None:
+        """Create the policy for the random run with the index `number`.
+
+        `timeouts` says whether a timeout may expire early, while something else can still happen.
+        """
         super().__init__(config)
         self.moves = 0
         self._allows_early_timeouts = timeouts
-        self._rng = rng = random.Random(f"{config.seed or 0} {number}")
-        if self.in_rounds:  # nothing is slow in a synchronous network
-            return
+        self._rng = random.Random(f"{config.seed or 0} {number}")
         self._speeds: dict[tuple[str, Any], float] = {}
+        """The speed of each device, channel and message that has been drawn so far."""
+        if not self.in_rounds:  # a synchronous run uses none of these parameters
+            self._draw_async_parameters()
+
+    def _draw_async_parameters(self) -> None:
+        """Draw how much is slow in this run, how long it is, and how often faults happen.
+
+        Each tuple lists a few settings to choose from, so that the runs differ widely.
+        """
+        rng = self._rng
         # The order of these draws determines which run a seed stands for.
         self._slow_probability = {
             "device": rng.choice((0.0, 0.0, 0.4)),
@@ -198,8 +221,8 @@ class RandomPolicy(SchedulingPolicy):
         self._redraw_probability = rng.choice((0.0, 0.02, 0.05))
         self._max_moves = rng.choice(RANDOM_RUN_LENGTHS)
         fault_rate = rng.choice((0.3, 0.1, 0.03))
-        self._fault_weight = fault_rate / 10
-        self._stop_at_send_probability = fault_rate / 5
+        self._fault_weight = fault_rate / _FAULT_STEP_DIVISOR
+        self._stop_at_send_probability = fault_rate / _FAULT_AT_SEND_DIVISOR
 
     def decide(self, count: int) -> int:
         """Take the next decision of the run, or end the run if the time budget is used up."""
@@ -272,7 +295,10 @@ def _sender_of(serial: int, inbox: Iterable[RawEnvelope]) -> int:
 def _without_timeouts(
     weights: list[float], menu: Sequence[EnabledAction], timeouts: Collection[EnabledAction]
 ) -> list[float]:
-    """Return the weights with 0 for each of `timeouts`, unless all else enabled is a fault."""
+    """Return the weights of the actions in `menu`, with those of `timeouts` set to 0.
+
+    If only timeouts and faults are enabled, a timeout may expire, so the weights stay as they are.
+    """
     if all(action in timeouts or action.kind in FAULT_STEP_KINDS for action in menu):
         return weights
     return [

@@ -13,7 +13,7 @@ from functools import lru_cache
 from itertools import product
 from typing import Any
 
-from emulators.explore.device.global_variables import SharedVariableStore
+from emulators.explore.device.global_variables import INITIAL_VALUES, SharedVariableStore
 from emulators.explore.device.process_automaton import ProcessAutomaton
 from emulators.explore.device.program_model import ProgramModel
 from emulators.explore.monitors.property_monitors import PropertyMonitors
@@ -45,6 +45,8 @@ MONITOR_FIELD = -2
 CONTEXT_FIELD = -1
 """The index in a global state of the context: the remaining faults and the shared variables."""
 
+_INITIAL_MONITOR_STATE = 0
+_INITIAL_CONTEXT = 0
 _EDGE_CACHE_SIZE = 4096
 """For how many states the edges are cached. Random walks and shrinking revisit the same states."""
 
@@ -76,7 +78,7 @@ class TransitionSystem:
         self.local_states: Sequence[LocalStates] = [
             self.local_states_type(automaton) for automaton in self.automata
         ]
-        self.contexts = Numbering((program.faults, 0))
+        self.contexts = Numbering((program.faults, INITIAL_VALUES))
         """Numbers the pairs of remaining faults and shared values. 0 is the initial pair."""
         self._message_lists: Numbering[tuple[int, ...]] = Numbering()
         self._event_lists: Numbering[Observations] = Numbering(())  # 0 stands for no events
@@ -94,7 +96,7 @@ class TransitionSystem:
         """Stop all devices that are kept in memory, and reset the shared variables."""
         for automaton in self.automata:
             automaton.close()
-        self.shared.restore(0)
+        self.shared.restore(INITIAL_VALUES)
 
     def _inspect_device(self, index: int, state: int) -> Any:
         """Return the student's device `index` in a state of its automaton, for reading only."""
@@ -115,9 +117,11 @@ class TransitionSystem:
     def _ways_to_construct(self) -> Iterator[list[Transition]]:
         """Yield each way to construct all devices, as a list of one transition per device."""
         if self.program.abstraction.shares_variables:
-            yield from self._ways_to_construct_in_order(first_index=0, shared=0)
+            yield from self._ways_to_construct_in_order(first_index=0, shared=INITIAL_VALUES)
             return
-        ways_per_device = [automaton.construction_transitions(0) for automaton in self.automata]
+        ways_per_device = [
+            automaton.construction_transitions(INITIAL_VALUES) for automaton in self.automata
+        ]
         for combination in product(*ways_per_device):
             yield list(combination)
 
@@ -139,18 +143,21 @@ class TransitionSystem:
         """Return the global state after one construction transition of each device."""
         # All devices must have an inbox before the messages of any constructor can be delivered.
         local_states = [
-            self.local_states[transition.device].number_of(transition.device_state, ())
+            self.local_states[transition.device].number_of(transition.device_state, inbox=())
             for transition in path
         ]
-        initial_monitors = initial_context = 0
-        state = (*local_states, initial_monitors, initial_context)
+        state = (*local_states, _INITIAL_MONITOR_STATE, _INITIAL_CONTEXT)
         for transition in path:
             # Keep the current local state, whose inbox may have messages by now.
             state = self.state_after(state, transition._replace(target=state[transition.device]))
         return state
 
     def _edges(self, state: GlobalState) -> list[Edge]:
-        """Return the transitions that change a state, each with the state after it."""
+        """Return the transitions that change a state, each with the state after it.
+
+        Timeouts normally expire only if no immediate transition is possible. With `early_timeouts`,
+        they count as immediate themselves. Faults can happen in either case.
+        """
         transitions = self._transitions_of_all_devices(IMMEDIATE, state)
         fault_kind = FAULT
         if not transitions and not self.program.early_timeouts:
@@ -191,7 +198,8 @@ class TransitionSystem:
             return ordinary
         restarts = []
         if faults_left.restarts:
-            restarts = local_states.restart_transitions(local, kind == TIMEOUT_FAULT)
+            with_timeouts = kind == TIMEOUT_FAULT
+            restarts = local_states.restart_transitions(local, with_timeouts)
         return [*local_states.fault_transitions(local, faults_left, shared, ordinary), *restarts]
 
     def state_after(self, state: GlobalState, transition: Transition) -> GlobalState:
@@ -208,7 +216,11 @@ class TransitionSystem:
         return tuple(fields)
 
     def _context_after(self, context: int, transition: Transition) -> int:
-        """Return the context after a transition, which may use up a fault or assign variables."""
+        """Return the context after a transition, which may use up a fault or assign variables.
+
+        A context is the number of a pair: the remaining faults, and the values of the shared
+        variables. A new pair gets its number when it is looked up.
+        """
         faults_left, _ = self.contexts.by_number[context]
         if any(faults_left) and transition.fault:
             faults_left = faults_left.after(transition.fault)
@@ -238,36 +250,47 @@ class TransitionSystem:
             local = field_value
             for message in self._message_lists.by_number[argument]:
                 local = self.local_states[device].with_message(local, message)
-            return _difference(device, field_value, local)
+            return _field_difference(device, field_value, local)
         if kind == MONITOR:
             events = self._event_lists.by_number[argument]
             monitor_state = self.monitors.state_after(field_value, events)
-            monitor_index = self.devices
-            return _difference(monitor_index, field_value, monitor_state)
+            monitor_index = self.devices  # the field right after the local states
+            return _field_difference(monitor_index, field_value, monitor_state)
         transitions = self._transitions_of_device(kind, device, field_value, argument)
         return tuple(self._pack(transition, field_value, argument) for transition in transitions)
 
     def _pack(self, transition: Transition, local: int, context: int) -> PackedTransition:
         """Convert a transition from the given local state and context to the table's form.
 
-        That is what to add to a packed state, the numbered list of messages for each receiver,
-        and the number of the list of observed events.
+        The table is on the hot path, so that form is a plain tuple of numbers.
         """
-        context_index = self.devices + 1
-        difference = _difference(transition.device, local, transition.target)
-        difference += _difference(context_index, context, self._context_after(context, transition))
+        context_field = self.devices + 1  # after the local states and the state of the monitors
+        next_context = self._context_after(context, transition)
+        state_difference = _field_difference(transition.device, local, transition.target)
+        state_difference += _field_difference(context_field, context, next_context)
+        deliveries = self._number_deliveries(transition)
+        # Looking up a new list of events gives it a number.
+        event_list_number = self._event_lists[transition.observed]
+        return state_difference, deliveries, event_list_number
+
+    def _number_deliveries(self, transition: Transition) -> tuple[tuple[int, int], ...]:
+        """Return each receiver of a transition's messages, with a number for what it receives."""
         messages_by_receiver: dict[int, list[int]] = {}
         for receiver, message in transition.messages:
             messages_by_receiver.setdefault(receiver, []).append(message)
-        sent = [
+        # Looking up a new list of messages gives it a number.
+        deliveries = [
             (receiver, self._message_lists[tuple(messages)])
             for receiver, messages in messages_by_receiver.items()
         ]
-        return difference, tuple(sent), self._event_lists[transition.observed]
+        return tuple(deliveries)
 
 
-def _difference(field_index: int, old_value: int, new_value: int) -> int:
-    """Return what to add to a packed state to change a field. Raises `MemoryError` on overflow."""
+def _field_difference(field_index: int, old_value: int, new_value: int) -> int:
+    """Return what to add to a packed state to change one of its fields.
+
+    Raises `MemoryError` if the value does not fit, which ends the search as a lack of memory does.
+    """
     if new_value > FIELD_MASK:
         raise MemoryError
     return (new_value - old_value) << (field_index * FIELD_BITS)

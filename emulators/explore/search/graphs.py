@@ -26,7 +26,8 @@ def strong_components(
     call_stack: list[tuple[Node, Iterator[Node]]] = []
 
     def discover(node: Node) -> None:
-        index[node] = lowlink[node] = len(index)
+        index[node] = len(index)
+        lowlink[node] = index[node]
         stack.append(node)
         on_stack.add(node)
         call_stack.append((node, iter(successors(node))))

@@ -24,7 +24,7 @@ def describe_opaque_devices(system: TransitionSystem) -> Iterator[str]:
 def describe_device_bounds(system: TransitionSystem) -> Iterator[str]:
     """Yield a sentence for each kind of device behavior that the search has left out."""
     if _has_truncated_draw(system):
-        limit = system.program.bounds.most
+        limit = system.program.bounds.most  # the limit on the outcomes of one draw
         yield (
             f"for random draws with more than {limit} outcomes, only {limit} were tried: the first "
             "few and the last"
