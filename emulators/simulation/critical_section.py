@@ -39,8 +39,8 @@ class CriticalSection:
         """Hand a device the work that the user has given it, and return whether there was any."""
         if port is None or port.index not in self.manual_work:
             return False
-        on_found = self.manual_work.pop(port.index)
-        on_found()
+        report_work_taken = self.manual_work.pop(port.index)
+        report_work_taken()
         return True
 
     def offers_work(self, draw: Callable[[int], int], devices: int) -> bool:
@@ -51,7 +51,9 @@ class CriticalSection:
         self.has_drawn_work = True
         if not self.is_low_load:
             return draw(2) == 1  # half of the time
-        if self.inside or (self.requests is not None and self.requests.has_waiters):
+        # Under a low load, there is only one request at a time.
+        has_waiters = self.requests is not None and self.requests.has_waiters
+        if self.inside or has_waiters:
             return False
         # The chance is small, or else the work would mostly go to the first device that looks.
         return draw(2 * devices) == 1
@@ -64,7 +66,11 @@ class CriticalSection:
         self._observers.emit("ask", index)
 
     def enter(self, index: int, sees_others: bool) -> None:
-        """Record that a device enters. If it `sees_others` and one is inside, raise an error."""
+        """Record that a device enters, and raise an error if another one is inside.
+
+        `sees_others` is False if the devices run in separate processes. One process cannot know
+        where the others are, so nothing is checked then.
+        """
         other = min(self.inside - {index}, default=None)
         self._observers.emit("enter", index)
         if other is not None and sees_others:
@@ -118,7 +124,10 @@ class WaitForGraph(Observer):
         self._waits_for[device] = set()
 
     def on_send(self, event: RawEvent) -> None:
-        """If the message is a request, record that its sender waits for its destination."""
+        """If the message is a request, record that its sender waits for its destination.
+
+        A request is any message that a device sends at the very time at which it asks to enter.
+        """
         _, time, device, envelope = event
         self.last_event_time = time
         if device in self._waits_for and self._asked_at[device] == time:
@@ -126,7 +135,10 @@ class WaitForGraph(Observer):
             self._waits_for[device].add(destination)
 
     def on_receive(self, event: RawEvent) -> None:
-        """If the message is an answer, record that its receiver no longer waits for its sender."""
+        """If the message is an answer, record that its receiver no longer waits for its sender.
+
+        Every message counts as an answer, except one that was sent when its sender asked to enter.
+        """
         _, time, device, envelope = event
         self.last_event_time = time
         if device in self._waits_for:

@@ -74,12 +74,12 @@ class DeadlockDetector:
         self._run = run
         self.next_check_time = QUIET_PERIOD if run.detects_deadlock else NEVER
         self.must_end = False
-        self.may_stop: Callable[[], bool] = lambda: True
+        self.may_stop: Callable[[], bool] = lambda: True  # a replay replaces it, to veto a report
         self.standstill = False
         self.deadlocked = False
-        self._last_activity = (0, 0)
+        self._last_activity = (0, 0)  # the messages sent and the inputs read, at the last check
         self._check_interval = QUIET_PERIOD
-        self._first_snapshot: tuple[int, bytes] | None = None
+        self._first_snapshot: tuple[int, bytes] | None = None  # from `snapshot_state`
 
     def schedule_check(self) -> None:
         """Have the scheduler call `check` at the current time, when no device is running."""
@@ -98,14 +98,15 @@ class DeadlockDetector:
     def handle_standstill(self) -> bool:
         """Record that all devices wait forever. If that is a deadlock, report it and stop the run.
 
-        Return whether the run is deadlocked. Devices that have exchanged messages and wait for more
-        may be servers, so they go on, unless they `must_end` or one has work left to do.
+        Return whether the run is deadlocked. Waiting forever is not always a deadlock, because
+        devices that have exchanged messages may be servers that wait for more.
         """
         run = self._run
         self.standstill = True
         has_work = any(getattr(port.device, "_has_work", False) for port in run.running_ports())
-        is_deadlock = has_work or self.must_end or run.transport.sent == 0
-        if is_deadlock and not self._is_waiting_excused() and self.may_stop():
+        may_be_idle_servers = run.transport.sent != 0 and not has_work and not self.must_end
+        is_deadlock = not may_be_idle_servers and not self._is_waiting_excused()
+        if is_deadlock and self.may_stop():
             self.report()
             run.scheduler.stop("deadlock")
         return self.deadlocked
@@ -154,6 +155,7 @@ class DeadlockDetector:
         scheduler = self._run.scheduler
         first_snapshot = self._first_snapshot
         self._first_snapshot = None
+        # An input is a random draw or a look at the clock. Either may change what a device does.
         activity = (self._run.transport.sent, scheduler.input_count)
         if activity != self._last_activity:
             self._last_activity = activity
@@ -181,22 +183,28 @@ class DeadlockDetector:
 
         Whatever is scheduled after the snapshot gets a higher serial number. To compare with an
         earlier snapshot, pass its `serial`. The result is None if a timer or a message is about to
-        change the state, or if the state cannot be serialized. In a run that `is_live`, messages
-        are not waited for, because one that is held back may be held forever.
+        change the state, or if the state cannot be serialized.
+
+        `is_live` says that the run stays open for the user. Messages on their way then do not
+        prevent a snapshot, because the user may hold one back forever.
         """
-        if self._expects_change(is_live):
+        if self._expects_change(is_live=is_live):
             return None
         from emulators.simulation.state_bytes import serialize_state  # few runs come this far
 
-        state = serialize_state(self._collect_state(is_live))
+        state = serialize_state(self._collect_state(with_library_globals=not is_live))
         if state is None:
             return None
         if serial is None:
             serial = self._run.scheduler.next_serial()
         return serial, state
 
-    def _expects_change(self, is_live: bool) -> bool:
-        """Return whether a timer is pending or, unless the run `is_live`, a message is expected."""
+    def _expects_change(self, *, is_live: bool) -> bool:
+        """Return whether a timer or a message is about to change the state.
+
+        `is_live` says that the run stays open for the user, who may hold a message back forever.
+        Then messages do not count, and neither do canceled timers.
+        """
         timers = [item for _, _, item in self._run.scheduler.timers if type(item) is not Task]
         if is_live:
             return not all(timer.is_done for timer in timers)
@@ -210,12 +218,12 @@ class DeadlockDetector:
         if run.fault_injector is not None and run.fault_injector.has_pending_round_faults:
             return True
         now = run.scheduler.now
-        return any(
-            port.arriving or any(as_envelope(envelope).arrives > now for envelope in port.inbox)
-            for port in run.ports.values()
-        )
+        for port in run.ports.values():
+            if port.arriving or any(as_envelope(raw).arrives > now for raw in port.inbox):
+                return True
+        return False
 
-    def _collect_state(self, is_live: bool) -> object:
+    def _collect_state(self, *, with_library_globals: bool) -> object:
         """Return everything on which the future behavior of the devices depends.
 
         That is the position and the variables of each suspended function, the variables of their
@@ -226,7 +234,7 @@ class DeadlockDetector:
         frames = _suspended_frames(run.scheduler)
         calls = [(id(frame.f_code), frame.f_lasti, _local_variables(frame)) for frame in frames]
 
-        if is_live:
+        if not with_library_globals:
             frames = [frame for frame in frames if not is_library_file(frame.f_code.co_filename)]
         modules = {id(frame.f_globals): frame.f_globals for frame in frames}
         classes = {cls for device in devices for cls in type(device).__mro__ if cls is not object}
@@ -286,14 +294,17 @@ def explain_standstill(run: _WatchedRun) -> tuple[str, list[str], str]:
 def _group_waiting_devices(run: _WatchedRun) -> _WaitingDevices:
     """Group the unfinished devices by what they wait for, and by the line at which they wait."""
     groups: _WaitingDevices = {}
-    for index, location in run.lifecycle.waiting_locations().items():
+    for index, known_location in run.lifecycle.waiting_locations().items():
         port = run.ports[index]
-        if not run.lifecycle.closed:
+        if run.lifecycle.closed:
+            location = known_location
+        else:
             # While the frames still exist, prefer the student's own line to one in provided code.
-            location = port.waiting_location(run.diagnostics.is_provided)  # noqa: PLW2901
+            location = port.waiting_location(run.diagnostics.is_provided)
+        task = None if port.ended else port.main_task
         reason = _A_MESSAGE
-        if not port.ended and port.main_task is not None and port.main_task.wait_reason:
-            reason = port.main_task.wait_reason
+        if task is not None and task.wait_reason:
+            reason = task.wait_reason
         groups.setdefault((reason, location), []).append(index)
     return groups
 

@@ -34,8 +34,9 @@ class DeviceCode:
         within: Callable[[], AbstractContextManager[None]],
         in_steps: bool,
     ) -> None:
-        self._definitions: list[Any] = [kind]  # the files of these get the stand-ins
-        self._within = within
+        # The factory and classes of the devices. The files that define them get the stand-ins.
+        self._definitions: list[Any] = [kind]
+        self._create_extra_context = within
         self._in_steps = in_steps
         self._stand_ins = StandInResolver()
         self._active_run: ActiveRun | None = None
@@ -47,10 +48,13 @@ class DeviceCode:
         self._active_run = None  # the cached context does not know those files
 
     def run_context(self, emulator: EmulatorStub, scheduler: Scheduler) -> ActiveRun:
-        """Return the context manager in which the code can run."""
+        """Return the context manager in which the code can run.
+
+        A run in steps enters it for every step, and reuses it. Any other run gets a new one.
+        """
         if self._active_run is None or not self._in_steps:
             patch = GlobalsPatch(self._definitions, self._stand_ins)
-            self._active_run = ActiveRun(emulator, scheduler, patch, self._within())
+            self._active_run = ActiveRun(emulator, scheduler, patch, self._create_extra_context())
         return self._active_run
 
     def warnings(self, devices: list[Device], is_alone: bool) -> Iterator[Failure]:

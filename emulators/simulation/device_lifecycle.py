@@ -126,7 +126,8 @@ class DeviceLifecycle:
             except (Exception, Unresponsive, SystemExit) as error:
                 port.ended = True
                 port.device = None
-                # A TypeError from no line of the student's means that the arguments do not fit.
+                # If a TypeError arose outside the student's code, the call itself has failed:
+                # the constructor does not take these arguments.
                 if location_of_error(error) is None and isinstance(error, TypeError):
                     error = StudentError(describe(error), _CONSTRUCTOR_HINT)
                 location = location_of_function(self._find_constructor(device))
@@ -164,7 +165,7 @@ class DeviceLifecycle:
         scheduler = self._simulation.scheduler
         port = self._simulation.ports[index]
         crashes_when_set = self.crash_counts[index]
-        function = self._check_callback(callback)
+        function = self._timer_function_for(callback)
 
         @calls_program
         def call_unless_crashed() -> None:
@@ -187,7 +188,7 @@ class DeviceLifecycle:
         """Return the callback of each pending timer, by the timer's handle."""
         return {timer: callback for callback, timer in self._timers.items()}
 
-    def _check_callback(self, value: object) -> Callable[[], object]:
+    def _timer_function_for(self, value: object) -> Callable[[], object]:
         """Return the function to call for a timer that was set with `value`.
 
         A value that is not callable causes a warning now, and an error if the timer expires.
@@ -201,6 +202,7 @@ class DeviceLifecycle:
         diagnostics.warn(warning)
 
         def fail() -> None:
+            """Raise the error, which takes the place of the warning."""
             diagnostics.warnings[:] = [other for other in diagnostics.warnings if other != warning]
             raise StudentError(problem, _TIMER_HINT, location)
 
@@ -247,7 +249,10 @@ class DeviceLifecycle:
         self.stop_if_all_ended()
 
     def stop_if_all_ended(self) -> None:
-        """Stop the run if all devices have ended, unless it `stays_open`."""
+        """Stop the run if all devices have ended, or else call `on_devices_remaining`.
+
+        Neither happens in a run that `stays_open` for the user.
+        """
         if self.stays_open:
             return
         if self.all_ended():
@@ -297,7 +302,7 @@ class DeviceLifecycle:
         return self._pending_restarts
 
     def expect_restart(self) -> None:
-        """Keep the run going for a restart that is to come, even if all devices end before."""
+        """Announce a restart. Until it is due, the run goes on even if all devices have ended."""
         self._pending_restarts += 1
 
     def stop_expecting_restart(self) -> None:
@@ -315,7 +320,8 @@ class DeviceLifecycle:
         self.crash_counts[port.index] += 1
         for timer in self._timers.values():
             if timer.owner is port:
-                timer.owner = None  # it still expires, but the new crash count disarms it
+                # The timer stays scheduled, but `call_later` skips the callback after a crash.
+                timer.owner = None
         simulation.critical_section.inside.discard(port.index)
         simulation.observers.emit("crash", port.index)
 
@@ -330,7 +336,8 @@ class DeviceLifecycle:
         if scheduler.current_task() is None:  # a constructor or a hook cannot be suspended
             scheduler.call_at(scheduler.now, crash)
             return
-        self._simulation.count_step(None)  # the port will not get to count this message
+        # Sending is a step, but the port will not get to count it, because its task ends here.
+        self._simulation.count_step(None)
 
         def crash_mid_step() -> None:
             self.is_crashing_mid_step = True
@@ -343,7 +350,8 @@ class DeviceLifecycle:
     def restart(self, port: Port, stable: bool = True) -> None:
         """Construct a crashed device again, and start its `run` from the beginning.
 
-        Its stable attributes are restored, unless `stable` is False.
+        With `stable`, the attributes that were saved at its crash are restored. Otherwise they are
+        lost.
         """
         simulation = self._simulation
         self.before_restart(port)
@@ -372,7 +380,8 @@ class DeviceLifecycle:
 
     def _save_stable_attributes(self, port: Port) -> None:
         """Copy a device's stable attributes for its restart. Report any that cannot be copied."""
-        saved_attributes = self._stable_storage[port.index] = {}
+        saved_attributes: dict[str, Any] = {}
+        self._stable_storage[port.index] = saved_attributes
         for name in stable_attributes(port.device):
             try:
                 saved_attributes[name] = deep_copy(getattr(port.device, name), {})
@@ -382,7 +391,8 @@ class DeviceLifecycle:
 
     def _kill_tasks(self, port: Port) -> None:
         """End the main task and all threads of a device."""
-        port.main_task = None  # or the end of that task would count as the device's own end
+        # Forget the main task first, or its end would be reported as the device's normal end.
+        port.main_task = None
         port.waiters = []
         self.end_threads([task for task in self._simulation.scheduler.tasks if task.owner is port])
 

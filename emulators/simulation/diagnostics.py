@@ -67,9 +67,10 @@ class Diagnostics:
 
     @property
     def has_failed(self) -> bool:
-        """Whether a failure has affected the run. That of an observer does not."""
+        """Whether the run has failed. The failure of an observer does not count."""
         if self._scheduler.stop_reason == "fault":  # a bug in the framework
             return True
+        # A failure is `ours` if no device is to blame for it.
         return any(not failure.ours for failure in self.failures)
 
     def report(self, failure: Failure) -> None:
@@ -84,7 +85,7 @@ class Diagnostics:
         self._observers.emit("fail", failure.device, failure)
 
     def warn(self, warning: Failure) -> None:
-        """Add a warning, unless its line has one already."""
+        """Add a warning, unless there is one for the same line of code already."""
         if all(earlier.place != warning.place for earlier in self.warnings):
             self.warnings.append(warning)
 
@@ -127,7 +128,11 @@ class Diagnostics:
         where: str,
         default_location: SourceLocation | None,
     ) -> Failure:
-        """Turn an exception for which a device is to blame into its report."""
+        """Turn an exception for which a device is to blame into its report.
+
+        `where` names the code that raised it, such as "in print_result", and is empty for `run`.
+        `default_location` is shown if the exception points at no line of the student's.
+        """
         student_line = location_of_error(error, self.is_provided)
         raising_line = location_of_error(error)
         details = []

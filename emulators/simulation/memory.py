@@ -67,11 +67,13 @@ def track_memory_growth() -> Iterator[Callable[[], int]]:
     with ExitStack() as stack:
         measure: Callable[[], int]
         try:
-            pread = os.pread  # Wine shows the files of Linux, but lacks this call
+            # Both the function and the file are needed. Under Wine, only the file exists.
+            pread = os.pread
             statm = stack.enter_context(_STATM_PATH.open("rb", buffering=0))
-            measure = partial(_read_resident_bytes, pread, statm)
         except (OSError, AttributeError):
             measure = _portable_memory_meter()
+        else:
+            measure = partial(_read_resident_bytes, pread, statm)
         initial_bytes = measure()
         yield lambda: measure() - initial_bytes
 
@@ -100,10 +102,11 @@ def peak_memory() -> int:
     if sys.platform == "emscripten":
         return 0
     if sys.platform == "win32":
-        # The array stands in for PROCESS_MEMORY_COUNTERS, which has 8 bytes before the peak.
+        # The array is large enough for the struct PROCESS_MEMORY_COUNTERS. That has two 32-bit
+        # fields, and then eight sizes, of which the first is the peak.
         counters = (ctypes.c_size_t * 10)()
-        peak_index = 8 // ctypes.sizeof(ctypes.c_size_t)
-        current_process = ctypes.c_void_p(-1)
+        peak_index = 2 * ctypes.sizeof(ctypes.c_uint32) // ctypes.sizeof(ctypes.c_size_t)
+        current_process = ctypes.c_void_p(-1)  # the handle that GetCurrentProcess returns
         _get_process_memory_info(current_process, counters, ctypes.sizeof(counters))
         return int(counters[peak_index])
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss

@@ -37,9 +37,9 @@ class MessagePicker:
         self._run = run
         self._rounds = rounds
         self._scheduler = run.scheduler
-        self.port: Port | None = None
-        self._holds = 0
-        self._deadline = 0
+        self.port: Port | None = None  # the destination of the picked message
+        self._times_held_back = 0  # how often a device has had to wait for this pick
+        self._deadline = 0  # the time at which the pick is given up
         rounds.on_round_started = self._run_receiver_first
 
     # -- making a pick
@@ -50,7 +50,7 @@ class MessagePicker:
         serial = as_envelope(envelope).serial
         run.observers.emit("pick", as_envelope(envelope).destination, envelope)
         self._remember(serial, port)
-        self._holds = 0
+        self._times_held_back = 0
         if run.in_rounds:
             self._put_back_in_rounds(port, envelope)
         else:
@@ -58,12 +58,16 @@ class MessagePicker:
             self.put_first_in_inbox()
             self._wake_early(port)
         self._run_receiver_first()
-        # Only recordings of earlier releases get here under a schedule, which then decides again.
+        # A schedule chooses the next message itself, so the pick must not stay in force. This case
+        # arises only in recordings of earlier releases; otherwise `pick_under_schedule` is used.
         if run.timing.is_scheduled:
             self.forget(serial)
 
     def pick_under_schedule(self, serial: int) -> None:
-        """Pick a message but leave it where it is. The schedule steers toward `preferred_port`."""
+        """Pick a message in a run that follows a schedule of `explore`.
+
+        The message stays where it is. The schedule asks for `preferred_port`, and steers toward it.
+        """
         port, queue, position = self._run.transport.locate_message(serial)
         self._run.observers.emit("pick", port.index, queue[position])
         self._remember(serial, port)
@@ -77,7 +81,7 @@ class MessagePicker:
     def forget(self, serial: int) -> None:
         """Give up the pick, if it is the message with this serial number."""
         if serial == self._run.picked_serial:
-            self._run.picked_serial = 0
+            self._run.picked_serial = 0  # no message has this number
             self.port = None
 
     def _put_back_in_rounds(self, port: Port, envelope: RawEnvelope) -> None:
@@ -104,7 +108,8 @@ class MessagePicker:
         """Wake a device at once if it only waits for time to pass, or for a message."""
         scheduler = self._scheduler
         task = port.main_task
-        if task is not None and not task.wait_reason:  # a task that waits for a lock has a reason
+        # A task with a `wait_reason` is blocked on something like a lock, and has to stay blocked.
+        if task is not None and not task.wait_reason:
             for time, serial, item in list(scheduler.timers):
                 if item is task:
                     scheduler.timers.remove((time, serial, item))
@@ -133,11 +138,12 @@ class MessagePicker:
     def must_wait(self, port: Port) -> bool:
         """Return whether a device must find its inbox empty until the picked message is received.
 
-        In a synchronous run, the device first yields to the receiver if that is ready to run.
+        In a synchronous run, the device first yields to the receiver if that is ready to run. The
+        pick is given up if the receiver has ended, or if it has kept the others waiting too long.
         """
         run = self._run
         scheduler = self._scheduler
-        if run.timing.is_scheduled:
+        if run.timing.is_scheduled:  # the schedule decides who receives next
             return False
         task = scheduler.current_task()
         while task is not None and run.in_rounds and self._is_other_receiver_ready(port):
@@ -147,8 +153,9 @@ class MessagePicker:
         receiver = self.port
         if receiver is None or (receiver is port and self._has_picked_message(port)):
             return False
-        self._holds += 1
-        if receiver.ended or self._holds > _MAX_HOLDS or scheduler.now > self._deadline:
+        self._times_held_back += 1
+        is_overdue = self._times_held_back > _MAX_HOLDS or scheduler.now > self._deadline
+        if receiver.ended or is_overdue:
             self.forget(run.picked_serial)
             return False
         return True

@@ -42,7 +42,7 @@ def pause(usual: float) -> float:
     With `long_backlog`, most pauses are 0. With `equal_times`, each pause ends at a multiple of
     half a second.
     """
-    if has(corners.LONG_BACKLOG) and _happens(times_in_ten=9):
+    if has(corners.LONG_BACKLOG) and _draw_chance(times_in_ten=9):
         return 0.0
     if not has(corners.EQUAL_TIMES):
         return usual
@@ -58,10 +58,11 @@ def value(usual: _Value, equal: Any = ..., empty: Any = ...) -> _Value:
 
     By default, `equal` and `empty` are 1 and 0 for a number, and `"a"` and `""` for a string.
     """
+    # `...` marks an omitted argument, because None is a possible value.
     chosen: Any = usual
-    if has(corners.EMPTY_VALUES) and _happens(times_in_ten=4):
+    if has(corners.EMPTY_VALUES) and _draw_chance(times_in_ten=4):
         chosen = type(usual)() if empty is ... else empty
-    elif has(corners.EQUAL_VALUES) and _happens(times_in_ten=7):
+    elif has(corners.EQUAL_VALUES) and _draw_chance(times_in_ten=7):
         default = "a" if isinstance(usual, str) else 1
         chosen = default if equal is ... else equal
     return cast(_Value, chosen)
@@ -76,8 +77,8 @@ def node(usual: int, among: Sequence[int]) -> int:
     return among[seed % len(among)]
 
 
-def _happens(times_in_ten: int) -> bool:
-    """Draw from the choices of the current run, and return True in so many cases out of ten."""
+def _draw_chance(times_in_ten: int) -> bool:
+    """Return True with a probability of `times_in_ten` / 10, as a recorded choice of the run."""
     scheduler, _, _ = thread_state.active
     drawn: int = scheduler.choices.below(10)
     return drawn < times_in_ten

@@ -50,6 +50,7 @@ class _NamedEventGroup:
             for listener in self.listeners:
                 listener(event)
         except Exception as error:
+            # `listener` is the one that failed. The handler notifies those after it.
             self._on_error(listener, event, error)
 
 
@@ -95,7 +96,8 @@ class Observers:
     def add(self, observer: object) -> None:
         """Add an observer, which is notified of every event from now on.
 
-        An observer of the framework gets plain tuples, unless it sets `wants_names`.
+        Events are passed as named tuples. The framework's own observers get plain tuples, which are
+        cheaper, unless they set `wants_names`.
         """
         self._observers.append(observer)
         is_internal = is_framework_class(type(observer))
@@ -107,7 +109,11 @@ class Observers:
                 self.listeners[kind].append(listener)
 
     def _last_group(self, kind: str) -> _NamedEventGroup:
-        """Return the group at the end of the listeners of a kind, and add one if there is none."""
+        """Return the group to which a new listener that wants named tuples is added.
+
+        A group shares one named tuple per event. To keep the order of the listeners, only a group
+        at the end of their list can grow, so a new one is appended if necessary.
+        """
         listeners = self.listeners[kind]
         group = _group_of(listeners[-1]) if listeners else None
         if group is None:
@@ -131,7 +137,7 @@ class Observers:
             for listener in listeners:
                 listener(event)
         except Exception as error:
-            self.handle_listener_error(listener, event, error)
+            self.handle_listener_error(listener, event, error)  # `listener` is the one that failed
 
     def handle_listener_error(self, method: Listener, event: RawEvent, error: Exception) -> None:
         """Report and remove a listener that has raised an exception, and notify those after it.
@@ -155,7 +161,10 @@ class Observers:
                 listeners[:] = [listener for listener in listeners if listener != method]
 
     def _lists_for(self, kind: str) -> list[list[Listener]]:
-        """Return the main list of listeners for a kind of event, and those of its groups."""
+        """Return all lists that hold listeners for a kind of event.
+
+        Besides the main list, each `_NamedEventGroup` in it has a list of its own.
+        """
         lists = [self.listeners[kind]]
         for listener in self.listeners[kind]:
             group = _group_of(listener)

@@ -202,7 +202,8 @@ class Port:
             fields = transport.check_and_copy(self.index, message)
             is_plain = False
 
-        transport.sent = serial = transport.sent + 1
+        serial = transport.sent + 1
+        transport.sent = serial
         # `is` rather than `==`, so that True or 1.0 does not pass for the index 1.
         if fields.get("_source") is not self.index:
             transport.address_checker.check_sender(cls, fields)
@@ -388,7 +389,10 @@ class ControlledPort(Port):
             simulation.count_step(None)
 
     def receive(self) -> MessageStub | None:
-        """Return a message, or None if there is none or the user has picked another one."""
+        """Return a message that has arrived, or None.
+
+        If the user has picked the next message to be received, all others have to wait for it.
+        """
         simulation = self.simulation
         if self.pause_injector is not None and not simulation.in_rounds:
             self.pause_injector.wait_out_pause(self)

@@ -63,7 +63,7 @@ class PropertyCheckers(Generic[RunT]):
     def __init__(
         self, judges: Iterable[PropertyChecker[RunT]], observers: Observers, number_of_devices: int
     ) -> None:
-        self._pending = list(judges)
+        self._pending = list(judges)  # the checkers whose `end` has not been called yet
         for checker in self._pending:
             checker.begin(number_of_devices)
             observers.add(checker)

@@ -58,7 +58,7 @@ class ServerMonitor(Observer):
         self.messages_cut_off = 0
         declared_seconds = [lingers(run.ports[index].device) for index in self.indices]
         self._declared_linger = ticks(max(declared_seconds, default=0))
-        self._lingering_since = 0
+        self._lingering_since = 0  # the start of the time for which servers may run on alone
         self._is_watching = False
         self._last_receipts: dict[int | None, int] = {}  # the time, by device
         self._last_heartbeat = 0
@@ -85,13 +85,19 @@ class ServerMonitor(Observer):
         self._last_receipts[device] = time
 
     def on_send(self, event: RawEvent) -> None:
-        """Count a message as a heartbeat, unless its sender has just received one."""
+        """Record the time of a heartbeat, which is a message that a device sends by itself.
+
+        A message that is sent at the very time of a receipt is taken for a reply instead.
+        """
         _, time, device, _ = event
         if self._last_receipts.get(device) != time:
             self._last_heartbeat = time
 
     def start_watching(self) -> None:
-        """Start the lingering time if only servers are left, and a common clock can measure it."""
+        """Begin the regular checks if only servers are left, and all devices share one clock.
+
+        From now on, the servers may linger, that is, keep running for a limited time.
+        """
         if self._is_watching or not self.indices:
             return
         if self._run.timing.has_common_clock and self.only_servers_remain:
@@ -106,7 +112,8 @@ class ServerMonitor(Observer):
     def _check(self) -> None:
         """End the run if the servers are idle or have lingered long enough, or else check later."""
         if not self.only_servers_remain or self._run.lifecycle.stays_open:
-            self._is_watching = False  # another device has restarted, or the run has become live
+            # Another device has restarted, or the user keeps the run open.
+            self._is_watching = False
             return
 
         now = self._run.scheduler.now
@@ -116,14 +123,18 @@ class ServerMonitor(Observer):
                 self._max_latency = max(self._max_latency, envelope.arrives - envelope.sent)
 
         if self._expects_fault():
-            self._lingering_since = now
+            self._lingering_since = now  # the servers' time counts only from the last fault
         elif now - self._lingering_since >= self._linger_limit(in_transit) or self._is_idle():
             self._finish_run(messages_cut_off=len(in_transit))
             return
         self._schedule_check()
 
     def _finish_run(self, messages_cut_off: int) -> None:
-        """End the run in a step of its own, before which properties can see a quiet network."""
+        """Schedule the end of the run for the current time.
+
+        The end is a separate call of the scheduler, so that properties can first see that the
+        network is quiet. `messages_cut_off` is the number of messages that are still in transit.
+        """
         self.messages_cut_off = messages_cut_off
         self.is_linger_over = True
         scheduler = self._run.scheduler
@@ -134,11 +145,12 @@ class ServerMonitor(Observer):
         return [Envelope(*envelope) for port in ports for envelope in port.inbox + port.arriving]
 
     def _linger_limit(self, in_transit: list[Envelope]) -> int:
-        """Return for how many ticks the servers may linger.
+        """Return for how many ticks the servers may keep running after all other devices.
 
-        The time that their class declares is meant for links that take at most a round, so it grows
-        with the longest latency seen. Recordings of the first three releases need it unchanged.
+        The time that their class declares is meant for links that take at most a round. So while
+        messages are in transit, it grows with the longest latency seen.
         """
+        # Releases up to the third never extended the time, so a replay of their recordings cannot.
         if not in_transit or self._run.third_release:
             return self._declared_linger
         since_heartbeat = self._run.scheduler.now - self._last_heartbeat
@@ -160,8 +172,8 @@ class ServerMonitor(Observer):
         run = self._run
         if run.attack_injector is not None:
             return False  # an adversary may act at any time
-        return (
-            all(task.wait_reason for task in run.scheduler.tasks)
-            and all(item.is_done for _, _, item in run.scheduler.timers)
-            and not any(port.inbox or port.arriving for port in run.running_ports())
-        )
+        if not all(task.wait_reason for task in run.scheduler.tasks):
+            return False  # a task is not blocked
+        if not all(item.is_done for _, _, item in run.scheduler.timers):
+            return False
+        return not any(port.inbox or port.arriving for port in run.running_ports())

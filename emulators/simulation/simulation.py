@@ -165,6 +165,7 @@ class Simulation(EmulatorStub):
         self.scheduler = scheduler or Scheduler(Seeded(self.seed))
         self.limits = limits or Limits()
         self.fifo = fifo_mode(fifo, network)
+        # These flags bring back the rules of an earlier release, to replay one of its recordings.
         self.first_release = first_release
         self.second_release = second_release
         # Replaying an older release also needs the rules that were dropped after the third.
@@ -176,7 +177,7 @@ class Simulation(EmulatorStub):
         self.clocks = draw_clocks(network.clocks if network else (), number_of_devices, self.seed)
         self.statistics = Statistics(number_of_devices)
         """The `Statistics` of the run."""
-        self._create_core_parts(kind, is_given)
+        self._create_core_parts(factory=kind, is_provided=is_given)
 
         # Observers are notified in the order in which they are added.
         self.properties: list[Any] = list(properties)
@@ -200,13 +201,15 @@ class Simulation(EmulatorStub):
             self._create_ports(CallMedium if factory_uses_legacy_syntax(kind) else Medium)
             self._create_devices()
 
-    def _create_core_parts(self, kind: Callable[..., Any], is_provided: ProvidedCodeTest) -> None:
+    def _create_core_parts(
+        self, factory: Callable[..., Any], is_provided: ProvidedCodeTest
+    ) -> None:
         """Create the parts that every run has, and that properties may use when they attach."""
         self.observers = Observers(self.scheduler, self.describe_time)
         self.diagnostics = Diagnostics(
             self.scheduler, self.observers, self.describe_time, is_provided
         )
-        self.lifecycle = DeviceLifecycle(self, kind, len(self._ids))
+        self.lifecycle = DeviceLifecycle(self, factory, len(self._ids))
         self.transport = Transport(
             self.scheduler,
             self.observers,
@@ -302,7 +305,7 @@ class Simulation(EmulatorStub):
             self.transmit = self.fault_injector.entry_point
 
         first_stage = self.transmit if self.serializer is None else self.serializer.transmit
-        if self.second_release:
+        if self.second_release:  # a recording of that release must fail again where it failed then
             first_stage = with_second_release_bug(self.critical_section, first_stage)
         self.transport.connect(first_stage, self.timing, self.serializer, self.fault_injector)
 
@@ -340,8 +343,8 @@ class Simulation(EmulatorStub):
             self.statistics.elapsed += time.perf_counter() - started_at
             self.statistics.time = self.scheduler.now
         if self.warns_about_code:
-            is_alone = len(self._ids) <= 1
-            self.diagnostics.warnings.extend(self._code.warnings(self.devices, is_alone))
+            warnings = self._code.warnings(self.devices, is_alone=len(self._ids) <= 1)
+            self.diagnostics.warnings.extend(warnings)
         self.run_final_checks()
 
     def _set_deadline(self) -> None:
@@ -366,9 +369,9 @@ class Simulation(EmulatorStub):
             return  # A constructor has failed, and the others would wait for that device.
         self._begin()
         self.scheduler.run()
-        ran_out_of_work = not self.scheduler.stop_reason
+        ran_out_of_work = not self.scheduler.stop_reason  # even a normal end has a reason
         is_stuck = ran_out_of_work or self.deadlock_detector.is_stuck_at_limit()
-        if is_stuck and self.standing:
+        if is_stuck and self.lifecycle.waiting_locations():
             self.deadlock_detector.report()
 
     @runs_program
@@ -479,7 +482,7 @@ class Simulation(EmulatorStub):
 
     @property
     def behaviours(self) -> Mapping[int, Liar]:
-        """The `Liar` of each device that has one in the scenario."""
+        """The `Liar` of each Byzantine device of the scenario, which decides what it sends."""
         return {} if self.fault_injector is None else self.fault_injector.byzantine_behaviors
 
     def device_at(self, index: int) -> Device | None:
@@ -653,7 +656,8 @@ class Simulation(EmulatorStub):
         """Record an event of a device: an operation that begins or ends, or a snapshot."""
         self.check_thread()
         if kind == "invoke" and not self.operation_steps:
-            subject = subject.within_step()  # mark the invocation as no step of its own
+            # This run does not count operations as steps, so mark it as part of the current step.
+            subject = subject.within_step()
         self.observers.emit(kind, index, subject)
 
     def report_call(self, name: str, value: Any) -> None:
@@ -676,7 +680,7 @@ class Simulation(EmulatorStub):
     def draw(self, count: int) -> int:
         """Return a random integer from 0 to `count` - 1."""
         self.check_thread()
-        self.scheduler.input_count += 1  # a device that draws may not be repeating itself
+        self.scheduler.input_count += 1  # tells the deadlock detector that something may change
         return self.timing.draw(count)
 
     def finds_work(self) -> bool:
@@ -687,7 +691,9 @@ class Simulation(EmulatorStub):
         section = self.critical_section
         if section.manual_work and section.take_manual_work(self.scheduler.current_owner()):
             return True
-        return not section.is_manual and section.offers_work(self.draw, len(self._ids))
+        if section.is_manual:  # the user's work is the only work
+            return False
+        return section.offers_work(self.draw, len(self._ids))
 
     def ask(self, index: int) -> None:
         """Record that a device wants to enter the critical section."""
@@ -742,13 +748,16 @@ class Simulation(EmulatorStub):
 
     @property
     def is_settled(self) -> bool:
-        """Whether a quiet network would show that the system has come to rest.
+        """Whether the system can be taken to be at rest as soon as no message is in transit.
 
-        It would not while an adversary may still disturb it, or if each device has its own clock.
+        This is False if each device has its own clock, or while an adversary may still cause
+        faults.
         """
         if self.timing.has_own_clocks:
             return False
-        if self.attack_injector is None or self.server_monitor.is_linger_over:
+        if self.attack_injector is None:
+            return True
+        if self.server_monitor.is_linger_over:  # only servers are left, and their time is up
             return True
         return self.attack_injector.is_settled
 

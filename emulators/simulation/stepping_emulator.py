@@ -59,7 +59,9 @@ class _SentMessages:
     def __init__(self) -> None:
         self.events: list[RawEvent] = []
         # The list's own method is the listener, which saves a Python call for each message.
-        self.on_send = self.on_duplicate = self.on_corrupt = self.events.append
+        self.on_send = self.events.append
+        self.on_duplicate = self.events.append
+        self.on_corrupt = self.events.append
 
 
 class SteppingEmulator(Simulation):
@@ -93,13 +95,13 @@ class SteppingEmulator(Simulation):
     ) -> None:
         # This comes before `super().__init__`, in which a device's constructor may make steps.
         self.most_steps = inf if steps is None else steps
-        self.detects_deadlock = timing is None
+        self.detects_deadlock = timing is None  # only under the standard timing models
         self.steps = 0
         self.target: float = inf  # the step at which the scheduler is interrupted next
         self.stop_condition: Callable[[], bool] | None = None  # checked after each step
         self.before_planned: Callable[[Action], object] = lambda action: None
         self.ended = False
-        self.has_operations = False
+        self.has_operations = False  # whether a client has invoked an operation
         self._planned = sorted(actions, key=lambda action: action.step)
         self._has_started = False
         self._user_actions: UserActions | None = None
@@ -125,7 +127,10 @@ class SteppingEmulator(Simulation):
 
     @property
     def user_actions(self) -> UserActions:
-        """The part that carries out requests and timeouts, and keeps a live run open."""
+        """The part that carries out requests and timeouts, and keeps a live run open.
+
+        A live run waits for the user instead of ending. The part is created on first use.
+        """
         if self._user_actions is None:
             from emulators.simulation.live.user_actions import UserActions
 
@@ -134,7 +139,7 @@ class SteppingEmulator(Simulation):
 
     @cached_property
     def _interventions(self) -> Interventions:
-        """The part that carries out the user's faults and cues."""
+        """The part that carries out the user's interventions, such as drops and crashes."""
         from emulators.simulation.faults.interventions import Interventions
 
         return Interventions(self, self._sent_messages.events, self._reopen)
@@ -143,17 +148,26 @@ class SteppingEmulator(Simulation):
 
     @property
     def _live_run(self) -> LiveRun | None:
-        """The part that keeps the run open, or None if the run has never been live."""
+        """The part that makes a run "live": it then waits for the user instead of ending.
+
+        It is None if the run has never been live.
+        """
         return None if self._user_actions is None else self._user_actions.live_run
 
     @property
     def is_idle(self) -> bool:
-        """Whether the current step is one at which a live run has stopped for the user."""
+        """Whether the run has paused for the user at the current step.
+
+        Only a live run does so. That is a run that stays open for the user instead of ending.
+        """
         return self._live_run is not None and self._live_run.last_idle_step == self.steps
 
     @property
     def is_waiting(self) -> bool:
-        """Whether nothing can happen in a live run until the user acts."""
+        """Whether nothing can happen until the user acts.
+
+        Only a live run waits like this. Any other run ends instead.
+        """
         return self._live_run is not None and self._live_run.is_waiting
 
     @property
@@ -173,6 +187,7 @@ class SteppingEmulator(Simulation):
         `receiver` is the port of the device, if the step is the receipt of a message.
         """
         if self.picked_serial and receiver is self._picker.port:
+            # The user has picked a message for this device to receive next, which has now happened.
             self._picker.forget(self.picked_serial)
         self.steps += 1
         if self.steps >= self.target or (self.stop_condition is not None and self.stop_condition()):
@@ -181,8 +196,9 @@ class SteppingEmulator(Simulation):
     def advance(self, target: float = float("inf"), *, once: bool = False) -> None:
         """Run up to step `target`, or to the end.
 
-        A live run stops when it has to wait for the user. Without a target, it also stops when it
-        becomes idle. With `once`, only the planned actions that are due are carried out.
+        A live run, which stays open for the user instead of ending, stops when it has to wait for
+        the user. Without a target, it also stops when it becomes idle. With `once`, no step is
+        made, and only the planned actions that are due are carried out.
         """
         with self.active_run(), self.watchdog:
             self.scheduler.attach_to_current_greenlet()
@@ -195,17 +211,18 @@ class SteppingEmulator(Simulation):
                 self.target = min(target, self._planned[0].step) if self._planned else target
                 self.scheduler.run()
                 was_interrupted = self.scheduler.interrupted
-                if not was_interrupted:
+                if not was_interrupted:  # the scheduler has stopped because the run is over
                     self._finish()
                 self._perform_due_actions()
                 stopped_early = was_interrupted and self.steps < self.target
-                if stopped_early and not self._skips_idle_step(target):
+                if stopped_early and not self._should_pass_idle_step(target):
                     break
 
-    def _skips_idle_step(self, target: float) -> bool:
-        """Return whether `advance` should continue past a step at which a live run is idle.
+    def _should_pass_idle_step(self, target: float) -> bool:
+        """Return whether the run has paused for the user, but `advance` should go on anyway.
 
-        It does if it has a later step to reach, either `target` or that of a planned action.
+        It should if it has a later step to reach, either `target` or that of a planned action, and
+        no `stop_condition` is set.
         """
         has_later_step = target < inf or bool(self._planned)
         return self.is_idle and has_later_step and self.stop_condition is None
@@ -228,7 +245,7 @@ class SteppingEmulator(Simulation):
         self.ended = True
         is_stuck = self.detects_deadlock and self.deadlock_detector.is_stuck_at_limit()
         ran_out_of_work = not self.scheduler.stop_reason and not self.diagnostics.has_failed
-        if (is_stuck or ran_out_of_work) and self.standing:
+        if (is_stuck or ran_out_of_work) and self.lifecycle.waiting_locations():
             self.deadlock_detector.report()
 
     def _reopen(self) -> None:
@@ -239,10 +256,12 @@ class SteppingEmulator(Simulation):
 
     def _run(self) -> None:
         """Advance to the end, or to the step limit, with the planned actions but without a user."""
-        if self.most_steps == inf and self._planned:
+        has_step_limit = self.most_steps != inf
+        if self._planned and not has_step_limit:
             self.advance(self._planned[-1].step)
-            if self.is_live and not self.ended:  # it would wait for the user forever
-                self.carry_out("end", 0)
+            # The actions may have made the run live, and then it would wait for the user forever.
+            if self.is_live and not self.ended:
+                self.carry_out("end", subject=0)  # this action has no subject
         self.advance(self.most_steps)
 
     def close(self) -> None:
@@ -263,10 +282,11 @@ class SteppingEmulator(Simulation):
             pending += [PendingMessage(Envelope(*raw), ready=False) for raw in port.arriving]
         for raw in self.transport.held_messages():
             pending.append(PendingMessage(Envelope(*raw), ready=False, is_held=True))
-        pending.sort(
-            key=lambda message: (not message.ready, message.envelope.arrives, message.serial)
-        )
-        return pending
+
+        def ready_first(message: PendingMessage) -> tuple[bool, int, int]:
+            return not message.ready, message.envelope.arrives, message.serial
+
+        return sorted(pending, key=ready_first)
 
     # -- actions
 
@@ -278,7 +298,8 @@ class SteppingEmulator(Simulation):
 
         action = Action.create(self.steps, kind, subject, **details)
         if self.timing.is_scheduled and kind == "pick":
-            action = replace(action, kind="deliver")  # what a pick is called under a schedule
+            # A run that follows a schedule of `explore` has its own action for picking a message.
+            action = replace(action, kind="deliver")
         with self.active_run():
             self.scheduler.attach_to_current_greenlet()
             self._ensure_started()
@@ -290,7 +311,10 @@ class SteppingEmulator(Simulation):
         return action
 
     def carry_out(self, kind: str, subject: int) -> None:
-        """Carry out an action that the run itself has decided on, such as a fault of a schedule."""
+        """Carry out an action that the run itself has decided on, such as a fault of a schedule.
+
+        `subject` says what it affects, such as the index of a device or the serial of a message.
+        """
         from emulators.scenarios.actions import Action
 
         self._perform(Action(self.steps, kind, subject), is_by_user=False)
@@ -307,7 +331,7 @@ class SteppingEmulator(Simulation):
             self._perform(action)
             self._event_timing.handle_user_action(self.steps)
 
-    def _perform(self, action: Action, is_by_user: bool = True) -> None:
+    def _perform(self, action: Action, *, is_by_user: bool = True) -> None:
         """Carry out an action, and bring the state of the run in line with it."""
         self.is_user_acting = is_by_user
         try:
@@ -315,6 +339,7 @@ class SteppingEmulator(Simulation):
         finally:
             self.is_user_acting = False
 
+        # An action can begin or end a live run, which waits for the user instead of ending.
         live_run = self._live_run
         if live_run is not None:
             self.is_live = live_run.is_active
@@ -322,7 +347,7 @@ class SteppingEmulator(Simulation):
         if action.kind in ("drop", "delay", "hold"):
             self._picker.forget(action.subject)  # that message can no longer be the next one
         if action.kind not in _HARMLESS_ACTION_KINDS:
-            self.detects_deadlock = False
+            self.detects_deadlock = False  # endless waiting may now be the action's fault
 
     def _dispatch(self, action: Action) -> None:
         """Hand an action to the part that carries it out.
@@ -340,7 +365,7 @@ class SteppingEmulator(Simulation):
             getattr(self.user_actions, action.kind)(action)
         else:
             getattr(self._interventions, action.kind)(action)
-        if action.kind == "end":
+        if action.kind == "end":  # the run cannot finish while messages or devices are held back
             self._interventions.lift_restrictions()
 
     def _swap_timing(self) -> None:
@@ -351,13 +376,15 @@ class SteppingEmulator(Simulation):
             raise UsageError(
                 "each device has its own clock in this run, so it cannot switch to rounds"
             )
-        self.observers.emit("swap", None, "async" if self.synchronous else "sync")
+        becomes_asynchronous = self.synchronous
+        self.observers.emit("swap", None, "async" if becomes_asynchronous else "sync")
         previous = self.timing
-        self.timing = self._event_timing if self.synchronous else self._round_timing
+        self.timing = self._event_timing if becomes_asynchronous else self._round_timing
         self.connect_ports()
         previous.hand_over()
         self.timing.take_over()
-        if not self.synchronous:
+        if becomes_asynchronous:
+            # Inboxes are now ordered by arrival, but a message that the user picked stays the next.
             self._picker.put_first_in_inbox()
 
     # -- what ports and timing models ask for
@@ -371,9 +398,9 @@ class SteppingEmulator(Simulation):
         return self._picker.must_wait(port)
 
     def stop_device(self, port: Port) -> None:
-        """Crash a device for a schedule. Its messages stay in transit."""
+        """Crash a device because a schedule says so. Its messages stay in transit."""
         self.lifecycle.crash_and_continue(port)
-        self.detects_deadlock = False
+        self.detects_deadlock = False  # the others are not to blame if they now wait forever
 
     def leave_round(self, port: Port) -> None:
         """Remove a crashing device from the round, and forget a message that was picked for it."""
@@ -386,16 +413,18 @@ class SteppingEmulator(Simulation):
     def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
         """Wait until a message arrives, for at most `timeout` rounds or virtual seconds.
 
-        In steps, a wait of the timing model can end early without a message: because the device is
-        held back for a pick, or because the timing model was swapped. The device must not notice,
-        so the wait is repeated with the time that remains.
+        A wait of the timing model can end early without a message. This happens if the device is
+        held back until another one has received the message that the user picked, or if the timing
+        model is swapped. The device must not notice, so the wait is repeated with the time that
+        remains.
         """
-        if self.timing.is_scheduled:
+        if self.timing.is_scheduled:  # a schedule allows neither holding back nor swapping
             return super().await_message(index, timeout)
         port = self.ports[index]
         remaining = None if timeout is None else self.timing.timeout_in_ticks(timeout)
         while True:
             timing = self.timing
+            # `ticks_ahead` is time that has passed for this device alone, in early timeouts.
             started_at = timing.timeout_clock() + port.ticks_ahead
             message = self._await_once(port, remaining)
             elapsed = timing.timeout_clock() + port.ticks_ahead - started_at
@@ -405,12 +434,16 @@ class SteppingEmulator(Simulation):
                 if remaining is not None and self._has_timed_out_early(port):
                     return None
                 port.wait_for_next_round()  # it is held back, so let the others run
-            if remaining is not None:
+            if remaining is not None:  # measure again, to include a wait for the next round
                 elapsed = timing.timeout_clock() + port.ticks_ahead - started_at
                 remaining = max(0, remaining - elapsed)
 
     def _await_once(self, port: Port, duration: int | None) -> MessageStub | None:
-        """Wait under the current timing model, for at most `duration` ticks."""
+        """Wait under the current timing model, for at most `duration` ticks.
+
+        Meanwhile, `port.timeout` holds the start of the wait in the device's own time, and its
+        duration, so that the user can make it expire early.
+        """
         if duration is None:
             port.timeout = None
         else:
@@ -424,9 +457,9 @@ class SteppingEmulator(Simulation):
         """Return whether a wait that ended early, without a message, counts as timed out.
 
         A device with a fast clock times out early. But if a message has arrived, the device was
-        only held back for a pick, and must go on waiting. Waits never time out this way in a
-        synchronous run, or in a recording of the first three releases.
+        only held back in favor of a message that the user picked, and must go on waiting.
         """
+        # Releases up to the third had no such timeouts, so a replay of their recordings has none.
         if self.in_rounds or self.third_release:
             return False
         if not port.inbox:
@@ -453,9 +486,10 @@ class SteppingEmulator(Simulation):
         super().note(index, kind, subject)
 
     def _note_invocation(self, index: int, invocation: Any) -> None:
-        """Record that a client begins an operation, and count that as a step if it is one.
+        """Record that a client begins an operation. With `operation_steps`, it can be a step.
 
-        An operation that the user has requested is not, because the request was the step.
+        An operation that the user has requested is recorded as part of the current step, because
+        the request has already been counted.
         """
         is_requested = False
         if self._user_actions is not None:

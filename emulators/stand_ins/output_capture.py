@@ -14,7 +14,8 @@ from typing import Any, TextIO
 @cache
 def _null_device() -> TextIO:
     """Return a stream to the null device, which stays open until the process ends."""
-    return open(os.open(os.devnull, os.O_WRONLY), "w", encoding="utf-8", closefd=False)
+    descriptor = os.open(os.devnull, os.O_WRONLY)
+    return open(descriptor, "w", encoding="utf-8", closefd=False)
 
 
 class TextCapture(io.StringIO):

@@ -99,7 +99,10 @@ class StandInResolver:
 
 
 def _is_logging(module: ModuleType) -> bool:
-    """Return whether a module is part of ``logging``, which must stay: loggers already use it."""
+    """Return whether a module is part of ``logging``.
+
+    Such a module is never replaced, because existing loggers already use the real one.
+    """
     return module.__name__.partition(".")[0] == "logging"
 
 
@@ -151,8 +154,8 @@ class GlobalsPatch:
     """
 
     def __init__(self, kinds: Iterable[Any], stand_ins: StandInResolver) -> None:
-        self._swaps = list(_find_swaps(kinds, stand_ins))
-        self._depth = 0
+        self._swaps = list(_find_swaps(factories=kinds, stand_ins=stand_ins))
+        self._depth = 0  # how many `with` blocks are open; only the outermost one swaps
 
     def __bool__(self) -> bool:
         return bool(self._swaps)
@@ -186,7 +189,7 @@ def _find_swaps(factories: Iterable[Any], stand_ins: StandInResolver) -> Iterato
 def _swaps_in_module(module: ModuleType, stand_ins: StandInResolver) -> Iterator[_Swap]:
     """Yield the swaps for a module's classes and globals.
 
-    Any provided program that the module imports gets its stand-ins on the way.
+    As a side effect, the provided programs that the module imports get their stand-ins at once.
     """
     module_globals = _global_items(module)
     for _, value in module_globals:
@@ -249,9 +252,11 @@ def _student_modules_of(factory: Any, seen: set[ModuleType]) -> Iterator[ModuleT
 
 
 def _imported_student_modules(module: ModuleType, seen: set[ModuleType]) -> Iterator[ModuleType]:
-    """Yield the student's modules that a module imports from its folder, or takes a device from.
+    """Yield the student's modules that `module` imports and that belong to its program.
 
-    Modules in `seen` are skipped, and the others are added to it.
+    A module belongs to it if it is in the same folder, or if `module` imports a subclass of a
+    framework class from it, such as a device. Modules in `seen` are skipped, and those that are
+    yielded are added to it.
     """
     for _, value in _global_items(module):
         imported = _defining_module(value)
@@ -322,7 +327,9 @@ class ActiveRun:
     ) -> None:
         self._run = run
         self._scheduler = scheduler
+        # `names` patches the student's globals, and is left out if it has nothing to replace.
         self._contexts = (names, modules) if names else (modules,)
+        # What was active before each `__enter__`. It is a stack, because entries can be nested.
         self._previous: list[tuple[EmulatorStub | None, Scheduler | None]] = []
 
     def __enter__(self) -> None:

@@ -50,7 +50,7 @@ class RunRandom(Random):
 
     def seed(self, a: Any = None, version: int = 2) -> None:
         """Use a generator with this seed from now on; for None, use the decisions of the run."""
-        self.gauss_next = None
+        self.gauss_next = None  # discard the number that ``gauss`` has computed in advance
         if a is None:
             self._seeded = None
         else:
@@ -64,7 +64,7 @@ class RunRandom(Random):
         scheduler = active_scheduler()
         if scheduler is None:
             return _generator_outside_runs
-        scheduler.input_count += 1
+        scheduler.input_count += 1  # tells the deadlock detector that something may change
         return scheduler.choices
 
     def random(self) -> float:
@@ -95,11 +95,11 @@ class RunRandom(Random):
                 return value
 
     def getstate(self) -> Any:
-        """Return the state of the generator that `seed` has made, or an empty tuple."""
+        """Return the state of the seeded generator, or () while the run's decisions are used."""
         return () if self._seeded is None else self._seeded.getstate()
 
     def setstate(self, state: Any) -> None:
-        """Restore a state of the generator that `seed` has made."""
+        """Restore a state from `getstate`. The empty state of an unseeded generator is ignored."""
         if state != ():
             generator = real_random.Random(0)
             generator.setstate(state)
@@ -138,7 +138,7 @@ def secrets_replacements() -> dict[str, Any]:
         "randbits": generator.getrandbits,
         "token_bytes": token_bytes,
         "token_hex": token_hex,
-        "token_urlsafe": token_hex,
+        "token_urlsafe": token_hex,  # hexadecimal digits are safe in a URL
     }
 
 
@@ -156,7 +156,8 @@ def uuid_replacements() -> dict[str, Any]:
         """Return a UUID whose bits are random, except for a given node and clock sequence."""
         bits = generator.getrandbits(128)
         if node is not None:
-            node_bits = real_uuid.UUID(fields=(0, 0, 0, 0, 0, node)).int  # checks the range
+            # Going through `UUID` raises Python's own error for a node that is out of range.
+            node_bits = real_uuid.UUID(fields=(0, 0, 0, 0, 0, node)).int
             bits = (bits & ~_UUID_NODE_MASK) | node_bits
         if clock_seq is not None:
             bits &= ~(_UUID_CLOCK_SEQ_MASK << _UUID_NODE_BITS)

@@ -89,7 +89,7 @@ def _make_refusing_class(name: str, real: Any, problem: str, hint: str) -> type:
                     argument.close()  # or Python warns that it was never awaited
             location = location_of_frame(sys._getframe())
             if location is not None and is_library_file(os.path.abspath(location.file)):
-                location = None
+                location = None  # a line of a library is not one that the student can change
             refusal = Refusal(problem, hint, location)
             scheduler.on_refusal(refusal)
             raise refusal

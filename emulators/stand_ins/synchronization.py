@@ -30,6 +30,8 @@ class _Waiter:
 
 Waiters = deque[_Waiter]
 _TIMEOUT_WITHOUT_BLOCKING = "can't specify a timeout for a non-blocking call"
+_OUTSIDE_TASKS = "outside"
+"""Takes the place of the task for code that runs in none, for example as the owner of a lock."""
 
 
 def _require_scheduler() -> Scheduler:
@@ -111,7 +113,7 @@ def current_task() -> object:
     """Return the running task, or one fixed value for all code outside tasks."""
     scheduler = active_scheduler()
     task = None if scheduler is None else scheduler.current_task()
-    return "outside" if task is None else task
+    return _OUTSIDE_TASKS if task is None else task
 
 
 class Lock:
@@ -126,7 +128,8 @@ class Lock:
 
     def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
         """Acquire the lock, waiting if necessary; return whether it was acquired."""
-        if timeout != -1 and (timeout < 0 or not blocking):  # -1 means no timeout
+        has_timeout = timeout != -1
+        if has_timeout and (timeout < 0 or not blocking):
             if timeout >= 0:
                 raise ValueError(_TIMEOUT_WITHOUT_BLOCKING)
             raise ValueError("timeout value must be positive")
@@ -145,7 +148,7 @@ class Lock:
             raise RuntimeError("release unlocked lock")
         self._locked = wake_next_waiter(self._waiters)  # it stays locked if a waiter takes over
         if self._has_switch_points:
-            switch_point("goes on after releasing a lock")
+            switch_point("goes on after releasing a lock")  # another thread may run here
 
     def locked(self) -> bool:
         """Return whether a task holds the lock."""

@@ -121,9 +121,9 @@ class Thread(SerialHashMixin):
             self.__real.start()
             return
         self.__main = main_thread()
-        self.__task = scheduler.spawn(self.__begin, self.name, _current_device(scheduler))
+        self.__task = scheduler.spawn(self.__begin, self.name, _current_port(scheduler))
         _threads_by_task[self.__task] = self
-        switch_point(STARTED_THREAD)
+        switch_point(STARTED_THREAD)  # the new thread may run before this method returns
         self.__start_has_returned = True
 
     @calls_program
@@ -239,7 +239,7 @@ class _BuiltIn:
 
     @classmethod
     def get_ident(cls) -> int:
-        """Return the number of the running task."""
+        """Return the number of the running task, 0 outside tasks, or the real id outside a run."""
         scheduler = active_scheduler()
         if scheduler is None:
             return real_threading.get_ident()
@@ -289,23 +289,25 @@ def active_threads() -> list[Any]:
     scheduler = active_scheduler()
     if scheduler is None:
         return real_threading.enumerate()
-    device = _current_device(scheduler)
-    device_threads = [thread for task, thread in _threads_by_task.items() if task.owner is device]
+    port = _current_port(scheduler)
+    device_threads = [thread for task, thread in _threads_by_task.items() if task.owner is port]
     threads = [current_thread(), main_thread(), *device_threads]
     return list(dict.fromkeys(threads))  # without duplicates
 
 
 def tasks_running_methods_of(owner: object) -> list[Task]:
     """Return the tasks of the threads whose target is a method of `owner`, or that are `owner`."""
-    return [
-        task
-        for task, thread in _threads_by_task.items()
-        if getattr(thread._target, "__self__", thread) is owner
-    ]
+    tasks = []
+    for task, thread in _threads_by_task.items():
+        # A target that is a method belongs to its object. Any other thread stands for itself.
+        thread_owner = getattr(thread._target, "__self__", thread)
+        if thread_owner is owner:
+            tasks.append(task)
+    return tasks
 
 
-def _current_device(scheduler: Scheduler) -> Any:
-    """Return the device to which the running task belongs, or which is being constructed."""
+def _current_port(scheduler: Scheduler) -> Any:
+    """Return the port of the device on whose behalf code is running, in a task or outside one."""
     task = scheduler.current_task()
     return scheduler.callback_owner if task is None else task.owner
 
@@ -323,7 +325,8 @@ class local:  # noqa: N801
         if (args or kwargs) and cls.__init__ is object.__init__:
             raise TypeError("Initialization arguments are not supported")
         instance = super().__new__(cls)
-        # These two attributes are shared by all threads, so they bypass our `__setattr__`.
+        # `__values` holds the attributes of each thread, and `__begin` initializes them for a new
+        # thread. Both are shared by all threads, so they bypass our `__setattr__`.
         object.__setattr__(instance, "__values", {get_ident(): {}})
         object.__setattr__(instance, "__begin", lambda: instance.__init__(*args, **kwargs))  # type: ignore[misc]
         return instance
@@ -355,12 +358,14 @@ def _thread_attributes(instance: local) -> dict[str, Any]:
 
     On a thread's first access, this calls the object's ``__init__`` again.
     """
+    # `local.__getattribute__` calls this function, so it has to be bypassed here.
     by_thread: dict[int, dict[str, Any]] = object.__getattribute__(instance, "__values")
     attributes = by_thread.get(get_ident())
     if attributes is None:
         attributes = {}
         by_thread[get_ident()] = attributes
-        object.__getattribute__(instance, "__begin")()
+        call_init = object.__getattribute__(instance, "__begin")
+        call_init()
     return attributes
 
 
@@ -381,6 +386,7 @@ def threading_replacements() -> dict[str, Any]:
         "active_count": active_count,
         "activeCount": active_count,
         "enumerate": active_threads,
+        # Private names of ``threading``. The hooks for the end of the process do nothing here.
         "_register_atexit": lambda function, *args, **kwargs: None,
         "_allocate_lock": Lock,
         "_shutdown": lambda: None,
