@@ -87,11 +87,12 @@ class Action:
     def create(cls, step: int, kind: str, subject: int = 0, **details: Any) -> Action:
         """Create an action, translating the user's word for it into the kind that is stored.
 
-        Raises `UsageError` for an unknown kind or invalid details.
+        `subject` is the message, device or link that the action applies to, and is 0 if there is
+        none. Raises `UsageError` for an unknown kind or invalid details.
         """
         if kind not in ACTION_KINDS:
             raise UsageError(f"there is no action {kind!r}; choose from {', '.join(ACTION_KINDS)}")
-        if kind == "lose" and subject:  # one message, rather than a rule
+        if kind == "lose" and subject:  # loses one message, rather than all that match a rule
             kind = "drop"
         elif kind == "isolate":
             kind = "partition"
@@ -103,14 +104,17 @@ class Action:
 
     @classmethod
     def parse(cls, stored: Sequence[Any]) -> Action:
-        """Create an action from its entry in a recording. Raises `UsageError` if it is invalid."""
+        """Create an action from its entry in a recording. Raises `UsageError` if it is invalid.
+
+        The entry is ``(step, kind, subject)``, optionally followed by a dictionary of details.
+        """
         step, kind, subject, *optional = stored
         details = optional[0] if optional else {}
         if kind not in _STORED_KINDS:
             raise UsageError(f"there is no action {kind!r}")
 
         allowed = _DETAILS_BY_KIND.get(kind, ())
-        if kind == "hold" and subject:  # one message, rather than a rule
+        if kind == "hold" and subject:  # holds one message, so it needs no rule to match messages
             allowed = ("seconds",)
         for name in details:
             if name not in allowed:
@@ -159,6 +163,7 @@ def _normalize_details(kind: str, details: dict[str, Any]) -> dict[str, Any]:
     try:
         if "groups" in details:  # these may be any iterables
             details = {**details, "groups": [list(group) for group in details["groups"]]}
+        # Building a whole `Action` checks the details against its field types. Any step will do.
         action = msgspec.convert({"step": 0, "kind": kind, **details}, Action)
     except (msgspec.ValidationError, TypeError) as error:
         raise UsageError(f"{kind} cannot take that: {error}") from None
@@ -204,10 +209,13 @@ def combine_partitions(splits: Iterable[Sequence[Sequence[int]]]) -> list[list[i
     ungrouped = sorted({device for side_of in side_tables for device in side_of})
     groups = []
     while ungrouped:
-        group = [ungrouped.pop(0)]
-        for member in group:  # breadth first: the group grows during the loop
+        group = []
+        unvisited = [ungrouped.pop(0)]
+        while unvisited:
+            member = unvisited.pop()
+            group.append(member)
             reachable = _find_reachable(member, ungrouped, side_tables)
-            group.extend(reachable)
+            unvisited.extend(reachable)
             ungrouped = [device for device in ungrouped if device not in reachable]
         groups.append(sorted(group))
     return groups

@@ -77,12 +77,13 @@ class Fault(NamedTuple):
     @property
     def is_complete(self) -> bool:
         """Whether the fault has the fields that say when it happens, and to what."""
-        if self.kind == "invent":
+        if self.kind == "invent":  # a forged message is sent at a certain time
             return self.at is not None and self.invention is not None
-        if self.kind == "switch":
+        if self.kind == "switch":  # a thread is preempted at a point, and those count from 1
             return self.point > 0
         if self.message is not None:
             return True
+        # A time is enough only for a fault that does not need a message to act on.
         return self.at is not None and not FAULT_BY_ATTACK[self.kind].affects_message
 
 
@@ -167,7 +168,8 @@ class Attack(NamedTuple):
     def is_valid_for(self, number_of_devices: int) -> bool:
         """Return whether the attack is consistent and complete, and names only existing devices."""
         needs_shared_clock = self.cues or self.alarms or self.stays_open
-        if self.steps is not None and needs_shared_clock:
+        has_own_clocks = self.steps is not None
+        if has_own_clocks and needs_shared_clock:
             return False
         if not all(fault.is_complete for fault in self.faults):
             return False
@@ -192,7 +194,8 @@ class Attack(NamedTuple):
 def _trim_unused_fields(fault_or_step: Fault | AttackStep) -> tuple[Any, ...]:
     """Return the array that a recording stores for a fault or a step.
 
-    The trailing fields, from `invention` on, are left out if none of them is set.
+    In both classes, `invention` and the fields after it are optional in a recording. They are left
+    out if none of them is set.
     """
     first_optional = fault_or_step._fields.index("invention")
     if any(fault_or_step[first_optional:]):

@@ -140,8 +140,9 @@ def set_payload(
 ) -> MessageStub:
     """Set the payload of a message, such as a vote, to `word`, which is 0 or 1. Return the message.
 
-    If the scenario lists `values` for some fields, those fields are the payload. Each gets the
-    first of its values for 0, and the last for 1. Otherwise the payload field is guessed.
+    `values` maps ``"Class.field"`` to the values that the scenario lists for that field. If it is
+    empty, as by default, the payload field is guessed. Otherwise the listed fields are the payload:
+    each gets the first of its values if `word` is 0, and the last if `word` is 1.
     """
     fields = vars(message)
     if not values:
@@ -163,7 +164,8 @@ def _guess_payload_fields(fields: dict[str, Any]) -> list[str]:
     That is the field `value`, or else the only integer that is not metadata such as a round number.
     """
     names = [name for name in _PAYLOAD_NAMES if name in fields]
-    if names or is_replaying_first_release():  # that release knew only the field `value`
+    # The framework's first release never looked at other fields, and its recordings rely on that.
+    if names or is_replaying_first_release():
         return names
     integer_fields = [
         name
@@ -189,7 +191,7 @@ class TwoFaced(Liar):
     """A Byzantine device that sends each device 0 or 1 at random."""
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
-        """Return the message; for other devices, its value may become a random 0 or 1."""
+        """With the scenario's probability, give a message to another device a random 0 or 1."""
         if message.destination != self.index and self.choices.random() < self.probability:
             set_payload(message, self.choices.below(2), self.values)
         return [message]
@@ -209,7 +211,7 @@ class Divider(Liar):
     """A Byzantine device that sends 0 to even-numbered devices and 1 to odd-numbered ones."""
 
     def sends(self, message: MessageStub) -> list[MessageStub]:
-        """Return the message; for another device, its value becomes the parity of that index."""
+        """Set the payload to the parity of the destination, unless that is this device itself."""
         destination = message.destination
         if isinstance(destination, int) and destination != self.index:
             set_payload(message, destination % 2, self.values)

@@ -73,7 +73,7 @@ class Byzantine(ConfigTable):
     def validation_error(self) -> str:
         """Return an error for a missing or contradictory key, or else an empty string."""
         has_behavior = bool(self.behaviour)
-        has_class = bool(self.kind)
+        has_class = bool(self.kind)  # the key `class` is read into `kind`
         if has_behavior == has_class:
             return "it needs either the key behaviour or the key class"
         if self.values and has_behavior and self.behaviour != ANYTHING:
@@ -83,7 +83,8 @@ class Byzantine(ConfigTable):
     def plain(self) -> dict[str, Any]:
         """Return this table as a dictionary for JSON or TOML, with a loaded class as its name."""
         table = super().plain()
-        if isinstance(self.kind, type):
+        if isinstance(self.kind, type):  # `kind` holds the key `class`
+            # Files refer to the built-in classes by their published module name.
             is_built_in = self.kind.__module__ == Liar.__module__
             module = _PUBLISHED_MODULE if is_built_in else self.kind.__module__
             table["class"] = f"{module}:{self.kind.__name__}"
@@ -98,8 +99,9 @@ class Byzantine(ConfigTable):
 
         Raises `UsageError` for a class that was not loaded, or extends neither `Device` nor `Liar`.
         """
+        # The table names either a built-in behavior or a class, which is stored as `kind`.
         cls = BEHAVIOURS.get(self.behaviour, self.kind)
-        if isinstance(cls, str):
+        if isinstance(cls, str):  # still the text "module:Class"
             raise UsageError(f"[[byzantine]]: the class {cls} was not loaded")
         if issubclass(cls, Device):
             return None

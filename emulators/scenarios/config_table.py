@@ -316,7 +316,10 @@ def _split_time(value: Any) -> tuple[float, str]:
 
 
 def to_ticks(value: TimeSpec, in_rounds: bool) -> int:
-    """Convert a time to ticks. Without a unit, it is in rounds if `in_rounds`, else in seconds."""
+    """Convert a time in rounds, like ``3r``, or in seconds, like ``3s``, to ticks.
+
+    `in_rounds` says whether a time without a unit is in rounds.
+    """
     number, unit = _split_time(value)
     if unit == "r" or (in_rounds and not unit):
         return round(number * ROUND)
@@ -324,7 +327,10 @@ def to_ticks(value: TimeSpec, in_rounds: bool) -> int:
 
 
 def is_in_rounds(value: TimeSpec, in_rounds: bool) -> bool:
-    """Return whether a time is counted in rounds. If it has no unit, `in_rounds` decides."""
+    """Return whether a time is counted in rounds, like ``3r``, rather than in seconds, like ``3s``.
+
+    `in_rounds` is the answer for a time without a unit.
+    """
     _, unit = _split_time(value)
     if not unit:
         return in_rounds

@@ -68,6 +68,9 @@ def draw_mix(corners: Mapping[str, Corner], seed: object) -> tuple[str, ...]:
 
 
 def format_mix(mix: Iterable[str]) -> str:
-    """Return a text such as ``workload: long backlog, equal values``, which is empty for no mix."""
+    """Return a text such as ``workload: long backlog, equal values``, which is empty for no mix.
+
+    `mix` has the names of the corner cases of a run. `NO_MIX` stands for none, and is left out.
+    """
     names = [name.replace("_", " ") for name in mix if name != NO_MIX]
     return f"workload: {', '.join(names)}" if names else ""

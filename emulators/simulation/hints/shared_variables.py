@@ -62,10 +62,15 @@ class SharedVariableDetector:
     def __init__(self, kind: Any) -> None:
         self._file = ""
         self._variables: list[_Variable] = []
-        classes = _student_classes_with_run(kind)
-        if not classes:
-            return
+        student_classes = _student_classes_with_run(kind)
+        if student_classes:
+            self._watch_classes(student_classes)
 
+    def _watch_classes(self, classes: list[Any]) -> None:
+        """Watch the variables of a device class and its bases, and the globals of its `run`.
+
+        `classes` all define `run`, and the most derived one comes first.
+        """
         # Only containers matter in a class: assigning to `self.count` leaves the class untouched.
         class_namespaces = {cls.__name__: vars(cls) for cls in classes}
         for class_name, namespace in class_namespaces.items():
@@ -118,17 +123,21 @@ def _student_classes_with_run(factory: object) -> list[Any]:
 
 def _locate_assignment(file: str, class_name: str, name: str) -> SourceLocation | None:
     """Return the line that assigns a class variable, or a global one if `class_name` is empty."""
-    module: Any = parse_file(file).tree
-    statements = module.body
-    if class_name:
-        for statement in module.body:
-            if getattr(statement, "name", "") == class_name:
-                statements = statement.body
-                break
-    for statement in statements:
+    module = parse_file(file).tree
+    for statement in _scope_body(module, class_name):
         if _assigns_name(statement, name):
             return SourceLocation(display_path(file), statement.lineno, class_name or "the file")
     return None
+
+
+def _scope_body(module: Any, class_name: str) -> list[ast.stmt]:
+    """Return the statements of the top-level class of this name, or else those of the module."""
+    scope = module
+    for statement in module.body:
+        if getattr(statement, "name", None) == class_name:
+            scope = statement
+            break
+    return list(scope.body)
 
 
 def _assigns_name(statement: ast.stmt, name: str) -> bool:

@@ -85,11 +85,14 @@ def _is_class_in_use(class_name: str, device_classes: Collection[type]) -> bool:
 def _find_ineffective_lines(
     source: str, file_globals: Mapping[str, object], message_base: type
 ) -> Iterator[_Mistake]:
-    """Yield the lines that name a method without calling it, or compare what is never equal."""
+    """Yield the lines that name a method without calling it, or compare what is never equal.
+
+    The comparisons are those like ``type(message) == "Ping"`` and ``message == Ping``.
+    """
     for line_number, code in _candidate_lines(source):
         uncalled = _UNCALLED_METHOD.match(code)
         if uncalled and _is_bare_attribute(source, line_number):
-            method = uncalled[1]
+            (method,) = uncalled.groups()
             yield _Mistake(line_number, f"{method} does nothing", hint=f"{method}()")
             continue
 
@@ -98,13 +101,17 @@ def _find_ineffective_lines(
             comparison = _match_message_equals_class(code, source, file_globals, message_base)
         if comparison and _has_comparison(source, line_number):
             variable, class_name = comparison.groups()
-            problem = f"{comparison[0]}: they are never equal"
+            problem = f"{comparison.group()}: they are never equal"
             yield _Mistake(line_number, problem, hint=f"isinstance({variable}, {class_name})")
 
 
 @lru_cache(maxsize=8)
 def _candidate_lines(source: str) -> list[tuple[int, str]]:
-    """Return the number and the code of each line that may lack a call or compare in vain."""
+    """Return the number and the code of each line that looks like a mistake, without comments.
+
+    A line qualifies if it seems to name a method without calling it, or to compare a value with a
+    class, or a type with a string.
+    """
     patterns = (_UNCALLED_METHOD, _TYPE_EQUALS_STRING, _VALUE_EQUALS_CLASS)
     candidates = []
     for line_number, line in enumerate(source.split("\n"), start=1):
@@ -199,7 +206,8 @@ def _check_discarded_result(
         hint = f"assign it, or change the collection itself with .{_IN_PLACE_METHODS[name]}(…)"
         return _Mistake(statement.lineno, problem, hint)
 
-    # It is fine to wait for a mere signal, but not to look for that message in the inbox afterward.
+    # Dropping the awaited message is fine if only its arrival matters. But a `receive` in the next
+    # statement shows that the student expects to find it still in the inbox.
     if name == "wait_for_message" and next_statement is not None:
         receives_next = re.match(r".*\.receive(_all)?\(", ast.unparse(next_statement))
         if receives_next:
@@ -237,7 +245,7 @@ def _redefinitions_in_block(block: list[ast.stmt]) -> Iterator[_Mistake]:
     """Yield the definitions in a block that replace an earlier one before anything has used it."""
     unused_definitions: dict[str, int] = {}  # the line number for each name
     for statement in block:
-        for name in _names_used_on_load(statement):
+        for name in _names_used_on_import(statement):
             unused_definitions.pop(name, None)
         if not isinstance(statement, (ast.ClassDef, ast.FunctionDef)):
             continue
@@ -251,8 +259,11 @@ def _redefinitions_in_block(block: list[ast.stmt]) -> Iterator[_Mistake]:
             unused_definitions[name] = statement.lineno
 
 
-def _names_used_on_load(statement: ast.stmt) -> list[str]:
-    """Return the names in a statement; for a definition, only those in decorators and bases."""
+def _names_used_on_import(statement: ast.stmt) -> list[str]:
+    """Return the names that a statement uses as soon as its file is imported.
+
+    For a class or a function, only the names in its decorators and base classes count.
+    """
     if isinstance(statement, ast.ClassDef):
         names = find_nodes(ast.Name, *statement.decorator_list, *statement.bases)
     elif isinstance(statement, ast.FunctionDef):

@@ -145,13 +145,17 @@ def _suggest_spelling(name: str, known_names: Iterable[str]) -> str:
 
 
 def _suggestible_attributes(owner: object) -> list[str]:
-    """Return the attribute names of an object, without private ones that are not the student's."""
+    """Return the attribute names of an object, without the private ones of other people's code.
+
+    Private names are worth suggesting only if the student has written them.
+    """
     names = dir(owner)
     if isinstance(owner, (Device, MessageStub)):
         internal = {name for name in dir(Device) if name.startswith("_")}
-        internal.update(["_has_work", "_source", "_destination"])
+        internal.update(["_has_work", "_source", "_destination"])  # set by framework constructors
         return [name for name in names if name not in internal]
-    if student_method_definitions(type(owner)):
+    is_student_class = bool(student_method_definitions(type(owner)))
+    if is_student_class:
         return names
     return [name for name in names if not name.startswith("_")]
 
@@ -198,11 +202,12 @@ def is_misspelt_constructor(name: str) -> bool:
 
 def _hint_for_medium_attribute(name: str) -> str:
     """Return a hint for an attribute that a medium does not have."""
-    if has_static_attribute(Device, name):
+    if has_static_attribute(Device, name):  # it belongs to the device, not to its medium
         return f"write self.{name}"
     public_names = [other for other in vars(Medium) if not other.startswith("_")]
     if hint := _suggest_spelling(name, public_names):
         return hint
+    # It is not a typo, so list the names that begin like it.
     prefix = name[:_PREFIX_LENGTH]
     same_prefix = [other for other in public_names if other[:_PREFIX_LENGTH] == prefix]
     return f"the medium has {listed(same_prefix)}" if same_prefix else ""

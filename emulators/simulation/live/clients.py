@@ -44,7 +44,10 @@ class _Job:
         self.step: int | None = None
         """The step at which the device has started the job, or None while it is queued."""
         self.follow_up: _Job | None = None
-        """The next job. A device accepts one at `step`, because it has done nothing by then."""
+        """A second request to the same device, which is carried out right after this one.
+
+        The user can make it only at `step`, when the device has not yet done anything for this job.
+        """
 
     def execute(self, device: object) -> object:
         """Carry out the request, and return its result or the reason why the device refuses it.
@@ -81,20 +84,24 @@ class ClientController(Observer):
         run.warns_about_code = False
         self._run = run
         self._workload = run.workload()
-        self._steps = steps
+        self._step_count = steps
         self._open_operations = open_operations
         self._jobs: dict[int, _Job] = {}  # by device index
         self._clients_to_stop: set[int] = set()  # switched off, but still in their own `run`
-        self._may_end = False
+        self._may_end = False  # whether the user has asked the run to end
         run.observe(self)
 
     @property
     def has_queued_request(self) -> bool:
-        """Whether a request is about to start, and waits for nothing but its turn."""
+        """Whether a request is about to start, and waits for nothing but its turn.
+
+        This includes a request that is queued behind one that has just started.
+        """
         for index, job in self._jobs.items():
-            if job.step is None and not self._is_finishing_automatic_operation(index):
+            is_queued = job.step is None
+            if is_queued and not self._is_finishing_automatic_operation(index):
                 return True
-            if job.follow_up is not None and job.step == self._steps():
+            if job.follow_up is not None and self._has_just_started(job):
                 return True
         return False
 
@@ -121,9 +128,14 @@ class ClientController(Observer):
         return request, complete_values(name, request, device, action.arguments, times_requested)
 
     def _check_run_allows(self, name: str, request: ClientRequest, port: Port) -> None:
-        """Raise `UsageError` if a request needs a live run, or one that has not started yet."""
+        """Raise `UsageError` if the run is in the wrong state for a request.
+
+        Some requests need a live run, in which the user has switched the automatic clients off.
+        Some also have to be made before that run starts.
+        """
         # A workload that `needs_restart` can only be made live from the beginning of its run.
-        only_live = request.only_live or (request.must_precede_run and self._workload.needs_restart)
+        needs_live_start = request.must_precede_run and self._workload.needs_restart
+        only_live = request.only_live or needs_live_start
         if not self.is_manual and (only_live or self._is_client(port)):
             raise NeedsLiveRun(f"{name} needs the automatic clients switched off: type live")
         if request.must_precede_run and not self._run.awaits_start_request:
@@ -139,17 +151,25 @@ class ClientController(Observer):
             raise UsageError(f"device {port.index} has ended; restart it first")
 
     def _check_device_is_free(self, port: Port, request: ClientRequest) -> None:
-        """Raise `UsageError` if a device has a job, unless `request` can be its follow-up."""
+        """Raise `UsageError` if a device is too busy with an earlier request to accept this one.
+
+        One request may be queued behind a job that has just started, provided that neither of them
+        is a request to enter the critical section.
+        """
         job = self._jobs.get(port.index)
         if job is None:
             return
-        has_just_started = job.step == self._steps()
-        involves_entering = ENTER_REQUEST in (request, job.request)
-        if not has_just_started or job.follow_up is not None or involves_entering:
+        accepts_follow_up = self._has_just_started(job) and job.follow_up is None
+        involves_critical_section = ENTER_REQUEST in (request, job.request)
+        if not accepts_follow_up or involves_critical_section:
             raise UsageError(f"device {port.index} is busy with your request to {job.description}")
 
     def submit_request(self, port: Port, action: Action) -> None:
-        """Queue a request, which the device carries out as soon as it can. Raises `UsageError`."""
+        """Queue a request, which the device carries out as soon as it can.
+
+        A client carries it out in a new main task, and any other device in a new thread. Raises
+        `UsageError` if the device cannot accept the request now.
+        """
         request, values = self.resolve_request(port, action)
         self._run.requested_names += (action.method,)
         job = _Job(action.method, request, values)
@@ -159,26 +179,26 @@ class ClientController(Observer):
 
         self._jobs[port.index] = job
         run_job = partial(self._run_job, port, job)
-        if request is ENTER_REQUEST:  # it runs when the device next looks for work
+        if request is ENTER_REQUEST:  # a worker enters when it next looks for work
             self._run.critical_section.manual_work[port.index] = run_job
         elif not self._is_client(port):
             self._run.scheduler.spawn(run_job, job.name, port)
-        elif port.index not in self._clients_to_stop:  # for those, a takeover is coming anyway
-            self._schedule_takeover(port)
+        elif port.index not in self._clients_to_stop:  # otherwise it is being replaced anyway
+            self._replace_main_task_soon(port)
 
     @calls_program
     def _run_job(self, port: Port, job: _Job) -> None:
         """Carry out a job and then its follow-up. This runs in a task of the device."""
         run = self._run
         try:
-            job.step = self._steps() + 1  # the step that is counted below
+            job.step = self._step_count() + 1  # the step that is counted below
             if job.request.begins_run:
                 run.awaits_start_request = False
             run.requests += (StartedRequest(port.index, job.name, job.values),)
             run.observers.emit("request", port.index, job.description)
             run.count_step(None)
             result = job.execute(port.device)
-            if isinstance(result, str) and result:
+            if isinstance(result, str) and result:  # a text for the user, such as a refusal
                 run.log(port.index, result)
         finally:
             # A crash may have dropped the job. One that the end of the run cuts short stays open.
@@ -202,7 +222,10 @@ class ClientController(Observer):
                 self._switch_off(port)
 
     def _switch_off(self, port: Port) -> None:
-        """Stop the automatic work of one device, and take it over if it is a client."""
+        """Stop the automatic work of one device.
+
+        If it is a client, its main task is replaced by one that serves the user's requests.
+        """
         run = self._run
         if self._workload.stop is not None:
             with run.scheduler.on_behalf_of(port):
@@ -217,12 +240,14 @@ class ClientController(Observer):
         if port.main_task is not None and not port.main_task.started:
             # The client has not run yet, so there is no operation to wait for.
             self._open_operations.discard(port.index)
-            self._take_over(port)
-        elif port.index not in self._open_operations:  # otherwise `on_respond` takes it over
-            self._schedule_takeover(port)
+            self._replace_main_task(port)
+        elif port.index not in self._open_operations:  # otherwise `on_respond` replaces it
+            self._replace_main_task_soon(port)
 
     def begins_operation(self, port: Port) -> bool:
-        """Return whether the operation that a device is invoking belongs to the step of a request.
+        """Return whether a device invokes an operation as its first action for a user's request.
+
+        Such an operation belongs to the step in which the request has started.
 
         If the caller is an automatic client that has been switched off, this call never returns:
         the client is suspended here, and its main task is replaced.
@@ -231,10 +256,10 @@ class ClientController(Observer):
         is_main_task = port.main_task is not None and scheduler.current_task() is port.main_task
         if is_main_task and port.index in self._clients_to_stop:
             self._open_operations.discard(port.index)
-            self._schedule_takeover(port)
+            self._replace_main_task_soon(port)
             scheduler.suspend()
         job = self._jobs.get(port.index)
-        return job is not None and job.step == self._steps()
+        return job is not None and self._has_just_started(job)
 
     def allow_ending(self) -> None:
         """Let the devices finish once their requests are done."""
@@ -244,7 +269,7 @@ class ClientController(Observer):
             if port.index in self._jobs or port.index in self._clients_to_stop:
                 continue  # it sees `_may_end` after its current work
             if self._is_client(port):
-                self._schedule_takeover(port)
+                self._replace_main_task_soon(port)
             else:
                 self._spawn_finish(port)
 
@@ -264,13 +289,13 @@ class ClientController(Observer):
         self._may_end = False
         for port in self._run.ports.values():
             if self._is_client(port) and port.ended:
-                self._schedule_takeover(port)
+                self._replace_main_task_soon(port)
 
-    def _schedule_takeover(self, port: Port) -> None:
-        """Call `_take_over` after the tasks that are ready, when the client is waiting."""
-        self._run.scheduler.call_soon(partial(self._take_over, port))
+    def _replace_main_task_soon(self, port: Port) -> None:
+        """Replace a client's main task after the ready tasks have run, so that it is waiting."""
+        self._run.scheduler.call_soon(partial(self._replace_main_task, port))
 
-    def _take_over(self, port: Port) -> None:
+    def _replace_main_task(self, port: Port) -> None:
         """Replace the main task of a client with `_serve`, unless it is down, failed or busy."""
         job = self._jobs.get(port.index)
         is_running_job = job is not None and job.step is not None
@@ -297,6 +322,10 @@ class ClientController(Observer):
                 self._workload.idle(port.device)
         self._finish(port)
 
+    def _has_just_started(self, job: _Job) -> bool:
+        """Return whether the start of a job is the latest step of the run."""
+        return job.step == self._step_count()
+
     def _is_finishing_automatic_operation(self, index: int) -> bool:
         """Return whether a client is switched off, but still awaits its last response."""
         return index in self._clients_to_stop and index in self._open_operations
@@ -312,10 +341,10 @@ class ClientController(Observer):
     # -- events
 
     def on_respond(self, event: RawEvent) -> None:
-        """Take over an automatic client whose last operation is done."""
+        """Replace the main task of a switched-off client, now that its last operation is done."""
         _kind, _time, index, _subject = event
         if index in self._clients_to_stop:
-            self._schedule_takeover(self._run.ports[index])
+            self._replace_main_task_soon(self._run.ports[index])
 
     on_refuse = on_respond
 

@@ -43,13 +43,13 @@ class LiveRun:
         self.is_waiting = False
         """Whether only the user can make the run go on."""
         self.last_idle_step = -1
-        """The last step at which the run has waited or paused."""
+        """The last step at which the run has waited or paused, or -1 if it has not yet."""
         self._run = run
-        self._steps = steps
+        self._step_count = steps
         self._original_limits = run.limits
         self._quiet_after = run.workload().quiet_after
-        self._pause_at = NEVER
-        self._steps_at_last_check = -1
+        self._pause_at = NEVER  # when the run pauses, unless the user acts before
+        self._steps_at_last_check: int | None = None  # None makes the next check see activity
         self._last_activity_time = 0
         self._snapshot: _Snapshot | None = None
         self.activate()
@@ -67,11 +67,14 @@ class LiveRun:
         self.reset_idle_timer()
 
     def reset_idle_timer(self) -> None:
-        """Renew the allowance of time and messages, because the user has acted or been asked to."""
+        """Restart the watch for idleness, because the user has acted or been asked to.
+
+        The run again gets its full time until it pauses, and its full number of messages.
+        """
         run = self._run
         self.is_waiting = False
         self._snapshot = None
-        self._steps_at_last_check = -1
+        self._steps_at_last_check = None
         self._pause_at = run.scheduler.now + MAX_UNATTENDED_TIME
         if self._original_limits.messages is not None:
             run.max_messages = run.sent + self._original_limits.messages
@@ -84,9 +87,10 @@ class LiveRun:
 
         rounds, time, messages = self._original_limits
         if time is None and rounds is not None and not run.in_rounds:
-            time = seconds(rounds * ROUND)  # there are no rounds to count any more
+            # An asynchronous run would never reach a limit on rounds, so it gets one on time.
+            time = seconds(rounds * ROUND)
         if time is not None:
-            time = round(seconds(run.scheduler.now) + time, 1)
+            time = round(seconds(run.scheduler.now) + time, ndigits=1)
             run.scheduler.deadline = min(run.scheduler.deadline, ticks(time))
         if rounds:
             rounds += run.number_of_rounds
@@ -104,11 +108,12 @@ class LiveRun:
     def _check(self) -> None:
         """Wait for the user if nothing happens, and pause if the run has long been unattended.
 
-        After `end`, a standstill stops the run instead.
+        At a standstill, no device can take another step by itself. Once `end` has been called,
+        that stops the run instead.
         """
         is_standstill = self._detect_standstill()
         self._schedule_check()
-        if not self.is_active:
+        if not self.is_active:  # the user has asked the run to end
             if is_standstill:
                 self._stop_at_standstill()
         elif is_standstill or self._has_been_quiet():
@@ -121,7 +126,7 @@ class LiveRun:
         """Hand control to the user. `is_waiting` is False if the run could also go on by itself."""
         self.reset_idle_timer()
         self.is_waiting = is_waiting
-        self.last_idle_step = self._steps() + 1  # the step that is counted below
+        self.last_idle_step = self._step_count() + 1  # the step that is counted below
         self._run.observers.emit("idle", None, reason)
         self._run.count_step(None)
         self._run.scheduler.interrupt()
@@ -158,12 +163,18 @@ class LiveRun:
         return "no device is running"
 
     def _has_been_quiet(self) -> bool:
-        """Return whether `Workload.quiet_after` has passed without a step, and none is due."""
+        """Return whether the run has been without a step for as long as its workload allows.
+
+        The run is never quiet if the workload sets no such limit, or if a step is bound to come:
+        a message is unread, a restart or a fault is due, or a device is in the critical section.
+        """
         run = self._run
         if self._quiet_after is None:
             return False
         has_messages = any(port.inbox or port.arriving for port in run.running_ports())
-        if has_messages or self._expects_restart_or_fault() or run.critical_section.inside:
+        if has_messages or self._expects_restart_or_fault():
+            return False
+        if run.critical_section.inside:
             return False
         return run.scheduler.now - self._last_activity_time >= ticks(self._quiet_after)
 
@@ -183,7 +194,7 @@ class LiveRun:
         previous_snapshot = self._snapshot
         self._snapshot = None  # any sign of activity makes it useless
 
-        steps = self._steps()
+        steps = self._step_count()
         if steps != self._steps_at_last_check:
             self._steps_at_last_check = steps
             self._last_activity_time = scheduler.now
@@ -193,7 +204,7 @@ class LiveRun:
 
         scheduled_serials = [serial for _, serial, item in scheduler.timers if not item.is_done]
         if not scheduled_serials and all(task.wait_reason for task in scheduler.tasks):
-            return True
+            return True  # every task is blocked, and no timer will wake one
         return self._detect_futile_polling(previous_snapshot, scheduled_serials)
 
     def _has_recent_message(self) -> bool:
@@ -210,12 +221,13 @@ class LiveRun:
     ) -> bool:
         """Return whether all devices have had a turn since `previous`, and nothing has changed.
 
-        `scheduled_serials` are the serial numbers of the items that wait in the scheduler. This
-        also stores the snapshot that the next check will compare with.
+        `previous` is the snapshot that the last check has stored, if any. This method stores the
+        one for the next check. `scheduled_serials` are the serial numbers of the items that wait in
+        the scheduler; an item that was scheduled later has a higher one.
         """
         previous_serial = None if previous is None else previous.serial
         serial_and_state = self._run.deadlock_detector.snapshot_state(previous_serial, is_live=True)
-        if serial_and_state is None:
+        if serial_and_state is None:  # the state is about to change, or cannot be serialized
             return False
         current = _Snapshot(self._run.scheduler.input_count, *serial_and_state)
         if previous is None:
@@ -224,4 +236,5 @@ class LiveRun:
         if current != previous:
             return False  # the next check starts over, with a new serial number
         self._snapshot = previous
+        # Everything has had a turn if all that waits now was scheduled after the snapshot.
         return all(serial > previous.serial for serial in scheduled_serials)

@@ -53,8 +53,9 @@ def _do_nothing(*args: object, **kwargs: object) -> None:
 
 
 def mute(owner: object, *methods: str) -> None:
-    """Make the named methods of an object do nothing, if it has them. `del owner.method` restores a
-    method.
+    """Make the named methods of an object do nothing, if it has them.
+
+    `del owner.method` restores a method.
     """
     for name in methods:
         if hasattr(owner, name):
@@ -66,19 +67,22 @@ def end_threads(device: Any, owner: object) -> None:
     run = device._medium._emulator
     tasks = tasks_running_methods_of(owner)
     if any(task.started for task in tasks):
+        # Only a suspended task can be ended, and one of these may be the caller.
         run.scheduler.call_soon(partial(run.lifecycle.end_threads, tasks))
     else:
         run.lifecycle.end_threads(tasks)
 
 
 def await_answer(device: Any, fits: Callable[[Any], bool], rounds: int) -> Any:
-    """Wait for a message for which `fits` is true, and return it. Return None if no such message
-    arrives within `rounds` rounds. Other messages are dropped.
+    """Wait for a message for which `fits` is true, and return it.
+
+    Return None if no such message arrives within `rounds` rounds. Other messages are dropped.
     """
     run = device._medium._emulator
     deadline = run.scheduler.now + rounds * ROUND
     while run.scheduler.now < deadline:
         ticks_left = deadline - run.scheduler.now
+        # A timeout is in rounds if the network is synchronous, and otherwise in seconds.
         timeout = ticks_left / ROUND if run.in_rounds else seconds(ticks_left)
         message = run.await_message(device._id, timeout)
         if message is None or fits(message):

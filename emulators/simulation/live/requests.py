@@ -21,7 +21,7 @@ _NUMBER_DESCRIPTIONS = {int: "a whole number", float: "a number"}
 
 def _refuse_second_entry(device: Any) -> str:
     """Return why a `WorkerDevice` cannot be asked to enter the critical section now, or ""."""
-    if device._has_work:
+    if device._has_work:  # a worker's work is its visit to the critical section
         return f"device {device._id} has asked to enter, and has not left yet"
     return ""
 
@@ -80,7 +80,10 @@ def _explain_wrong_device(
 
 
 def describe_declaration_error(request: ClientRequest, error: Exception) -> str:
-    """Describe an error with its line if the file that declares `request` raised it, or else ""."""
+    """Describe an error that the declaration of `request` has caused, with its file and line.
+
+    Return an empty string if the error is the student's, or was raised in some other file.
+    """
     frame, line_number = list(walk_tb(error.__traceback__))[-1]
     file = frame.f_code.co_filename
     if isinstance(error, StudentError) or file not in _declaring_files(request):
@@ -99,7 +102,11 @@ def _declaring_files(request: ClientRequest) -> set[str]:
 
 
 def suggest_values(request: ClientRequest, device: object, turn: int) -> tuple[RequestValue, ...]:
-    """Return the values to offer for a request that has already been made `turn` times."""
+    """Return the values to offer for a request that has already been made `turn` times.
+
+    Each parameter declares its suggestions, as a sequence or as a function of the device.
+    Successive requests cycle through them.
+    """
     values = []
     for declared in request.values.values():
         suggestions = declared(device) if callable(declared) else declared
@@ -143,7 +150,8 @@ def _convert(name: str, value: object, example: RequestValue) -> RequestValue:
     number_type = type(example)
     with contextlib.suppress(ValueError):
         number = number_type(text)
-        is_finite = number - number == 0  # `math.isfinite` would overflow on a huge integer
+        # Only an infinity or a NaN fails this test. `math.isfinite` overflows on a huge integer.
+        is_finite = number - number == 0
         if is_finite:
             return number
     expected = _NUMBER_DESCRIPTIONS[number_type]

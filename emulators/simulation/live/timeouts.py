@@ -37,9 +37,12 @@ def _scheduled_timers(run: Simulation) -> Iterator[RunningTimeout]:
     for due, _, timer in run.scheduler.timers:
         if isinstance(timer, Task) or timer.is_done:
             continue
+        # Not every kind of timer has an owner and a duration.
         port = getattr(timer, "owner", None)
         duration = getattr(timer, "duration", 0)
-        if port is None or port.main_task is None or not duration:
+        if port is None or not duration:
+            continue
+        if port.main_task is None:  # the device has crashed
             continue
         # A timer without a callback ends a wait, which the device's call stack describes.
         code_objects = (_code_of(callbacks[timer]),) if timer in callbacks else _call_stack(port)

@@ -29,7 +29,7 @@ class UserActions:
         self.live_run: LiveRun | None = None
         self._start_barrier: StartBarrier | None = None
         self._run = run
-        self._steps = steps
+        self._step_count = steps
 
     @cached_property
     def _timeouts(self) -> EarlyTimeouts:
@@ -49,14 +49,14 @@ class UserActions:
     def request(self, action: Action) -> None:
         """Let a device carry out a request that its lecture declares."""
         port = self._run.port_at(action.subject)
-        if self._start_barrier is None:
+        if self._start_barrier is None:  # the run has never been live, so nothing is held back
             self.clients.submit_request(port, action)
         else:
             self._start_barrier.submit_ahead(partial(self.clients.submit_request, port, action))
 
     def timeout(self, action: Action) -> None:
         """Advance the time of one device until it does something."""
-        self._require_clock("no timeouts")
+        self._require_clock(consequence="no timeouts")
         if self._run.awaits_start_request:
             raise UsageError("no timer is running, since the run has not started")
         self._timeouts.time_out(self._run.port_at(action.subject))
@@ -64,17 +64,18 @@ class UserActions:
     def live(self, action: Action) -> None:
         """Make the run live: switch the automatic clients off, and keep the run open."""
         run = self._run
-        self._require_clock("cannot be live")
+        self._require_clock(consequence="cannot be live")
         if self.live_run is not None and self.live_run.is_active:
             raise UsageError("the run is already live")
         is_after_beginning = action.step > 0
-        if is_after_beginning and run.workload().needs_restart and not self.clients.is_manual:
+        is_too_late = is_after_beginning and run.workload().needs_restart
+        if is_too_late and not self.clients.is_manual:
             raise UsageError("this run can only be live from its beginning")
 
         run.timing.handle_user_action(action.step)
         run.observers.emit("live", None, True)
         if self.live_run is None:
-            self.live_run = LiveRun(run, self._steps)
+            self.live_run = LiveRun(run, self._step_count)
             self._start_barrier = StartBarrier(run, self.live_run.wait_for_user)
             self.clients.stop_automatic_clients()
         else:  # the user takes back `end`; the automatic clients are still off
@@ -82,15 +83,22 @@ class UserActions:
             self.clients.prevent_ending()
 
     def end(self, action: Action) -> None:
-        """Stop keeping a live run open, so that it can come to its end."""
+        """Stop keeping a live run open, so that it can come to its end.
+
+        A live run is one that waits for the user's requests instead of ending. Raises `UsageError`
+        for any other run.
+        """
         if self.live_run is None or not self.live_run.is_active:
             raise UsageError("the run is not live, and ends by itself")
-        self._run.observers.emit("live", None, False)
+        self._run.observers.emit("live", None, False)  # no longer live; concerns no device
         self.clients.allow_ending()
         self.live_run.end()
 
-    def _require_clock(self, consequence: str) -> None:
-        """Raise `UsageError` if the run has no clock. `consequence` completes the message."""
+    def _require_clock(self, *, consequence: str) -> None:
+        """Raise `UsageError` if the run follows a schedule of `explore`, and so has no clock.
+
+        `consequence` ends the error message, and says what is impossible without a clock.
+        """
         if self._run.timing.is_scheduled:
             raise UsageError(f"a run found by explore has no clock, and {consequence}")
 
@@ -108,6 +116,8 @@ class StartBarrier:
         self._run = run
         self._wait_for_user = wait
         self._ready_queue = run.scheduler.ready
+        # The barrier is a callback at the front of the ready queue. It puts itself back there each
+        # time it runs, so that the tasks behind it do not get their turn.
         self._barrier = TimerHandle(self._hold_back)
 
         has_start_request = any(request.begins_run for request in run.workload().requests.values())
@@ -119,11 +129,16 @@ class StartBarrier:
             self._ready_queue.appendleft(self._barrier)
 
     def submit_ahead(self, request: Callable[[], object]) -> None:
-        """Call `request`, and move the task that it queues, if any, in front of the barrier."""
+        """Submit a request so that it is carried out while the devices are still held back.
+
+        Calling `request` may append a task to the ready queue. That task is moved in front of the
+        barrier, which would otherwise keep it from running.
+        """
         queue = self._ready_queue
         length_before = len(queue)
         request()
-        if self._run.awaits_start_request and len(queue) > length_before:
+        has_queued_task = len(queue) > length_before
+        if self._run.awaits_start_request and has_queued_task:
             barrier_position = queue.index(self._barrier)
             queue.insert(barrier_position, queue.pop())
 

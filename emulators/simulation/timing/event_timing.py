@@ -30,6 +30,8 @@ ROUND_WAIT_RANGE = (ticks(0.01), ticks(0.1))
 """The shortest and the longest wait for the next round, in ticks. Waits are drawn uniformly."""
 POLL_DELAY_RANGE = (ticks(0.001), ticks(0.01))
 """The same for the time that passes when a device polls its empty inbox again without waiting."""
+_BEFORE_START = -1
+"""A time that is earlier than every time of a run."""
 
 
 class EventTiming(Timing):
@@ -53,7 +55,8 @@ class EventTiming(Timing):
             self.latency = zero_latency  # the channels draw the scenario's latency instead
         self.round_duration = make_sampler(*ROUND_WAIT_RANGE)
         self.poll_duration = make_sampler(*POLL_DELAY_RANGE)
-        # If only some channels are FIFO, `fifo` is "links", and those keep the order themselves.
+        # `simulation.fifo` is True, False or "links". The last means that only some channels are
+        # FIFO, and those keep their messages in order themselves.
         self.fifo = simulation.fifo is True
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
@@ -127,18 +130,18 @@ class EventTiming(Timing):
             simulation.limits = limits._replace(time=seconds(time_limit))
             self.scheduler.deadline = max(time_limit, now)
 
-        # The first release moved the message that the user had picked to the front, by letting it
-        # arrive at -1. Its recordings depend on the resulting order. No message has the serial 0.
-        front_serial = simulation.picked_serial if simulation.first_release else 0
+        # The framework's first release moved the message that the user had picked to the front of
+        # its inbox. Replays of its recordings depend on the resulting order.
+        front_serial = simulation.picked_serial if simulation.first_release else None
         for port in simulation.ports.values():
             envelopes = port.inbox + port.arriving
             port.inbox.clear()
             port.arriving.clear()
             for envelope in envelopes:
-                arrives = -1 if as_envelope(envelope).serial == front_serial else now
+                arrives = _BEFORE_START if as_envelope(envelope).serial == front_serial else now
                 port.inbox.append(with_arrival_time(envelope, arrives))
             heapify(port.inbox)
-            port.polled_at = -1  # as if it had never been polled
+            port.polled_at = _BEFORE_START  # as if it had never been polled
 
     def hand_over(self) -> None:
         """Wake the tasks that wait for a message, so that they go on under the next model."""
@@ -168,7 +171,7 @@ class EventTiming(Timing):
             if local_deadline is not None:
                 wake_time = local_deadline - port.ticks_ahead
                 if scheduler.now >= wake_time:
-                    if self.rounds_timeouts_down:
+                    if self.rounds_timeouts_down:  # old recordings expect no last `receive`
                         return None
                     break  # still call `receive`, so that a loop of zero timeouts counts as polling
             if inbox and (wake_time is None or inbox[0][0] < wake_time):
@@ -187,8 +190,9 @@ class EventTiming(Timing):
                 if sender in sources:
                     arrivals.append(arrives)
             self._park(port, task, min(arrivals, default=None))
+            # If another timing model has taken over, the wait continues there. The framework's
+            # first release stayed in this loop, so replays of its recordings do too.
             if self.simulation.timing is not self and not self.simulation.first_release:
-                # Another timing model has taken over during the wait.
                 return self.simulation.timing.await_from(port, sources)
         return message
 

@@ -60,8 +60,8 @@ class Timing:
         self.simulation = simulation
         self.scheduler = simulation.scheduler
         self.rounds_timeouts_down = simulation.first_release and simulation.in_steps
-        """Whether timeouts work as in a stepped run of the first release: they are rounded down to
-        whole rounds, and the inbox is not checked again when they expire.
+        """Whether timeouts are rounded down to whole rounds, and expire without a last look at the
+        inbox. The framework's first release did that while stepping, and its recordings rely on it.
         """
 
     @property

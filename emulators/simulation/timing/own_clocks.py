@@ -115,7 +115,10 @@ class OwnClocksScheduler(Scheduler):
 
 
 def can_receive(port: Port, scheduler: Scheduler) -> bool:
-    """Return whether a device can receive: it is running, or has ended but still works on a cue."""
+    """Return whether a device can receive, because it is running or still has a task.
+
+    A device that has ended has a task while it runs a method that an attack has called (a cue).
+    """
     return not port.ended or any(task.owner is port for task in scheduler.tasks)
 
 
@@ -140,12 +143,12 @@ class StepTiming(EventTiming):
         self.latency = zero_latency
         self._sent_by_serial: dict[int, RawEnvelope] = {}
         self._event_count = 0
-        # A step without a crash starts this at 0, from where counting down never reaches 0.
-        self._sends_until_crash = 0
+        self._sends_until_crash: int | None = None  # None if the current step plans no crash
         injector = simulation.fault_injector
-        self._delays_self = injector is None or injector.network.delay_self
+        self._delays_messages_to_self = injector is None or injector.network.delay_self
+        # Only Byzantine devices, the `liars`, can send forged messages.
         self._forger = MessageForger.of(simulation) if simulation.liars else None
-        self._switches = ThreadSwitches.of(simulation)
+        self._thread_switches = ThreadSwitches.of(simulation)
         simulation.observe(self)
 
     def on_event(self, event: RawEvent) -> None:
@@ -157,10 +160,14 @@ class StepTiming(EventTiming):
         self.scheduler.hold_all_tasks()
         # The run must not end when all devices are down, because a step may restart one.
         self.simulation.lifecycle.expect_restart()
+        # Each call of `on_idle` resumes the generator, which yields what the scheduler does next.
         self.scheduler.on_idle = self._play_steps().__next__
 
     def handle_user_action(self, step: int) -> None:
-        """Drop the remaining steps. From now on, all clocks move and all messages arrive."""
+        """Drop the remaining steps. From now on, all clocks move and all messages arrive.
+
+        This is called when the user intervenes. It does not matter at which `step` they do.
+        """
         if not self.has_own_clocks:
             return
         self.has_own_clocks = False
@@ -177,7 +184,7 @@ class StepTiming(EventTiming):
         Only a device's message to itself does, and only if the scenario does not delay those.
         """
         _, _, sender, destination, _, _, _, _ = envelope  # hot path: a plain tuple
-        return sender == destination and not self._delays_self
+        return sender == destination and not self._delays_messages_to_self
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
         """Keep a message until a step names it, and crash its sender if the step says so."""
@@ -190,8 +197,10 @@ class StepTiming(EventTiming):
         else:
             self._sent_by_serial[serial] = envelope
             port.arriving.append(envelope)
+        if self._sends_until_crash is None:
+            return
         self._sends_until_crash -= 1
-        if self._sends_until_crash == 0:  # in a step without a crash, the count is negative
+        if self._sends_until_crash == 0:
             sender_port = self.simulation.ports[sender]
             self.simulation.lifecycle.crash_after_send(partial(self._crash, sender_port))
 
@@ -205,9 +214,9 @@ class StepTiming(EventTiming):
             if not _is_possible(step, port):
                 continue
             self.steps_taken.append(step)
-            self._sends_until_crash = step.sends
+            self._sends_until_crash = step.sends or None
             events_before = self._event_count
-            if step.switches or self._switches.planned:
+            if step.switches or self._thread_switches.planned:
                 self._plan_thread_switches(step, port)
 
             scheduler.give_turn(port)
@@ -230,10 +239,11 @@ class StepTiming(EventTiming):
     def _plan_thread_switches(self, step: AttackStep, port: Port) -> None:
         """Replace the planned thread switches by those of a step.
 
-        A step counts switch points from its own start, but `ThreadSwitches` from that of the run.
+        A switch is planned for the n-th point at which a thread of the device can be preempted.
+        A step counts these points from its own start, but `ThreadSwitches` from that of the run.
         """
-        points_passed = self._switches.points_passed[port.index]
-        self._switches.planned = {
+        points_passed = self._thread_switches.points_passed[port.index]
+        self._thread_switches.planned = {
             (port.index, points_passed + point): duration for point, duration in step.switches
         }
 
@@ -262,7 +272,11 @@ class StepTiming(EventTiming):
         scheduler.now = time
 
     def _carry_out(self, step: AttackStep, port: Port) -> Iterator[bool]:
-        """Crash, restart or cue a device, or deliver the step's messages. Then let it react."""
+        """Do what a step says, and then let its device react.
+
+        A step crashes or restarts the device, calls one of its methods ("cue"), or delivers
+        messages to it ("receive"). Each yield tells the scheduler what to do next.
+        """
         if step.kind == "crash":
             self._crash(port)
         elif step.kind == "restart":
@@ -278,7 +292,9 @@ class StepTiming(EventTiming):
             return
         # A device that polls takes its messages only when its current pause is over.
         for _ in range(_MAX_TIMERS_PER_RECEIVE):
-            if not (port.inbox and self.scheduler.timers and can_receive(port, self.scheduler)):
+            if not port.inbox or not self.scheduler.timers:
+                break
+            if not can_receive(port, self.scheduler):
                 break
             yield _FIRE_NEXT_TIMER
 
@@ -304,7 +320,7 @@ class StepTiming(EventTiming):
             return None
         # This send is not by the device of the step, so it must not count toward its crash.
         sends_until_crash = self._sends_until_crash
-        self._sends_until_crash = 0
+        self._sends_until_crash = None
         serial = self._forger.send(forgery, envelope, latency=0)
         self._sends_until_crash = sends_until_crash
         return serial
@@ -326,6 +342,7 @@ class StepTiming(EventTiming):
         else:
             envelope = self.simulation.duplicate_message(port.index, envelope)
 
+        # Arriving just after all other messages puts it at the end of the inbox.
         arrives = earliest_arrival
         for other_arrival, _, _, _, _, _, _, _ in port.inbox:
             arrives = max(arrives, other_arrival + 1)
@@ -358,7 +375,8 @@ class StepTiming(EventTiming):
 def _is_possible(step: AttackStep, port: Port) -> bool:
     """Return whether a device can take a step.
 
-    A device that is down can only restart, and any other device can do everything except that.
+    A device that has crashed can only restart. Any other device can take every step but a restart.
+    A port without a device takes no steps.
     """
     if port.device is None:
         return False

@@ -52,6 +52,7 @@ class RoundTiming(Timing):
         super().__init__(simulation)
         self.deadlock_detector = simulation.deadlock_detector
         self.on_round_started: Callable[[], object] = lambda: None
+        """A hook that is called at the start of each round. By default it does nothing."""
         self.ports_with_mail: list[Port] = []
         """The ports that have messages in `arriving`."""
         self.waiting_tasks: list[Task] = []
@@ -63,8 +64,8 @@ class RoundTiming(Timing):
         self.round_end = 0
         """The earliest time at which the next round can start."""
         self._living_devices = 0
-        self._long_sleeps: set[int] = set()  # the serial numbers of their timers
-        self._listeners: list[tuple[Port, Task]] = []  # they await a message, without a timeout
+        self._long_sleeps: set[int] = set()  # serial numbers of the timers that end long sleeps
+        self._listeners: list[tuple[Port, Task]] = []  # tasks awaiting a message with no timeout
         self._hooks: list[tuple[Port, str]] = []  # each `before_round` and `after_round` to call
 
     # -- messages
@@ -116,7 +117,10 @@ class RoundTiming(Timing):
         return inbox.pop()
 
     def record_empty_poll(self, port: Port) -> None:
-        """Count an empty poll, and raise `PollingError` if there are too many in this round."""
+        """Count an empty poll, and raise `PollingError` if there are too many in this round.
+
+        A task that keeps catching the error and polling is reported and suspended for good.
+        """
         simulation = self.simulation
         if simulation.picked_serial:
             return  # the device may only be kept waiting for the message that the user has picked
@@ -131,17 +135,21 @@ class RoundTiming(Timing):
             "call self.medium.wait_for_next_round() in the loop",
         )
         if simulation.first_release and port.empty_polls == port.polled_at + 1:
-            # The count is really a time, because `EventTiming` reproduces a bug of that release.
+            # The device is not to blame. When the network turned synchronous, the framework's first
+            # release overwrote the count with the time of the last poll, and its replays do too.
             error.hint = OLD_RELEASE_BUG_HINT
-        if port.empty_polls > 2 * MAX_POLLS_PER_ROUND and self.scheduler.current_task() is not None:
-            # The loop keeps swallowing the error. Report it from here, and never resume the task.
+        keeps_catching_error = port.empty_polls > 2 * MAX_POLLS_PER_ROUND
+        if keeps_catching_error and self.scheduler.current_task() is not None:
             diagnostics = simulation.diagnostics
             diagnostics.report_error(port, error, place=diagnostics.current_location())
             self.scheduler.suspend()
         raise error
 
     def withdraw(self, port: Port, arrived: bool = False) -> list[RawEnvelope]:
-        """Remove and return the messages in transit to a device; with `arrived` also its inbox."""
+        """Remove and return the messages that are still on their way to a device.
+
+        If `arrived` is true, this includes those that have arrived but were not received yet.
+        """
         if port in self.ports_with_mail:
             self.ports_with_mail.remove(port)
         return super().withdraw(port, arrived)
@@ -225,7 +233,10 @@ class RoundTiming(Timing):
         self.devices_still_working += 1
 
     def _finished_tasks(self) -> set[Task]:
-        """Return the main tasks that await the next round, and all tasks that await a message."""
+        """Return the tasks that are done with this round.
+
+        These are the main tasks that await the next round, and all tasks that await a message.
+        """
         listening_tasks = {task for _, task in self._listeners}
         return listening_tasks.union(self.waiting_tasks)
 
@@ -250,8 +261,9 @@ class RoundTiming(Timing):
         if not self._living_devices and not self._has_pending_round_faults():
             return False
         if self.devices_still_working:
+            # A round waits for the working devices, unless all of them are in a long sleep.
             late_devices = self.devices_still_working - self._count_devices_finished_by_thread()
-            if late_devices > 0 and late_devices > self._count_long_sleepers():
+            if late_devices > 0 and late_devices > self._track_long_sleepers():
                 return self._stop_if_round_is_endless()
         timers = self.scheduler.timers
         if timers:
@@ -277,14 +289,15 @@ class RoundTiming(Timing):
                 count += 1
         return count
 
-    def _count_long_sleepers(self) -> int:
+    def _track_long_sleepers(self) -> int:
         """Count the devices that sleep for so long that the others go on without them.
 
-        A long sleep is remembered, so that it still counts when little of it is left. None counts
-        if no device waits for the next round, or in a recording of the first release.
+        This also updates `_long_sleeps`, so that a sleep still counts when little of it is left.
         """
-        if not self.waiting_tasks or self.simulation.first_release:
-            return 0
+        if not self.waiting_tasks:
+            return 0  # no device is waiting to go on
+        if self.simulation.first_release:
+            return 0  # in recordings of the framework's first release, every sleep holds up a round
         long_sleeps = set()
         for due_time, serial, item in self.scheduler.timers:
             if not isinstance(item, Task) or item is not item.owner.main_task:
@@ -467,7 +480,11 @@ class RoundTiming(Timing):
         return None
 
     def advance_device_time(self, port: Port, duration: int) -> None:
-        """Let time pass for one device only. If that completes a round, it gets an extra round."""
+        """Let time pass for one device only. If that completes a round, it gets an extra round.
+
+        In an extra round, the device's round hooks run and its waiting tasks continue, while the
+        other devices stay in the current round.
+        """
         rounds_ahead = port.ticks_ahead // ROUND
         port.ticks_ahead += duration
         if port.ticks_ahead // ROUND == rounds_ahead:
@@ -508,7 +525,7 @@ class RoundTiming(Timing):
             elif self.timeout_clock() + port.ticks_ahead < deadline:
                 self.scheduler.input_count += 1  # counting down a timeout is not a deadlock
                 port.wait_for_next_round()
-            elif self.rounds_timeouts_down:
+            elif self.rounds_timeouts_down:  # old recordings expect no last `receive`
                 return None
             else:
                 break  # still call `receive`, so that a loop of zero timeouts counts as polling
@@ -520,8 +537,9 @@ class RoundTiming(Timing):
         """Wait for a message from one of `sources`, by checking for one in each round."""
         while (message := port.receive_from(sources)) is None:
             port.wait_for_next_round()
+            # If another timing model has taken over, the wait continues there. The framework's
+            # first release stayed in this loop, so replays of its recordings do too.
             if self.simulation.timing is not self and not self.simulation.first_release:
-                # Another timing model has taken over during the wait.
                 return self.simulation.timing.await_from(port, sources)
         return message
 

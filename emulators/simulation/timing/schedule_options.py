@@ -34,21 +34,26 @@ class Bounds(NamedTuple):
     def draw_work(self, had: int, decide: Callable[[int], int]) -> int:
         """Return 1 if a worker gets work again, and otherwise 0.
 
-        `had` is how often it has had work so far. If the bounds allow both answers, `decide(n)`
-        chooses among `n` alternatives.
+        `had` is how often it has been given work so far. If the bounds allow both answers,
+        `decide(n)` chooses one, by returning a number below `n`.
         """
-        if self.work is not None and had >= self.work:
+        has_reached_limit = self.work is not None and had >= self.work
+        if has_reached_limit:
             return 0
-        return 1 if self.eager else decide(HAS_WORK_CHOICES)
+        if self.eager:  # an eager worker gets work whenever it asks
+            return 1
+        return decide(HAS_WORK_CHOICES)
 
 
 def representative_draw(number: int, count: int, most: int) -> int:
     """Return the outcome of a random draw that the search's alternative `number` stands for.
 
     The draw has `count` outcomes, of which the search tries no more than `most`. If it has to skip
-    some, its last alternative stands for the highest outcome.
+    some, its last alternative stands for the highest outcome. For example, with 10 outcomes and
+    `most` = 4, the alternatives 0, 1, 2 and 3 stand for the outcomes 0, 1, 2 and 9.
     """
-    if count > most and number == most - 1:
+    is_last_alternative = number == most - 1
+    if count > most and is_last_alternative:
         return count - 1
     return number
 
@@ -69,7 +74,7 @@ class FaultScope(NamedTuple):
         if channels is None:
             return True
         channel = (source, destination)
-        index = bisect_left(channels, channel)
+        index = bisect_left(channels, channel)  # the channels are sorted
         return index < len(channels) and channels[index] == channel
 
     def may_crash(self, device: int) -> bool:

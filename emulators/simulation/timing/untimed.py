@@ -44,6 +44,12 @@ FAULTS_AT_SEND = {"crash": "crash", "restart": "restart", RESTART_AFTER: "restar
 `RESTART_AFTER` is drawn right after the send, and the others before it.
 """
 
+# What a task of an `UntimedScheduler` can wait for.
+_READY_TO_CONTINUE = "go"
+_POLLING = "receive"
+_AWAITING_MESSAGE = "listen"
+_AWAITING_MESSAGE_OR_TIMEOUT = "listen for a time"
+
 
 class EnabledAction(NamedTuple):
     """Something that can happen next in an untimed run. The kinds are:
@@ -87,10 +93,12 @@ class UntimedScheduler(Scheduler):
         self.spawns_immediately = False
         """Whether a new task starts without waiting to be chosen."""
         self.local_times: dict[Any, int] = {}
+        """By owner, the ticks that have passed on its own clock."""
         self.tasks_by_owner: dict[Any, list[Task]] = {}
         self.wait_reasons: dict[Task, str] = {}
+        """What each waiting task waits for, which determines how it can continue."""
         self.switch_offers: dict[Any, tuple[Task, str]] = {}
-        """By owner, the last task to run and its next action, if it stopped at a switch point."""
+        """By owner, the thread that has just offered to let another run, and its next action."""
         self.alarms: list[_Alarm] = []
         """The timers of all owners, the earliest first."""
         super().__init__(choices)
@@ -112,7 +120,7 @@ class UntimedScheduler(Scheduler):
 
         @calls_program
         def call_when_chosen() -> None:
-            self.wait_until_chosen("go")
+            self.wait_until_chosen(_READY_TO_CONTINUE)
             function()
 
         body = function if self.spawns_immediately else call_when_chosen
@@ -123,10 +131,13 @@ class UntimedScheduler(Scheduler):
 
     def wake(self, task: Task) -> None:
         """Allow a suspended task to be chosen. It does not run before that."""
-        self.wait_reasons[task] = "go"
+        self.wait_reasons[task] = _READY_TO_CONTINUE
 
     def wait_until_chosen(self, question: str) -> None:
-        """Suspend the running task until a move chooses it. `question` is its wait reason."""
+        """Suspend the running task until the schedule chooses it.
+
+        `question` says what the task waits for. It is one of the `wait_reasons` of this class.
+        """
         task = self.current
         assert isinstance(task, Task)
         self.wait_reasons[task] = question
@@ -135,6 +146,7 @@ class UntimedScheduler(Scheduler):
     def offer_switch(self, task: Task, next_action: str) -> None:
         """Suspend a task at a switch point, so that a move can choose another thread of its device.
 
+        A switch point is a place where a thread may be preempted, just before its `next_action`.
         Nothing happens if there is no other thread, or if searches skip this kind of switch point.
         """
         if next_action not in EXPLORED_SWITCH_POINTS:
@@ -145,7 +157,7 @@ class UntimedScheduler(Scheduler):
         self.preempted_owners.append(task.owner)
         self.switch_offers[task.owner] = (task, next_action)
         try:
-            self.wait_until_chosen("go")
+            self.wait_until_chosen(_READY_TO_CONTINUE)
         finally:
             self.preempted_owners.remove(task.owner)
 
@@ -157,7 +169,7 @@ class UntimedScheduler(Scheduler):
 
     def pause(self, duration: int) -> None:
         """Suspend the running task until it is chosen. To its device, `duration` ticks pass."""
-        self.wait_until_chosen("go")
+        self.wait_until_chosen(_READY_TO_CONTINUE)
         self.advance_local_time(duration)
 
     def call_at(self, time: int, function: Callable[[], Any]) -> TimerHandle:
@@ -203,7 +215,9 @@ class UntimedTiming(EventTiming):
         self.latency = zero_latency
         self.ports = simulation.ports
         self.options = plan
+        """The `plan`: the limits within which the schedule chooses."""
         self.moves = 0
+        """The number of actions that the schedule has chosen so far."""
         self.faults_left = {
             "lose": plan.losses,
             "duplicate": plan.duplicates,
@@ -211,13 +225,17 @@ class UntimedTiming(EventTiming):
             "restart": plan.restarts,
         }
         self.work_counts: dict[int, int] = {}
-        """How often each device has had work."""
+        """By device index, how often a `WorkerDevice` has asked for work and been given some."""
         self.awaited_sources: dict[Task, frozenset[int]] = {}
         """The accepted senders of each waiting task that does not accept all of them."""
         self.sends_in_move = 0
         """The number of calls of ``send`` in the current move."""
         self.decision_kind = ""
-        """While a decision is drawn: "move", a key of `FAULTS_AT_SEND`, or "" for any other."""
+        """Tells the source of choices what the number that it is being asked for will decide.
+
+        It is "move" for the next action, and a key of `FAULTS_AT_SEND` for a fault at a send. At
+        all other times it is empty, as when a device draws a random number.
+        """
         self.enabled: list[EnabledAction] = []
         """The actions among which the current move chooses."""
         self.on_quiescent: Callable[[dict[int, Device]], object] = lambda devices: None
@@ -240,7 +258,7 @@ class UntimedTiming(EventTiming):
     @property
     def surviving_devices(self) -> dict[int, Device]:
         """The devices that have not crashed, by index."""
-        ports = self.ports.values()
+        ports = self.ports.values()  # a crash leaves a port without a main task
         return {port.index: port.device for port in ports if port.main_task is not None}
 
     # -- messages and waits
@@ -260,15 +278,15 @@ class UntimedTiming(EventTiming):
 
     def take(self, port: Port) -> RawEnvelope | None:
         """Return any message of the inbox, or None. A move decides which."""
-        return self._wait_for_choice(port, "receive")
+        return self._wait_for_choice(port, _POLLING)
 
     def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None:
         """Return any message from one of `sources`, or None. A move decides which."""
-        return self._wait_for_choice(port, "receive", sources)
+        return self._wait_for_choice(port, _POLLING, sources)
 
     def await_message(self, port: Port, duration: int | None) -> MessageStub | None:
         """Wait for a message. With a `duration`, a move may let the wait time out instead."""
-        wait_reason = "listen" if duration is None else "listen for a time"
+        wait_reason = _AWAITING_MESSAGE if duration is None else _AWAITING_MESSAGE_OR_TIMEOUT
         envelope = self._wait_for_choice(port, wait_reason)
         if envelope is not None:
             return port.deliver(envelope)
@@ -277,7 +295,7 @@ class UntimedTiming(EventTiming):
 
     def await_from(self, port: Port, sources: Collection[int]) -> MessageStub | None:
         """Wait for a message from one of `sources`."""
-        envelope = self._wait_for_choice(port, "listen", sources)
+        envelope = self._wait_for_choice(port, _AWAITING_MESSAGE, sources)
         return None if envelope is None else port.deliver(envelope)
 
     def _wait_for_choice(
@@ -296,7 +314,8 @@ class UntimedTiming(EventTiming):
     def _receiver_key(self, port: Port, task: Task) -> Port | Task:
         """Return the key under which the message that was chosen for a task is stored.
 
-        In recordings of the first release, all tasks of a device share one entry.
+        The key is the task. The framework's first release had one entry for all tasks of a device,
+        so a replay of its recordings uses the port instead.
         """
         return port if self.simulation.first_release else task
 
@@ -317,12 +336,16 @@ class UntimedTiming(EventTiming):
         return actions
 
     def enabled_timeouts(self) -> list[EnabledAction]:
-        """Return the enabled actions that only time causes: timeouts of waits, and timers."""
+        """Return the enabled actions that only time causes: timeouts of waits, and timers.
+
+        An action "nothing" ends a wait without a message, and "alarm" fires the earliest timer of a
+        device.
+        """
         actions = []
         for port in self.simulation.running_ports():
-            for number, task in self._numbered_tasks(port):
-                if self.scheduler.wait_reasons.get(task) == "listen for a time":
-                    actions.append(EnabledAction("nothing", port.index, number))
+            for task_number, task in self._numbered_tasks(port):
+                if self.scheduler.wait_reasons.get(task) == _AWAITING_MESSAGE_OR_TIMEOUT:
+                    actions.append(EnabledAction("nothing", port.index, task_number))
             if any(alarm.owner is port for alarm in self.scheduler.alarms):
                 actions.append(EnabledAction("alarm", port.index))
         return actions
@@ -330,24 +353,24 @@ class UntimedTiming(EventTiming):
     def _task_actions(self, port: Port) -> list[EnabledAction]:
         """Return the ways in which the tasks of a device can continue, apart from timeouts."""
         actions = []
-        for number, task in self._numbered_tasks(port):
-            wait_reason = self.scheduler.wait_reasons.get(task, "")
-            if wait_reason == "go":
-                actions.append(EnabledAction("go", port.index, number))
-            if wait_reason == "receive":
-                actions.append(EnabledAction("nothing", port.index, number))
-            if wait_reason in ("receive", "listen", "listen for a time"):
+        for task_number, task in self._numbered_tasks(port):
+            wait_reason = self.scheduler.wait_reasons.get(task)
+            if wait_reason == _READY_TO_CONTINUE:
+                actions.append(EnabledAction("go", port.index, task_number))
+            if wait_reason == _POLLING:  # a poll may always find nothing
+                actions.append(EnabledAction("nothing", port.index, task_number))
+            if wait_reason in (_POLLING, _AWAITING_MESSAGE, _AWAITING_MESSAGE_OR_TIMEOUT):
                 serials = self._receivable_serials(port, self.awaited_sources.get(task))
                 actions += [
-                    EnabledAction("message", port.index, number, serial) for serial in serials
+                    EnabledAction("message", port.index, task_number, serial) for serial in serials
                 ]
         return actions
 
     def _numbered_tasks(self, port: Port) -> list[tuple[int, Task]]:
         """Return the living tasks of a device as pairs of number and task, oldest first.
 
-        As in a search, the main task has the number 0, even though a thread that the constructor
-        has started is older. The threads are numbered from 1.
+        The main task always has the number 0, and the threads are numbered from 1, as a search
+        numbers them. A thread that the constructor has started comes before the main task.
         """
         thread_numbers = count(1)
         numbered = []
@@ -420,9 +443,11 @@ class UntimedTiming(EventTiming):
             return True
 
         self.on_quiescent(self.surviving_devices)
-        actions = self.enabled = self.enabled_actions()
+        actions = self.enabled_actions()
+        self.enabled = actions
         if not actions:
             return False
+        # A message that the user has picked for delivery takes precedence over the schedule.
         if self.simulation.picked_serial and self._advance_toward_picked_message():
             return True
         if self.options.moves is not None and self.moves >= self.options.moves:
@@ -433,7 +458,8 @@ class UntimedTiming(EventTiming):
         self.sends_in_move = 0
         self.scheduler.now += TICKS_PER_MOVE
         alternatives = len(actions)
-        if all(action.kind in self.faults_left for action in actions):
+        has_only_faults = all(action.kind in self.faults_left for action in actions)
+        if has_only_faults:
             alternatives += 1  # no fault has to happen, so the run may also just end
         choice = self._draw_decision("move", alternatives)
         if choice >= len(actions):
@@ -442,7 +468,10 @@ class UntimedTiming(EventTiming):
         return True
 
     def _draw_decision(self, kind: str, alternatives: int) -> int:
-        """Draw a number below `alternatives`. The source of choices can read `decision_kind`."""
+        """Draw a number below `alternatives`, for a decision of this `kind`.
+
+        During the draw, the source of choices can read the kind from `decision_kind`.
+        """
         self.decision_kind = kind
         choice = self.scheduler.choices.below(alternatives)
         self.decision_kind = ""
@@ -453,10 +482,10 @@ class UntimedTiming(EventTiming):
 
         Return False if neither is possible.
         """
-        port = self.simulation.preferred()
-        if port is None:
+        receiver = self.simulation.preferred()
+        if receiver is None:  # the pick has timed out
             return False
-        actions = self._task_actions(port)
+        actions = self._task_actions(receiver)
         deliveries = [
             action for action in actions if action.subject == self.simulation.picked_serial
         ]
@@ -469,7 +498,8 @@ class UntimedTiming(EventTiming):
 
     def _carry_out(self, action: EnabledAction) -> None:
         """Make an enabled action happen: inject a fault, fire a timer, or resume a task."""
-        if action.kind in self.faults_left:
+        is_fault = action.kind in self.faults_left
+        if is_fault:
             self.faults_left[action.kind] -= 1
             self._inject_fault(action)
         elif action.kind == "alarm":
@@ -480,7 +510,8 @@ class UntimedTiming(EventTiming):
     def _resume_task(self, action: EnabledAction) -> None:
         """Make the task of an action ready to run, and hand it the action's message, if any."""
         port = self.ports[action.device]
-        task = dict(self._numbered_tasks(port))[action.task]
+        task_by_number = dict(self._numbered_tasks(port))
+        task = task_by_number[action.task]
         if action.kind == "message":
             serials = [as_envelope(envelope).serial for envelope in port.inbox]
             envelope = port.inbox.pop(serials.index(action.subject))
@@ -490,7 +521,7 @@ class UntimedTiming(EventTiming):
         self._report_thread_switch(port, task)
 
     def _report_thread_switch(self, port: Port, task: Task) -> None:
-        """Emit a "switch" event if `task` overtakes a thread that waits at a switch point."""
+        """Emit a "switch" event if `task` runs in place of a preempted thread of its device."""
         self._thread_names.register(self.scheduler.tasks_by_owner[port])
         offer = self.scheduler.switch_offers.pop(port, None)
         if offer is None:
@@ -506,6 +537,7 @@ class UntimedTiming(EventTiming):
         alarm = next(alarm for alarm in scheduler.alarms if alarm.owner is port)
         scheduler.alarms.remove(alarm)
         scheduler.local_times[port] = max(scheduler.local_times.get(port, 0), alarm.time)
+        # The task that the timer starts must not wait to be chosen, or timers could change order.
         scheduler.spawns_immediately = True
         alarm.timer.resume()
         scheduler.spawns_immediately = False
@@ -542,7 +574,7 @@ class UntimedTiming(EventTiming):
                 self._suspend_for_fault(decision_kind, port)
 
     def _decide_fault_at_send(self, decision_kind: str, port: Port) -> bool:
-        """Decide whether the sending device has one of the `FAULTS_AT_SEND` now."""
+        """Decide whether a sender crashes or restarts now, as `decision_kind` proposes."""
         if not self._allows_device_fault(FAULTS_AT_SEND[decision_kind], port):
             return False
         return self._draw_decision(decision_kind, alternatives=2) != 0  # 0 means no fault
@@ -557,8 +589,10 @@ class UntimedTiming(EventTiming):
     def draw(self, count: int) -> int:
         """Return a choice below `count`, within the bounds that the search sets for workers.
 
-        The two draws of a `WorkerDevice` are recognized by their `count`. The length of its work is
-        always the shortest, and `Bounds.draw_work` says whether it has work.
+        A `WorkerDevice` makes two kinds of draw, which only their `count` tells apart:
+
+        - How long its work takes. The answer is always 0, the shortest time.
+        - Whether it has work. The answer is 1 or 0, and comes from `Bounds.draw_work`.
         """
         if count == WORK_LENGTH_CHOICES:
             return 0
@@ -567,6 +601,6 @@ class UntimedTiming(EventTiming):
         task = self.scheduler.current_task()
         index = -1 if task is None else task.owner.index  # -1 for all code outside a task
         work_so_far = self.work_counts.get(index, 0)
-        new_work = self.options.bounds.draw_work(work_so_far, super().draw)
+        new_work = self.options.bounds.draw_work(had=work_so_far, decide=super().draw)
         self.work_counts[index] = work_so_far + new_work
         return new_work
