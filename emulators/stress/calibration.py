@@ -37,6 +37,8 @@ _MAX_ROLES = 5
 _BURST_TICKS = ticks(0.02)
 """Sends that are at most this far apart belong to one burst, with no timeout between them."""
 _MIN_LATENCY_SECONDS = 0.01
+_MIN_DURATION_IN_LATENCIES = 5
+_MIN_TIMEOUT_IN_LATENCIES = 8
 _MIN_CLASS_TIMEOUT_SECONDS = 0.25
 _DEFAULT_ROUNDS = 1000
 
@@ -80,7 +82,7 @@ class Calibration:
         return max([self.timeout, *self.timeouts_by_class.values()])
 
     def wake_delay_of(self, device: object) -> float:
-        """Return a wait that is long enough for a device to time out, if it ever does.
+        """Return twice the timeout of a device, which is long enough for that timeout to fire.
 
         If no timeout was measured for its class, the usual one is assumed, up to one second.
         """
@@ -97,7 +99,11 @@ def time_limit_of(config: RunConfig) -> float:
 
 
 def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
-    """Run a program twice and measure it. Raises `UsageError` if it cannot be run."""
+    """Measure a program in a run without faults, and in one where every message is lost.
+
+    The second run is skipped if the first is too slow. Raises `UsageError` if the program cannot
+    be run.
+    """
     config = replace(model.config, seed=0)
     checked_trial = Trial(config, program).build()  # never run: it only describes the properties
     unchecked = replace(config, checks=(), max_messages=_MAX_MESSAGES)
@@ -110,12 +116,13 @@ def calibrate(model: FailureModel, program: ProgramCode) -> Calibration:
 
     run = trial.emulator
     assert run.fault_injector is not None
-    latency = max(seconds(round(median(probe.latencies or [0]))), _MIN_LATENCY_SECONDS)
+    median_latency_ticks = round(median(probe.latencies)) if probe.latencies else 0
+    latency = max(seconds(median_latency_ticks), _MIN_LATENCY_SECONDS)
     return Calibration(
-        duration=max(seconds(probe.last_send_time), 5 * latency),
+        duration=max(seconds(probe.last_send_time), _MIN_DURATION_IN_LATENCIES * latency),
         messages=max(run.sent, 1),
         latency=latency,
-        timeout=max(_median_wait(waits, model.victims), 8 * latency),
+        timeout=max(_median_wait(waits, model.victims), _MIN_TIMEOUT_IN_LATENCIES * latency),
         timeouts_by_class=_longest_wait_by_class(waits, trial),
         role_attributes=probe.role_attributes(),
         observed_values=probe.observed_values,

@@ -16,6 +16,8 @@ from emulators.scenarios.network import Network
 
 _NETWORK_TABLES = ("crashes", "partitions", "pauses")
 """The attributes of a `Network` that list scheduled faults."""
+_NETWORK_GROUP, _ATTACK_GROUP, _DRAW_GROUP, _ACTION_GROUP, _CUE_GROUP = range(5)
+"""The groups of similar causes, as values of `Cause.device`."""
 
 
 class Cause(NamedTuple):
@@ -37,23 +39,27 @@ PLACEHOLDER_CAUSE = Cause(device=-1, source="", item=None)
 def list_causes(config: RunConfig, faulty_messages: Iterable[MessageName]) -> list[Cause]:
     """Return everything that may be removed from a run with a shared clock, after a placeholder.
 
-    A faulty message for which the attack has no fault owes its fate to the network's random draws.
-    The first field of each cause numbers its group, which `minimize` tries to remove in bulk.
+    If the attack has no fault for one of the `faulty_messages`, the network's random draws caused
+    it. The causes come in groups, each of which `minimize` first tries to remove as a whole.
     """
     attack = config.attack or Attack()
     network = config.network or Network()
     attacked_messages = {fault.message for fault in attack.faults}
     causes = [PLACEHOLDER_CAUSE]
     for table in _NETWORK_TABLES:
-        causes += [Cause(0, table, entry) for entry in getattr(network, table)]
+        causes += [Cause(_NETWORK_GROUP, table, entry) for entry in getattr(network, table)]
     causes += [
-        Cause(1, "faults", index)
+        Cause(_ATTACK_GROUP, "faults", index)
         for index, fault in enumerate(attack.faults)
         if fault.kind != "restart"
     ]
-    causes += [Cause(2, "draws", name) for name in faulty_messages if name not in attacked_messages]
-    causes += [Cause(3, "actions", action) for action in config.actions]
-    causes += [Cause(4, "cues", cue) for cue in attack.cues]
+    causes += [
+        Cause(_DRAW_GROUP, "draws", name)
+        for name in faulty_messages
+        if name not in attacked_messages
+    ]
+    causes += [Cause(_ACTION_GROUP, "actions", action) for action in config.actions]
+    causes += [Cause(_CUE_GROUP, "cues", cue) for cue in attack.cues]
     return causes
 
 
@@ -63,7 +69,10 @@ def items_from(causes: list[Cause], source: str) -> tuple[Any, ...]:
 
 
 def drop_all_causes(causes: list[Cause]) -> Iterator[list[Cause]]:
-    """Propose the run without any of its causes, in case it fails by itself."""
+    """Propose the run without any of its causes, in case it fails by itself.
+
+    Like every pass of the shrinker, this is given the current `causes`, but it does not need them.
+    """
     yield [PLACEHOLDER_CAUSE]
 
 

@@ -97,6 +97,7 @@ class ChannelTracker:
         overtaken = self._overtaken_by(envelope)
         if not overtaken:
             return True
+        # On a FIFO channel, a message can overtake earlier ones only if those are lost.
         if "loss" not in self._model.faults or sender == destination:
             return False
         max_losses = self._model.most_losses
@@ -116,5 +117,5 @@ class ChannelTracker:
     def may_crash(self, device: int) -> bool:
         """Return whether a device is running, and the model allows one more device to be down."""
         ports = self._run.ports
-        down = sum(1 for port in ports.values() if port.main_task is None)
-        return not ports[device].ended and down < self._model.most_crashes
+        crashed_count = sum(1 for port in ports.values() if port.main_task is None)
+        return not ports[device].ended and crashed_count < self._model.most_crashes

@@ -102,7 +102,8 @@ def shrink_failure(
     """Return a small counterexample for a failure that a search has found.
 
     The models of the runner `attacker` that are smaller than the failure's own are searched for the
-    same defect. The result is None if the run does not fail when it is repeated.
+    same defect. `go_on` is called before each run, and ends the shrinking by returning False. The
+    result is None if the run does not fail when it is repeated.
     """
     original = Shrinker(found.model, attacker.program).reproduce(found.config)
     if original is None:
@@ -122,6 +123,7 @@ def shrink_run(
 
     `bounds` are keywords of `models_of`, and `confirms` is as for `Shrinker`. The result has no
     kind of fault that the original run lacks, except delays if the algorithm must survive those.
+    `go_on` is called before each run, and ends the shrinking by returning False.
     Raises `UsageError` if the program cannot be run.
     """
     config = replace(config, checks=resolve_check_names(config))
@@ -157,10 +159,11 @@ def model_of_run(config: RunConfig, **bounds: object) -> FailureModel:
 def _alternative_models(
     config: RunConfig, model: FailureModel, original: FailingRun, bounds: dict[str, object]
 ) -> list[FailureModel]:
-    """Return the lecture's models, with no more devices, in which to look for a run's failure.
+    """Return the lecture's models in which to look for the failure of the run `config`.
 
-    They have the faults and the network type of `model`. There are none if the run depends on
-    constants that the lecture does not vary, or if it already consists of steps.
+    They have the faults and the network type of `model`, and at most as many devices as the run.
+    There are none if the run depends on constants that the lecture does not vary, or if it already
+    consists of steps in which each device has its own clock.
     """
     base_config = _without_decisions(config)
     for name in config.mix:
@@ -168,9 +171,10 @@ def _alternative_models(
     assumptions = config.declared_algorithm.assumes
     varied_constants = {} if assumptions is None else assumptions.constants
     has_custom_constants = any(name not in varied_constants for name in base_config.settings)
-    # The constants of a run with cues only keep its clients quiet.
-    is_cued = original.defect.is_safety and bool(cue_calls_of(config.attack))
-    if config.has_own_clocks or (has_custom_constants and not is_cued):
+    # Cues are scripted calls of devices. The constants of such a run only keep its clients quiet.
+    may_ignore_constants = original.defect.is_safety and bool(cue_calls_of(config.attack))
+    needs_custom_constants = has_custom_constants and not may_ignore_constants
+    if config.has_own_clocks or needs_custom_constants:
         return []
 
     options: dict[str, Any] = {**bounds, "types": [model.config.type], "faults": model.faults}
@@ -216,16 +220,20 @@ class _Minimizer:
         self._confirms = confirms
 
     def minimize(self, effort: int) -> StressCounterexample:
-        """Shrink the original run, search for smaller ones, and return the best that replays."""
+        """Shrink the original run, search for smaller ones, and return the best that replays.
+
+        A run whose defect is too costly to repeat is returned as it is.
+        """
         original = self._original
         if original.defect.is_costly:
             return StressCounterexample(original, original.size)
         shrinker = self._create_shrinker(self._model, effort)
         is_too_long = _MIN_EFFORT_PER_MESSAGE * original.size.messages > effort
         if original.defect.is_safety and is_too_long:
-            runs = self._add_smaller_runs(original, 2 * effort)
+            # Too few variants would be affordable, so the effort for shrinking goes to the search.
+            runs = self._with_smaller_runs(original, 2 * effort)
         else:
-            runs = self._add_smaller_runs(shrinker.shrink(original), effort)
+            runs = self._with_smaller_runs(shrinker.shrink(original), effort)
 
         # The easiest run is last. The original one needs no replay, because it has just had one.
         for run in reversed(runs):
@@ -239,17 +247,19 @@ class _Minimizer:
     def _create_shrinker(self, model: FailureModel, effort: int) -> Shrinker:
         return Shrinker(model, self._runner.program, effort, self._should_continue, self._confirms)
 
-    def _add_smaller_runs(self, best_so_far: FailingRun, effort: int) -> list[FailingRun]:
-        """Return a run together with others that fail in the same way, the easiest to read last.
+    def _with_smaller_runs(self, best_so_far: FailingRun, effort: int) -> list[FailingRun]:
+        """Search for runs with the same defect. Return them and `best_so_far`, the easiest last.
 
-        The smallest third of the smaller models is searched first, and then all of them. If there
-        are none, the run's own model is searched again.
+        The first search covers the smallest third of the smaller models. The second covers all of
+        them, or the run's own model if there are none. Once the best run is short, the only reason
+        to search is that no run has been found in a smaller model yet.
         """
         smaller = [model for model in self._runner.models if _is_smaller(model, self._model)]
         smallest_third = smaller[: ceil(len(smaller) / 3)]
         runs = [best_so_far]
         # The seeds are negative so that these runs differ from those of the original search.
-        for seed, models in ((-1, smallest_third), (-2, smaller or [self._model])):
+        models_by_seed = {-1: smallest_third, -2: smaller or [self._model]}
+        for seed, models in models_by_seed.items():
             is_short = runs[-1].size.total <= _SHORT_ENOUGH
             may_find_smaller_model = bool(smaller) and len(runs) == 1
             if models and (not is_short or may_find_smaller_model):
@@ -260,7 +270,10 @@ class _Minimizer:
     def _search_and_shrink(
         self, models: Sequence[FailureModel], seed: int, effort: int
     ) -> list[FailingRun]:
-        """Search some models for the original defect, and shrink the shortest runs that have it."""
+        """Search some models for the original defect, and shrink the shortest runs that have it.
+
+        The search may spend half of `effort`, and the shrinking of each run a third.
+        """
         candidates = self._search(models, seed, budget=effort // 2)
         candidates.sort(key=lambda candidate: candidate.messages)
         shrunk = []

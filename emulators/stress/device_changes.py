@@ -44,6 +44,11 @@ def message_kind(envelope: RawEnvelope) -> tuple[Any, ...]:
     return kind
 
 
+def _is_helper_object(value: object) -> bool:
+    """Return whether a value is neither a device nor an object of the framework."""
+    return not is_framework_class(type(value)) and not isinstance(value, Device)
+
+
 def snapshot_attributes(owner: object, prefix: str = "") -> AttributeSnapshot:
     """Return a simplified copy of a device's attributes, to compare with a later one.
 
@@ -66,7 +71,7 @@ def snapshot_attributes(owner: object, prefix: str = "") -> AttributeSnapshot:
             snapshot[prefix + name] = len(value)
         elif isinstance(value, Enum):
             snapshot[prefix + name] = value.name
-        elif not (prefix or is_framework_class(value_type) or isinstance(value, Device)):
+        elif not prefix and _is_helper_object(value):
             snapshot |= snapshot_attributes(value, prefix=f"{name}.")
     return snapshot
 
@@ -76,7 +81,8 @@ def diff_attributes(
 ) -> AttributeChanges:
     """Return which attributes differ between two snapshots, and how.
 
-    The new value is included only for Booleans, and for the string attributes named in `roles`.
+    A sequence is described as `GROWN` or `REWRITTEN`. A Boolean, or a string attribute named in
+    `roles`, is described by its new value. Any other change is described as None.
     """
     changes: list[tuple[str, Hashable]] = []
     for name, value in now.items():

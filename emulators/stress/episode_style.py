@@ -15,6 +15,12 @@ from typing import NamedTuple
 
 NO_CUT = 1000
 """A value for `cut_at_turn` that is never reached, so the favored device is not cut off."""
+_BUSY_RUN_SHARE = 0.25
+"""The share of initial runs with clients that have few episodes with many requests."""
+_FOCUSED_RUN_SHARE = 0.7
+"""The share of resumed runs that are focused. See `draw_resumed_style`."""
+_TWO_CANDIDATES_SHARE = 0.6
+"""The share of runs in which only two victims take turns as the favored device."""
 
 
 class EpisodePlan(NamedTuple):
@@ -35,7 +41,7 @@ class EpisodePlan(NamedTuple):
 
     @classmethod
     def draw(cls, luck: Random) -> EpisodePlan:
-        """Draw a plan from the random number generator `luck`."""
+        """Draw a plan from the random number generator `luck`. Repeated choices are more likely."""
         return cls(
             timeouts_before=luck.choice((0, 1, 2, 3)),
             requests=luck.choice((0, 1, 1, 1, 2, 3)),
@@ -92,7 +98,7 @@ def draw_initial_style(
     episodes = luck.choice((4, 5, 7))
     plan = EpisodePlan.draw(luck)
     stale_message_rate = luck.choice((0, 0, 0.4, 0.8))
-    if has_others and luck.random() < 0.25:
+    if has_others and luck.random() < _BUSY_RUN_SHARE:
         busy_plan = EpisodePlan(
             timeouts_before=0,
             requests=luck.choice((8, 14)),
@@ -117,7 +123,7 @@ def draw_resumed_style(
     episodes = luck.choice((1, 1, 2))
     plan = EpisodePlan.draw(luck)
     stale_message_rate = luck.choice((0.4, 1, 1))
-    is_focused = luck.random() < 0.7
+    is_focused = luck.random() < _FOCUSED_RUN_SHARE
     if not is_focused:
         return _draw_style(luck, victims, faults, plan, episodes, stale_message_rate)
 
@@ -153,6 +159,7 @@ def _draw_style(
     stale_message_rate: float,
 ) -> EpisodeStyle:
     """Draw the remaining parameters of a style, and switch off what the `faults` do not allow."""
+    # A value that appears several times among the choices is that much more likely.
     style = EpisodeStyle(
         episodes=episodes,
         plan=plan,
@@ -177,6 +184,6 @@ def _draw_style(
 
 def _draw_candidates(rng: Random, victims: Sequence[int]) -> Sequence[int]:
     """Draw the victims that take turns as the favored device: often just two, and otherwise all."""
-    if rng.random() < 0.6 and len(victims) > 2:
+    if rng.random() < _TWO_CANDIDATES_SHARE and len(victims) > 2:
         return rng.sample(victims, 2)
     return victims

@@ -17,6 +17,8 @@ _UNTHROTTLED_SHARE = 0.1
 """The share of runs that stay at full strength even then."""
 _LEVEL_DECAY = 0.15
 """How far a checked run lowers the level. An unchecked run raises it by 1."""
+_HALF_LEVEL = 0.5
+"""Puts a fractional level in the middle of its range, so that one checked run does not lower it."""
 
 
 class ThrottleLevel(IntEnum):
@@ -36,8 +38,9 @@ class FaultThrottle(Observer):
 
     def __init__(self) -> None:
         self._unchecked_surplus = 0
+        """Among the unthrottled runs, how many more had nothing to check than had something."""
         # The level for throttled runs. It is fractional so that it can decay in small steps.
-        self._fractional_level = ThrottleLevel.CALM_END + 0.5
+        self._fractional_level = ThrottleLevel.CALM_END + _HALF_LEVEL
         self._current_level = ThrottleLevel.NONE
         self._has_invocation = False
         self._has_response = False
@@ -65,7 +68,11 @@ class FaultThrottle(Observer):
         return self._current_level
 
     def end_run(self, is_checked: bool) -> None:
-        """Adapt to a finished run. `is_checked` says whether a property had something to check."""
+        """Adapt to a finished run. `is_checked` says whether a property had something to check.
+
+        An unthrottled run counts toward whether to throttle at all. A throttled run adjusts the
+        level: slightly down if it was useful, and a whole level up if it was not.
+        """
         # A run in which no client got an answer says little, whatever else has held.
         is_unanswered = self._has_invocation and not self._has_response
         is_useful = is_checked and not is_unanswered
@@ -76,4 +83,4 @@ class FaultThrottle(Observer):
             self._fractional_level = max(lowered, ThrottleLevel.CALM_END)
         else:
             raised = self._fractional_level + 1
-            self._fractional_level = min(raised, ThrottleLevel.FEW_FAULTS + 0.5)
+            self._fractional_level = min(raised, ThrottleLevel.FEW_FAULTS + _HALF_LEVEL)

@@ -50,9 +50,10 @@ class IdleDetector:
         self._active_until = 0
         self._next_update = 0
         self._repetitions_since_activity = 0
+        # How many more repeated messages the faults may last, and the cap once the work is done.
         self._budget = rng.choice(_REPETITION_BUDGETS)
         self._budget_after_work = rng.choice(_REPETITION_BUDGETS_AFTER_WORK)
-        self._last_undecided: PropertyGuard | None = None
+        self._last_objecting_guard: PropertyGuard | None = None
         self.is_repetition = False
         """Whether the last message equals a recent one on its channel."""
         self.is_at_rest = False
@@ -115,11 +116,12 @@ class IdleDetector:
     def all_properties_hold(self, run: Simulation) -> bool:
         """Return whether every property would hold if the run ended now."""
         # The property that objected last time is the most likely one to object again.
-        if self._last_undecided is not None and not self._last_undecided.holds_at_rest():
+        last_guard = self._last_objecting_guard
+        if last_guard is not None and not last_guard.holds_at_rest():
             return False
         for guard in run.properties:
             if not guard.holds_at_rest():
-                self._last_undecided = guard
+                self._last_objecting_guard = guard
                 return False
-        self._last_undecided = None
+        self._last_objecting_guard = None
         return True

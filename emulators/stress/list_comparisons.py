@@ -39,8 +39,10 @@ class ListComparison(NamedTuple):
     def conflict_score(self) -> int:
         """How strongly the list conflicts with the others, from 0 to 4.
 
-        Conflicts with newer lists alone score 1. One or two outdated conflicts score 2 or 3, and 4
-        if the list has also lost items.
+        - 0: there is no conflict with a newer or an outdated list.
+        - 1: it conflicts with a newer list, but with no outdated one.
+        - 2 or 3: it conflicts with one outdated list, or with several.
+        - 4: it conflicts with an outdated list, and has also lost items.
         """
         if not self.outdated_conflicts:
             return 1 if self.newer_conflicts else 0
@@ -114,7 +116,12 @@ class ListHistory:
     def _compare_list(
         self, device_index: int, name: str, items: list[Any], others: list[list[Any]]
     ) -> ListComparison:
-        """Compare one device's list `items` with the `others` of the same name."""
+        """Compare one device's list `items` with the `others` of the same name.
+
+        A conflicting list is newer if its last item first appeared later, and outdated if it is
+        longer without being newer. The result caps these counts and usually omits the device, so
+        that many concrete states count as the same one.
+        """
         newer = 0
         outdated = 0
         for other in others:
@@ -145,7 +152,10 @@ def _common_prefix_length(first: list[Any], second: list[Any]) -> int:
 
 
 def _lists_of(device: Any) -> dict[str, list[Any]]:
-    """Return a device's list attributes by name: only the `stable` ones if it declares any."""
+    """Return a device's list attributes by name.
+
+    If the device names attributes that survive a restart in `stable`, only those are included.
+    """
     attributes = variables_of(device)
     stable = getattr(device, "stable", None)
     names = stable if stable and isinstance(stable, (list, tuple)) else attributes

@@ -33,6 +33,8 @@ _MAX_OUTAGE_IN_LIMITS = 16
 """While the pauses grow, an outage may last this many times the time limit of its run."""
 _MAX_RETRIES_IN_BACK_OFF = 6
 """At most this many retries in the last three quarters of an outage mean that the pauses grow."""
+_SHORT_RECOVERY_DIVISOR = 4
+"""If the pauses may not grow or did not, further tries get the outage's length divided by this."""
 _RECOVERY_FACTOR = 8
 """After an outage, an uncapped back-off gets this many times its length for further tries."""
 _STEP_BUDGET = 6_000
@@ -41,6 +43,10 @@ _MAX_STEPS = 60_000
 """How many it may cost if they do."""
 _BURST_TICKS = ROUND // 5
 """Messages that follow a retry within this time are part of that retry."""
+_START_SEND_CHOICES = 4
+"""An outage begins at one of this many sends after its earliest time."""
+_LATER_START_SHARE = 0.7
+"""The share of outages with a random earliest time. The others may begin at once."""
 
 
 def create_timed_adversary(
@@ -58,7 +64,7 @@ def create_timed_adversary(
     if not calm and throttle_level == ThrottleLevel.NONE:
         faults = _long_outage_faults(model, calibration)
         rng = feature_rng("long outage", seed) if faults else None
-        if rng is not None:
+        if rng is not None:  # this seed is one of those with a long outage
             fault = rng.choice(faults)
             return LongOutageAdversary(model, calibration, seed, to_the_end, fault, rng)
     return TimedAdversary(model, calibration, seed, to_the_end, calm, throttle_level)
@@ -95,20 +101,20 @@ class LongOutageAdversary(TimedAdversary):
         fault: str,
         rng: Random,
     ) -> None:
-        # These come first, because the base class calls `_build_config`.
+        # These lengths, all in ticks, come first because the base class calls `_build_config`.
         self._time_limit = ticks(time_limit_of(model.config))
         self._planned_length = ticks(rng.choice(_OUTAGE_TIMEOUTS) * calibration.timeout)
         self._max_length = 2 * self._planned_length
         if model.capped_back_off:
             self._max_length = max(self._max_length, _MAX_OUTAGE_IN_LIMITS * self._time_limit)
-        bound = NEVER if model.longest_outage is None else ticks(model.longest_outage)
-        self._max_length = min(self._max_length, bound - 1)
+        model_limit = NEVER if model.longest_outage is None else ticks(model.longest_outage)
+        self._max_length = min(self._max_length, model_limit - 1)
         super().__init__(model, calibration, seed, to_the_end)
 
         self._outage_fault = fault
         self._outage_rng = rng
         self._earliest_start = self._draw_earliest_start()
-        self._sends_to_skip = rng.randrange(min(4, calibration.messages))
+        self._sends_to_skip = rng.randrange(min(_START_SEND_CHOICES, calibration.messages))
         self._dead_links: set[tuple[int, int]] = set()  # empty until the outage begins
         self._start_time = 0
         self._start_step = 0
@@ -121,12 +127,15 @@ class LongOutageAdversary(TimedAdversary):
             busy_seconds = min(busy_seconds, self._model.faults_until)
         # Squaring favors early times, and some outages may begin with the very first messages.
         start = ticks(busy_seconds * self._outage_rng.random() ** 2)
-        return start if self._outage_rng.random() < 0.7 else 0
+        return start if self._outage_rng.random() < _LATER_START_SHARE else 0
 
     def _build_config(self, seed: int) -> RunConfig:
-        """Return a configuration with limits for the longest outage, to be lowered later."""
+        """Return a configuration whose limits allow for the longest outage and its recovery.
+
+        `_set_recovery_time` shortens the run once the real length of the outage is known.
+        """
         if self._model.capped_back_off:
-            max_recovery = self._max_length // 4
+            max_recovery = self._max_length // _SHORT_RECOVERY_DIVISOR
         else:
             max_recovery = _RECOVERY_FACTOR * self._max_length
         extra = self._max_length + max_recovery + ROUND
@@ -167,7 +176,8 @@ class LongOutageAdversary(TimedAdversary):
         rng = self._outage_rng
         forward = (sender, destination)
         backward = (destination, sender)
-        victims = [device for device in rng.sample(forward, 2) if device in self._model.victims]
+        shuffled_ends = rng.sample((sender, destination), 2)
+        victims = [device for device in shuffled_ends if device in self._model.victims]
         if self._outage_fault == "loss":
             return rng.choice(({forward}, {backward}, {forward, backward}))
         if not victims:
@@ -198,12 +208,16 @@ class LongOutageAdversary(TimedAdversary):
         self._schedule_review(self._heal_time)
 
     def _end_faults(self, now: int) -> None:
-        """End the faults ahead of time, unless the outage has begun, which decides its own end."""
+        """End the faults ahead of time. Once the outage has begun, only its own end does that."""
         if not self._dead_links:
             super()._end_faults(now)
 
     def _track_send_during_outage(self, event: RawEvent) -> None:
-        """Record a send over a dead link as a retry, and end the outage if it is long enough."""
+        """Record a send over a dead link as a retry, and drop it if the outage's fault is loss.
+
+        The outage ends at the first retry after half of its maximum length, or once the run has
+        used up its messages.
+        """
         _, now, sender, envelope = event
         _, _, _, destination, message_class, _, _, _ = envelope  # hot path
         is_last_retry = False
@@ -211,7 +225,8 @@ class LongOutageAdversary(TimedAdversary):
             if self._outage_fault == "loss":
                 self.lose(event)
             times = self._retry_times[sender, message_class]
-            if not times or now - times[-1] > _BURST_TICKS:
+            is_new_retry = not times or now - times[-1] > _BURST_TICKS
+            if is_new_retry:
                 times.append(now)
             # Healing right after a failed retry makes the wait for the next one as long as can be.
             is_last_retry = now - self._start_time >= self._max_length // 2
@@ -228,7 +243,7 @@ class LongOutageAdversary(TimedAdversary):
         self.after(seconds(wait), self._review_outage)
 
     def _review_outage(self) -> None:
-        """Heal now, or extend the outage and schedule another review."""
+        """Heal now, or extend the outage by about a quarter and schedule another review."""
         if self._faults_ended:
             return
         now = self.run.scheduler.now
@@ -261,12 +276,16 @@ class LongOutageAdversary(TimedAdversary):
         return False
 
     def _set_recovery_time(self, heal_time: int) -> None:
-        """Set how long the run may continue if the outage ends at `heal_time`."""
+        """Set how long the run may continue if the outage ends at `heal_time`.
+
+        It gets its usual time limit, plus extra time that grows with the length of the outage.
+        That is much more if the pauses between retries have grown, and the model allows them to.
+        """
         length = heal_time - self._start_time if self._dead_links else 0
         if not self._model.capped_back_off and self._is_backing_off(length):
             extra = _RECOVERY_FACTOR * length
         else:
-            extra = length // 4
+            extra = length // _SHORT_RECOVERY_DIVISOR
         self._injector.limit_recovery_time(self._time_limit + extra)
 
     def _heal_at(self, time: int) -> None:

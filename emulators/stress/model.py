@@ -62,6 +62,7 @@ def models_of(
     models = []
     for index, (candidate, device_class) in enumerate(_iter_runnable(candidates)):
         model = build_failure_model(candidate, device_class, allowed_faults, victims, assumptions)
+        # Some edge cases need a number of devices of their own, and thus a model of that size.
         resized = {
             count: build_failure_model(
                 replace(candidate, devices=count),
@@ -121,7 +122,7 @@ def _default_device_counts(config: RunConfig, assumptions: Assumptions) -> range
         low, high = algorithm.devices
         return range(low, min(high + 1, low + _MAX_DEVICE_COUNTS))
     low = default_device_count(config)
-    if algorithm.requires:
+    if algorithm.requires:  # it may reject some numbers, so more are tried
         return range(low, low + _MAX_DEVICE_COUNTS)
     return range(low, low + _DEFAULT_DEVICE_COUNTS)
 
@@ -188,7 +189,7 @@ def _iter_runnable(configs: Sequence[RunConfig]) -> Iterator[tuple[RunConfig, ob
             validate_options(config)
         except UsageError as error:
             errors.append(error)
-            if not program:  # nothing was compiled, so the file itself cannot be loaded
+            if not program:  # nothing was compiled, so no other configuration can load it either
                 raise
         else:
             yield config, device_class

@@ -35,14 +35,15 @@ def causal_past(moves: list[Move]) -> list[Move]:
     if not moves:
         return []
     relevant_devices = {moves[-1].device}
-    needed_senders = set()
+    sending_moves = set()
     kept = []
     for move in reversed(moves):
-        if move.device in relevant_devices or move.number in needed_senders or move.shows_violation:
+        influences_kept_move = move.device in relevant_devices or move.number in sending_moves
+        if influences_kept_move or move.shows_violation:
             kept.append(move)
             relevant_devices.add(move.device)
             if move.message is not None:
-                needed_senders.add(move.message.sending_move)
+                sending_moves.add(move.message.sending_move)
     kept.reverse()
     return kept
 
@@ -68,14 +69,16 @@ def drop_heartbeats(moves: list[Move]) -> Iterator[list[Move]]:
 def _drop_idle_moves(moves: list[Move], is_idle: Callable[[Move], bool]) -> Iterator[list[Move]]:
     """Propose the run without its idle moves: those of all devices, or else device by device.
 
-    After a success, the causal past is proposed too, because it may have become smaller.
+    When the shrinker accepts a proposal, it shortens `moves` in place. The last proposal then drops
+    the moves that can no longer have influenced the violation.
     """
     original_length = len(moves)
     devices = sorted({move.device for move in moves if is_idle(move)})
     variant = _without_idle_moves(moves, is_idle, devices)
     if len(variant) < len(moves):
         yield variant
-    if len(moves) >= original_length:
+    was_accepted = len(moves) < original_length
+    if not was_accepted:
         for device in devices:
             variant = _without_idle_moves(moves, is_idle, [device])
             if len(variant) < len(moves):
@@ -91,14 +94,15 @@ def _without_idle_moves(
 
     An idle move stays if it shows the violation, or if a remaining move receives its message.
     """
-    needed_senders = set()
+    sending_moves = set()
     kept = []
     for move in reversed(moves):
-        is_needed = move.shows_violation or move.number in needed_senders
-        if is_needed or move.device not in devices or not is_idle(move):
+        is_needed = move.shows_violation or move.number in sending_moves
+        is_droppable = not is_needed and move.device in devices and is_idle(move)
+        if not is_droppable:
             kept.append(move)
             if move.message is not None:
-                needed_senders.add(move.message.sending_move)
+                sending_moves.add(move.message.sending_move)
     kept.reverse()
     return kept
 
@@ -111,20 +115,25 @@ def drop_waits(moves: list[Move]) -> Iterator[list[Move]]:
 def drop_beginning(moves: list[Move]) -> Iterator[list[Move]]:
     """Propose only the end of the run, starting at the first move that shows the violation.
 
-    Until one succeeds, longer and longer ends follow, up to two thirds of the run.
+    Longer and longer ends follow, up to two thirds of the run, until the shrinker accepts one. The
+    first move is a placeholder for the construction of the devices, and always stays.
     """
     length = len(moves)
     offending = [index for index, move in enumerate(moves) if move.shows_violation]
     tail_length = length - offending[0] if offending else 1
     while 3 * tail_length < 2 * length:
         yield [moves[0], *moves[-tail_length:]]
-        if len(moves) != length:  # the variant was accepted
+        if len(moves) != length:  # the shrinker has accepted it, and shortened `moves` in place
             return
         tail_length += max(_MIN_TAIL_GROWTH, tail_length // 2)
 
 
 def drop_message_groups(moves: list[Move]) -> Iterator[list[Move]]:
-    """Propose the run without whole groups of receipts, such as all messages to one device."""
+    """Propose the run without whole groups of receipts, such as all messages to one device.
+
+    When the shrinker accepts a proposal, it shortens `moves` in place. The next proposal then drops
+    the moves that can no longer have influenced the violation.
+    """
     tried_groups = set()
     for group_of in _MESSAGE_GROUPINGS:
         group_sizes = Counter(group_of(move.message) for move in moves if move.message)
@@ -132,12 +141,14 @@ def drop_message_groups(moves: list[Move]) -> Iterator[list[Move]]:
             group = [move for move in moves if move.message and group_of(move.message) == key]
             numbers = frozenset(move.number for move in group)
             shows_violation = any(move.shows_violation for move in group)
-            if len(group) < 2 or shows_violation or numbers in tried_groups:
+            is_worth_trying = len(group) > 1 and numbers not in tried_groups
+            if shows_violation or not is_worth_trying:
                 continue
             tried_groups.add(numbers)
             length_before = len(moves)
             yield [move for move in moves if move.number not in numbers]
-            if len(moves) < length_before:
+            was_accepted = len(moves) < length_before
+            if was_accepted:
                 yield from keep_causal_past(moves)
 
 
@@ -145,19 +156,19 @@ def drop_small_parts(moves: list[Move]) -> Iterator[list[Move]]:
     """Propose the run without one small part at a time, from its end to its beginning.
 
     Such a part is a crash with its restart, a thread switch, a few consecutive moves, or two
-    consecutive moves of one device.
+    consecutive moves of one device. The first move is a placeholder, and always stays.
     """
     for index in reversed(range(1, len(moves))):
-        if index >= len(moves):  # a success has shortened the list
+        if index >= len(moves):  # the shrinker shortens `moves` in place if it accepts a proposal
             continue
         move = moves[index]
         yield from _drop_faults_of_move(moves[:index], move, moves[index + 1 :])
         for length in _STRETCH_LENGTHS:
             if index + length < len(moves):
                 yield moves[:index] + moves[index + length :]
-        same_device = [later.number for later in moves[index:] if later.device == move.device]
-        next_two = same_device[:2]
-        yield [other for other in moves if other.number not in next_two]
+        numbers_of_device = [later.number for later in moves[index:] if later.device == move.device]
+        dropped_numbers = numbers_of_device[:2]
+        yield [other for other in moves if other.number not in dropped_numbers]
 
 
 def _drop_faults_of_move(before: list[Move], move: Move, after: list[Move]) -> Iterator[list[Move]]:

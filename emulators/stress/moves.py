@@ -153,7 +153,7 @@ class MoveRecorder(Observer):
         self._cues = cues or {}
         self._run: Simulation | None = None
         self._start_times: list[int] = []  # of each move, on the scheduler's clock
-        self._last_event_kind = ""  # within the current step of the scheduler
+        self._last_event_kind = ""  # empty until the current step of the scheduler has an event
 
         self._origins = _OriginAssigner()
         self._origin_by_serial: dict[int, MessageOrigin] = {}
@@ -164,7 +164,8 @@ class MoveRecorder(Observer):
         self._latest_move: dict[int, int] = {}
         self._move_time: dict[int, int] = defaultdict(int)
         self._sends_in_move: Counter[int] = Counter()
-        # For each device: the switch points in all its moves, and in those before its latest one.
+        # A switch point is where a thread could let another one run. For each device: how many
+        # it has passed in all its moves, and how many before its latest one.
         self._points_passed: Counter[int] = Counter()
         self._points_before_move: dict[int, int] = {}
 
@@ -179,20 +180,25 @@ class MoveRecorder(Observer):
         self._switches.on_planned.append(self._record_switch)
 
     def _record_switch(self, device: int, point: int, duration: int) -> None:
-        """Add a thread switch to the device's move, counting its point from the move's start."""
+        """Add a thread switch to the device's current move.
+
+        `point` counts the places where the device's threads could have switched since the start of
+        the run. The move stores that count from its own start.
+        """
         self._ensure_move(device)
         index = self._latest_move[device]
         switch = (point - self._points_before_move[device], duration)
         self._update_move(index, switches=(*self.moves[index].switches, switch))
 
-    def _after_step(self, item: Any) -> None:
-        """Credit the draws and switch points of a scheduler step to the move of its device.
+    def _after_step(self, resumed: Any) -> None:
+        """Add a scheduler step's random draws and thread switch points to its device's latest move.
 
-        If the device's clock has advanced since that move, they are left for its next move.
+        `resumed` is what the scheduler has just run. If the device's clock has advanced since its
+        latest move, the draws and points are left for its next one.
         """
-        owner = getattr(item, "owner", None)
+        owner = getattr(resumed, "owner", None)
         device = getattr(owner, "index", None)
-        if device is None:
+        if device is None:  # the step belongs to no device
             return
         if device not in self._latest_move:
             self._begin_move("wake", device)
@@ -222,7 +228,15 @@ class MoveRecorder(Observer):
             and self._last_event_kind == "receive"
             and self.moves[-1].device == device
         )
-        move = Move(len(self.moves), kind, device, wait, {}, message, arrives_with_previous)
+        move = Move(
+            number=len(self.moves),
+            kind=kind,
+            device=device,
+            wait=wait,
+            draws={},
+            message=message,
+            arrives_with_previous=arrives_with_previous,
+        )
         self._draws.move_to(move.draws, device)
         self.moves.append(move)
         self._start_times.append(self._run.scheduler.now)
@@ -232,7 +246,10 @@ class MoveRecorder(Observer):
         self._points_before_move[device] = self._points_passed[device]
 
     def _ensure_move(self, device: int) -> None:
-        """Begin a move unless the device has one at this very time, which all its threads share."""
+        """Begin a ``wake`` move, unless the device's latest move began at its current time.
+
+        All that the threads of a device do at one time thus belongs to a single move.
+        """
         if device not in self._latest_move or self._local_time(device) != self._move_time[device]:
             self._begin_move("wake", device)
 
@@ -255,7 +272,10 @@ class MoveRecorder(Observer):
             self._record_event(event)
 
     def _record_event(self, event: RawEvent) -> None:
-        """Record an event that involves no forged message. Events of the network are ignored."""
+        """Begin a new move with an event, or add the event to its device's latest move.
+
+        The event must not involve a forged message. Events of the network are ignored.
+        """
         assert self._run is not None
         kind, _, device, subject = event
         if kind == "receive" and (sender_of(subject) != device or self._delays_self_messages):
@@ -294,7 +314,11 @@ class MoveRecorder(Observer):
         self._origin_by_serial[serial_of(envelope)] = origin
 
     def _record_forgery(self, event: RawEvent) -> bool:
-        """Record an event if it is about a changed or forged message. Return whether it is."""
+        """Record an event if it is about a changed or forged message, and return whether it is.
+
+        The content of such a message is stored when it is sent, changed or duplicated. Its receipt
+        begins a move that carries this content as its `invention`.
+        """
         kind, _, device, subject = event
         forgeries = self._forgery_by_serial
         if type(subject) is ForgedEnvelope and kind in ("send", "corrupt"):
@@ -381,7 +405,11 @@ class MovePlayer(Observer):
                 yield step
 
     def _prepare_step(self, group: list[Move], run: Simulation) -> AttackStep | None:
-        """Queue the draws of some joint moves and return their step, or None if impossible."""
+        """Return the step for a group of moves, or None if that step has become impossible.
+
+        The group is one move, or several whose messages arrive together. This also records the
+        arrival of those messages, and queues the random draws of the moves.
+        """
         first = group[0]
         last = group[-1]
         if first.kind == "receive" and not can_receive(run.ports[first.device], run.scheduler):
@@ -392,7 +420,9 @@ class MovePlayer(Observer):
             if envelope is not None and self._channels.may_arrive(envelope):
                 self._channels.record_arrival(serial_of(envelope))
                 serials.append(serial_of(envelope))
-        if first.kind == "receive" and not serials and first.invention is None:
+        is_forged = first.invention is not None
+        has_message = bool(serials) or is_forged
+        if first.kind == "receive" and not has_message:
             return None
         may_crash = self._channels.may_crash(first.device)
         if first.kind == "crash" and not may_crash:
@@ -414,7 +444,11 @@ class MovePlayer(Observer):
         )
 
     def _find_message(self, move: Move) -> RawEnvelope | None:
-        """Return the message that a move receives, or None if it has none or that was not sent."""
+        """Return the message that a move receives, or None if there is no such message.
+
+        If the recorded message was not sent in this run, a loose player substitutes the latest one
+        of the same kind on the same channel.
+        """
         if move.message is None:
             return None
         envelope = self._envelope_by_origin.get(move.message)
@@ -423,7 +457,11 @@ class MovePlayer(Observer):
         return envelope
 
     def _wait_before(self, move: Move) -> int:
-        """Return the ticks to wait before a move. A loose player extends the wait for a timeout."""
+        """Return the ticks to wait before a move.
+
+        A loose player departs from the recording to keep the run going: it waits long enough for a
+        timeout to fire. A wait that consists of just a few clock readings is not a timeout.
+        """
         only_reads_clock = (
             move.wait <= MAX_CLOCK_READS * CLOCK_READ_TICKS and move.wait % CLOCK_READ_TICKS == 0
         )
@@ -444,6 +482,7 @@ def _group_joint_arrivals(moves: Iterable[Move]) -> list[list[Move]]:
 
 
 def _arrives_together(previous: Move, move: Move) -> bool:
+    """Return whether two consecutive moves bring their messages to one device at the same time."""
     # The move that originally came before may have been removed, so the flag alone is not enough.
     return (
         move.arrives_with_previous and previous.kind == "receive" and previous.device == move.device

@@ -148,9 +148,10 @@ def _makes_progress(transition: Transition) -> bool:
 
 
 def _actions_of(edges: Iterable[Edge]) -> set[tuple[int, Any]]:
-    """Return the actions in some edges that fairness applies to. Faults are not among them.
+    """Return the actions on some edges, which a fair schedule may not postpone forever.
 
-    ``(device, None)`` means that a device moves, and ``(device, message)`` that it receives.
+    The action ``(device, None)`` means that a device takes any step, and ``(device, message)``
+    that it receives this message. Faults are not actions, because they need never happen.
     """
     actions: set[tuple[int, Any]] = set()
     for transition, _ in edges:

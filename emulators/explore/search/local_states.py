@@ -28,6 +28,7 @@ that of the values of the shared variables.
 from __future__ import annotations
 
 from bisect import insort
+from collections import deque
 from collections.abc import Collection, Iterable, Iterator
 from functools import cache
 from operator import attrgetter, itemgetter
@@ -173,6 +174,7 @@ class LocalStates:
 
         On a FIFO channel, that is only the oldest message.
         """
+        # One message is yielded per key, and all messages of a FIFO channel have the same key.
         seen: set[int | tuple[str, int]] = set()
         for index, message in enumerate(inbox):
             sender = self.message_table.senders[message]
@@ -258,12 +260,16 @@ class LocalStates:
     def _possible_batches(self, inbox: Inbox) -> list[tuple[Inbox, Inbox]]:
         """Return each sequence that ``receive_all()`` may return, with the rest of the inbox."""
         batches: list[tuple[Inbox, Inbox]] = [((), inbox)]
-        for batch, remaining in batches:  # the list grows during the loop, shortest batches first
+        to_extend = deque(batches)  # the shortest batches come first
+        while to_extend:
             if len(batches) > _MAX_BATCHES:
                 self.has_skipped_batches = True
                 break
+            batch, remaining = to_extend.popleft()
             for message, rest in self.receivable(remaining):
-                batches.append(((*batch, message), rest))
+                longer_batch = (*batch, message)
+                batches.append((longer_batch, rest))
+                to_extend.append((longer_batch, rest))
         return batches
 
     def _transitions_starting_with(
@@ -286,16 +292,18 @@ class LocalStates:
         return [transition for transition in transitions if transition.has_effect(local, shared)]
 
     def complete_transitions(self, todo: list[PartialTransition]) -> Iterator[PartialTransition]:
-        """Extend the partial transitions in the work list `todo`, and yield all complete ones.
+        """Extend the transitions in `todo` step by step, and yield each one that is complete.
 
-        Of those that differ only in the order of their sends, one is enough, unless a FIFO channel
-        would preserve the difference.
+        Each transition is paired with the inbox that it leaves unread. If several differ only in
+        the order of their sends, one is enough, unless a FIFO channel preserves that order.
         """
         # Messages are (destination, number). Sorting by destination alone keeps a channel's order.
         has_fifo_channels = any(self.program.fifo_senders)
         sort_key = itemgetter(0) if has_fifo_channels else None
         seen = set()
-        for transition, inbox in todo:  # the list grows during the loop
+        pending = deque(todo)
+        while pending:
+            transition, inbox = pending.popleft()
             sent = sorted(transition.messages, key=sort_key)
             state = transition.device_state
             key = (state, inbox, transition.shared_state, transition.observed, *sent)
@@ -306,7 +314,7 @@ class LocalStates:
             if self.is_complete(transition, inbox):
                 yield transition, inbox
             else:
-                todo.extend(self.continuations(transition, inbox))
+                pending.extend(self.continuations(transition, inbox))
 
     def is_complete(self, one: Transition, inbox: Inbox) -> bool:
         """Return whether other devices may act after the transition `one`.
@@ -348,16 +356,17 @@ class LocalStates:
     def _paths_to_dead_ends(
         self, closure: dict[int, Transition], sources: set[int]
     ) -> list[Transition]:
-        """Return an internal path into each final part of a closure that reaches no visible step.
+        """Return a path into each dead end, where the device can never do anything visible again.
 
-        `sources` are the states of the closure that have a visible transition. If there are none,
-        the device is in a dead end already, and needs no transition to get there.
+        `closure` maps the states that internal steps reach to the paths there. `sources` are those
+        with a visible transition. If there are none, the device is in a dead end already.
         """
         if not sources or len(sources) == len(closure):
             return []
         graph = self._graph_among(closure)
-        silent_states = nodes_not_reaching(sources, graph, graph.__getitem__)
-        return [closure[component[0]] for component in bottom_components(silent_states, graph)]
+        dead_end_states = nodes_not_reaching(sources, graph, graph.__getitem__)
+        # The states of a component all reach each other, so a path to any of them will do.
+        return [closure[component[0]] for component in bottom_components(dead_end_states, graph)]
 
     def _without_subsumed(self, transitions: Iterable[Transition]) -> list[Transition]:
         """Drop each transition whose possible futures are among those of another transition.
@@ -377,9 +386,9 @@ class LocalStates:
         return remaining
 
     def _covering_transitions(self, group: list[Transition]) -> list[Transition]:
-        """Pick transitions from whose targets all targets of a group are reached internally.
+        """Reduce a group of transitions with the same visible effect to those that are needed.
 
-        All transitions of the group have the same visible effect.
+        A transition is not needed if internal steps lead to its target from a picked one's target.
         """
         if len(group) == 1:
             return group
@@ -398,20 +407,22 @@ class LocalStates:
     def _internal_closure(self, local: int) -> dict[int, Transition]:
         """Return the local states that internal steps can reach, each with a shortest path to it.
 
-        The result includes `local` itself. If it grows too large, it is cut off, and `local` is
-        added to `truncated_states`.
+        A step is internal if no other device or monitor can see it. The result includes `local`
+        itself. If it grows too large, it is cut off, and `local` is added to `truncated_states`.
+        The device is then assumed to be in a counting loop, unless it cannot be inspected.
         """
         abstraction = self.program.abstraction
         limit = MAX_COUNTING_STATES if abstraction.has_counting_loops else MAX_INTERNAL_STATES
         paths = {local: Transition(local)}
-        queue = [local]
-        for source in queue:  # the list grows during the loop
+        queue = deque([local])
+        while queue:
+            source = queue.popleft()
             for transition in self.unreduced_transitions(source, _INITIAL_SHARED):
                 if transition.messages or transition.observed or transition.target in paths:
                     continue
                 paths[transition.target] = paths[source].then(transition)
                 queue.append(transition.target)
-            # Any of these steps may have been the first to reach a state that is opaque.
+            # Any of these steps may have been the first to reach a state that cannot be inspected.
             if self.automaton.opaque_reason:
                 limit = _MAX_OPAQUE_INTERNAL_STATES
             if len(paths) > limit:
@@ -423,7 +434,10 @@ class LocalStates:
         return paths
 
     def _implied_states(self, local: int) -> dict[int, Transition]:
-        """Return the local states that `local` stands for in this search, with a path to each."""
+        """Return the local states that `local` stands for in this search, with a path to each.
+
+        A reduced search postpones internal steps, so `local` stands for all that those can reach.
+        """
         if self.program.reduced:
             return self._internal_closure(local)
         return {local: Transition(local)}
@@ -468,10 +482,11 @@ class LocalStates:
         return transitions
 
     def _follow_counting_loop(self, local: int) -> list[Transition]:
-        """Follow a single path of internal steps through a long count, and return how it ends.
+        """Run a long counting loop along a single path, and return the transitions that end it.
 
-        That is the path with each visible transition at its end, or the path alone if the device
-        comes to rest. The result is empty if the count is too long for the remaining budget.
+        If the device then sends a message or has an observed event, there is one transition for
+        each way to do so. If it comes to rest instead, the only transition is the path itself.
+        The result is empty if the end of the loop is not found within the budget of steps.
         """
         path = Transition(local)
         visited = {local}
@@ -589,8 +604,9 @@ class LocalStates:
     def _crashes_before_restart(self, local: int, with_timeouts: bool) -> Iterator[_Crash]:
         """Yield the crashes that can begin a restart: right now, or at a send of the next step.
 
-        Each comes with the number of the next incarnation, and the inbox that this inherits. At a
-        send there are two crashes: just before the message leaves, and just after.
+        Each item is the crash, the number of the incarnation that the device restarts as, and the
+        inbox that it keeps. At a send there are two crashes: just before the message leaves, and
+        just after. With `with_timeouts`, the next step may also be a timeout.
         """
         automaton = self.automaton
         state, inbox = self.contents[local]
@@ -609,7 +625,7 @@ class LocalStates:
         for step, rest in steps:
             for transition in automaton.joined_transitions(state, step, _INITIAL_SHARED):
                 for index, (kind, subject) in enumerate(transition.outputs):
-                    if kind == RESTART_POINT:  # it precedes each send
+                    if kind == RESTART_POINT:  # names the incarnation for the send that follows
                         incarnation = subject
                     elif kind == "send":
                         for stop_kind in ("restart", RESTART_AFTER):

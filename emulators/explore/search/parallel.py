@@ -30,7 +30,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from itertools import chain
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 from emulators.bootstrap.dependencies import child_main_code
 from emulators.explore.search.strategies import NO_PARENT, SearchStrategy
@@ -65,6 +65,7 @@ _HASH_MULTIPLIER = 40_503
 
 def assign_partitions(workers: int) -> list[int]:
     """Return the owning worker for each partition, to be indexed by ``state & PARTITION_MASK``."""
+    # Fibonacci hashing spreads consecutive partitions evenly over the workers.
     owners = []
     for partition in range(PARTITION_MASK + 1):
         hashed = (partition * _HASH_MULTIPLIER) % _HASH_RANGE
@@ -200,13 +201,13 @@ class ParallelSearch(SearchStrategy):
             violating_monitor_states = sorted(self.system.monitors.violations)
             replies = self._broadcast((EXPAND, new_entries, violating_monitor_states))
             # Each of these has one item per worker.
-            missing_keys, unexpanded, transitions, states = zip(*replies, strict=True)
-            self.result.transitions = sum(transitions)
-            self.result.states = sum(states)
-            self.check_limits(self.result.states, sum(unexpanded), at_once=True)
+            missing_keys, states_left, transition_counts, state_counts = zip(*replies, strict=True)
+            self.result.transitions = sum(transition_counts)
+            self.result.states = sum(state_counts)
+            self.check_limits(self.result.states, frontier=sum(states_left), at_once=True)
             distinct_keys = dict.fromkeys(chain.from_iterable(missing_keys))
             new_entries = [(key, self.system.compute_entry(key)) for key in distinct_keys]
-            if not new_entries and not any(unexpanded):
+            if not new_entries and not any(states_left):
                 return
 
     def _collect_level(self) -> tuple[list[int], list[list[bytes]]]:
@@ -256,20 +257,24 @@ class ParallelSearch(SearchStrategy):
 # -- the worker processes
 
 
+def _refuse_to_compute(entry: TableKey) -> NoReturn:
+    raise AssertionError(f"only the main process can compute the table entry {entry}")
+
+
 class _IncompleteTable(TransitionTable):
     """The transition table of a worker, which collects missing entries instead of computing."""
 
     def __init__(self, layout: StateLayout) -> None:
-        super().__init__(layout, compute=lambda entry: 0)  # never called
+        super().__init__(layout, compute=_refuse_to_compute)
         self.missing_keys: dict[TableKey, None] = {}
         """An ordered set of the entries that the main process has to compute."""
-        self.lacked_entry = False
-        """Set when an entry is missing. The successors computed meanwhile are wrong."""
+        self.is_result_incomplete = False
+        """Whether `successors` has met a missing entry since the caller last cleared this flag."""
 
     def fill_entry(self, entry: TableKey) -> Any:
         """Note that an entry is missing, and return an empty one so that the caller can go on."""
         self.missing_keys[entry] = None
-        self.lacked_entry = True
+        self.is_result_incomplete = True
         kind, _, _, _ = entry
         if kind in (INBOX, MONITOR):
             return 0  # no difference
@@ -326,9 +331,9 @@ class SearchWorker:
 
         postponed: list[int] = []
         for state in states:
-            table.lacked_entry = False
+            table.is_result_incomplete = False
             successors = table.successors(state)
-            if table.lacked_entry:
+            if table.is_result_incomplete:
                 postponed.append(state)
                 continue
             if table.was_quiescent:
@@ -384,7 +389,8 @@ class SearchWorker:
             return self.exchange()
         if order == ACCEPT:
             return self.accept(*content)
-        [state] = content  # the command is PARENT
+        assert order == PARENT
+        [state] = content
         return self.parents[state]
 
 

@@ -91,6 +91,7 @@ class RoundLocalStates(LocalStates):
         """Return one transition for each possible outcome of the device's turn."""
         state, inbox = self.contents[local]
         arrived, in_transit = inbox or _NO_MESSAGES
+        # Every turn has at least one step, so the empty turn must not be tested for completeness.
         empty_turn = Transition(local, shared_state=shared, device_state=state)
         first_steps = list(self.continuations(empty_turn, arrived))
         turns = [
@@ -102,12 +103,15 @@ class RoundLocalStates(LocalStates):
         return turns
 
     def is_complete(self, one: Transition, inbox: Inbox) -> bool:
-        """Return whether the turn `one` is over: the device can do no more in this round."""
+        """Return whether the turn `one` is over: the device can do no more in this round.
+
+        Raises `Unsupported` if the device listens for messages in a program that reads the clock.
+        """
         request = self._request_in(one.device_state)
         if request != LISTEN:
             return request in (WAIT, ENDED)
         if self.program.abstraction.reads_clock:
-            # Its clock is the sum of its own waits, and would miss the rounds spent listening.
+            # A device's clock is the sum of its waits, and would miss the rounds spent listening.
             raise Unsupported(f"device {self.index} looks at the clock and waits for messages")
         return not inbox
 
@@ -145,6 +149,7 @@ class RoundBasedSystem(TransitionSystem):
         """Take the same arguments as `TransitionSystem`."""
         super().__init__(*parts)
         self._slot_field = self.devices
+        """The index of the state's field that counts the turn slots which this round has passed."""
         self.table = _RoundTable(self)
 
     def initial_states(self) -> Iterator[GlobalState]:
@@ -201,7 +206,7 @@ class RoundBasedSystem(TransitionSystem):
         fields = [
             local_states.next_round(state[local_states.index]) for local_states in self.local_states
         ]
-        fields.append(0)  # the slot
+        fields.append(0)  # the slot field: no device has had its turn yet
         monitor_state = state[MONITOR_FIELD]
         # If no device can act, an ordinary run ends without another round for monitors to count.
         skips_round = self.monitors.may_count_rounds and self._next_slot(fields) is None
@@ -210,7 +215,11 @@ class RoundBasedSystem(TransitionSystem):
         return (*fields, monitor_state, state[CONTEXT_FIELD])
 
     def _next_slot(self, state: Sequence[int]) -> int | None:
-        """Return the next slot of this round in which a device has a turn, or None."""
+        """Return the next slot of this round in which a device has a turn, or None.
+
+        A round has two slots per device. The first half of them is for devices that wait for the
+        round, and the second half for listeners, which wait for a message.
+        """
         for slot in range(state[self._slot_field], 2 * self.devices):
             device = slot % self.devices
             is_listener_phase = slot >= self.devices
@@ -219,8 +228,9 @@ class RoundBasedSystem(TransitionSystem):
         return None
 
     def _is_fixed_point(self, state: GlobalState, shared: int) -> bool:
-        """Return whether a round begins in this state and changes nothing, so none ever will."""
-        if state[self._slot_field] != 0:
+        """Return whether this state begins a round in which no device or monitor changes."""
+        is_mid_round = state[self._slot_field] != 0
+        if is_mid_round:
             return False
         for device in range(self.devices):
             if self._may_change_something(device, state[device], shared):
@@ -246,7 +256,7 @@ class _RoundTable(TransitionTable):
     def __init__(self, system: RoundBasedSystem) -> None:
         super().__init__(system.table.layout, system.compute_entry)
         self._system = system
-        self.monitor_shift += FIELD_BITS  # the slot comes before the monitors
+        self.monitor_shift += FIELD_BITS  # rounds add a field for the turn, before the monitors'
 
     def successors(self, state: int) -> list[int]:
         """Return the states that the next turn may lead to, and set `was_quiescent`."""

@@ -45,9 +45,13 @@ class StateChecker:
         return self._check_quiescent_state(state) if quiescent else ""
 
     def _check_quiescent_state(self, state: GlobalState) -> str:
-        """Return the name of a property that is violated if the run ends in this state, or ""."""
+        """Return the name of a property that is violated if the run ends in this state, or "".
+
+        The state counts as a completed run, unless a device is in a loop too long to follow. A
+        violation is then uncertain, and is usually recorded as a `doubt` instead of returned.
+        """
         final_paths = self._final_paths(state)
-        # A device in the middle of a long count only seems to be quiescent: it may act at its end.
+        # A device in a long counting loop only seems to be quiescent: it may act when that ends.
         counting_devices = [
             device
             for device, local_states in enumerate(self.system.local_states)
@@ -75,7 +79,7 @@ class StateChecker:
         return "" if violation is None else violation.property
 
     def _has_waiting_worker(self, state: GlobalState, final_paths: _FinalPaths) -> bool:
-        """Return whether a device still has work at the end of a deadlock."""
+        """Return whether a deadlock leaves some device with work for a critical section."""
         paths = final_paths | self._stuck_devices("deadlock", state)
         return any(
             self.system.local_states[device].device_state(path.target).has_work
@@ -100,14 +104,17 @@ class StateChecker:
         ]
 
     def _final_paths(self, state: GlobalState) -> _FinalPaths:
-        """Return, for every device, one internal path to where it remains in a quiescent state."""
+        """Return, for every device, a path of internal steps to a state where it may stay forever.
+
+        The paths of a device are ordered by length, and the longest one is chosen.
+        """
         return {
             device: local_states.paths_to_quiescence(state[device])[-1]
             for device, local_states in enumerate(self.system.local_states)
         }
 
     @property
-    def _is_silent(self) -> bool:
+    def _no_device_has_sent(self) -> bool:
         """Whether there are several devices, and none has sent a message in any schedule so far."""
         return self.system.devices > 1 and not self.system.message_table.envelopes
 
@@ -122,7 +129,7 @@ class StateChecker:
         A device that keeps polling for messages may be acting as a server. So it does not count
         as deadlocked, unless no message was sent at all. Declared servers are never stuck.
         """
-        must_end = name == "termination" or self._is_silent
+        must_end = name == "termination" or self._no_device_has_sent
         stuck: _FinalPaths = {}
         for device, local_states in enumerate(self.system.local_states):
             if self.system.automata[device].is_server:
@@ -154,7 +161,11 @@ class StateChecker:
         return workers
 
     def _is_finished(self, state: GlobalState) -> bool:
-        """Return whether all work is done or, without workers, all devices have terminated."""
+        """Return whether the program has reached its goal in this state.
+
+        If devices have work for a critical section, the goal is that all of it is done. Otherwise
+        it is that nothing more can happen, and that all devices but servers have terminated.
+        """
         if self.has_workers:
             return not self._unfinished_workers(state)
         successors, _ = self.system.expand(state)
@@ -228,7 +239,7 @@ class StateChecker:
             verb = "ends" if len(stuck) == 1 else "end"
             reason = f"{devices(stuck)} never {verb}, and nothing more can happen"
             about = [subjects.device(device) for device in stuck]
-        if self._is_silent:
+        if self._no_device_has_sent:
             reason += ": no message was sent at all"
         hint = self._hint_for_stuck_devices()
         return Violation(name, QUIESCENT_CHECKS[name], reason, hint=hint, about=tuple(about))
@@ -241,7 +252,7 @@ class StateChecker:
             return hint
         if todos := self.system.program.reached_todos:
             return f"write what is not implemented yet: {next(iter(todos))}"
-        if self._is_silent:
+        if self._no_device_has_sent:
             return "did you forget self.medium.send(...)?"
         return "find the device that should have sent or released what the others are waiting for"
 
@@ -275,6 +286,8 @@ class _FinalRun:
             for isolated in survivors
             if isolated.requests and not serves(isolated.device)
         }
+        """For each device other than a server that still waits for something, its source line."""
+        # The remaining members of a `RunView` are the same at the end of every searched run.
         self.standstill = False
         self.time = _END_TIME
         self.stopped_by = ""

@@ -37,6 +37,7 @@ NO_PARENT = -1
 MAX_OPAQUE_STATES = 100_000
 """The limit on device states that cannot be inspected, of which there may be endlessly many. If
 there are any, the global states are limited to ten times this number."""
+_GLOBAL_STATES_PER_OPAQUE_STATE = 10
 
 # The limits of a search are checked after this many states or seconds, whichever comes first.
 _STATES_BETWEEN_CHECKS = 4096
@@ -74,6 +75,7 @@ class SearchStrategy:
     def __init__(
         self, judge: StateChecker, options: SearchOptions, progress: ProgressCallback
     ) -> None:
+        """Prepare a search of the transition system that the state checker `judge` checks."""
         self.checker = judge
         self.system = judge.system
         self.options = options
@@ -143,9 +145,12 @@ class SearchStrategy:
         if self.options.states is not None and states >= self.options.states:
             raise SearchStopped("states")
         automata = self.system.automata
+        # A device that cannot be inspected is opaque. Its states are told apart by their history,
+        # so there may be endlessly many of them.
         opaque_states = sum(automaton.opaque_state_count for automaton in automata)
         is_opaque = any(automaton.opaque_reason for automaton in automata)
-        if opaque_states > MAX_OPAQUE_STATES or (is_opaque and states > 10 * MAX_OPAQUE_STATES):
+        max_states = _GLOBAL_STATES_PER_OPAQUE_STATE * MAX_OPAQUE_STATES if is_opaque else inf
+        if opaque_states > MAX_OPAQUE_STATES or states > max_states:
             raise SearchStopped("history")
         if is_memory_low():
             raise SearchStopped("memory")
@@ -202,7 +207,8 @@ class BreadthFirst(SearchStrategy):
     def _narrow_frontier(self, frontier: list[int]) -> list[int]:
         """Apply ``--prune`` and ``--stage`` to a level of the search.
 
-        Pruned states are dropped. If some states have reached a new stage, only those are kept.
+        Pruned states are dropped. If some states have reached a higher stage than any before, only
+        those of the highest stage are kept, and that stage is stored in the result.
         """
         monitors = self.system.monitors
         shift = self.system.table.monitor_shift
@@ -220,7 +226,10 @@ class BreadthFirst(SearchStrategy):
         return [state for state, stage in zip(frontier, stages, strict=True) if stage == highest]
 
     def _expand_level(self, frontier: list[int]) -> tuple[int | None, list[int]]:
-        """Return the first state with a violation, or None, and the states of the next level."""
+        """Add the unvisited successors of `frontier` to `parents`, up to the first violation.
+
+        Returns the violating state (None if there is none) and the states of the next level.
+        """
         # This is the hot path, so attributes are looked up once.
         parents = self.parents
         result = self.result
@@ -252,7 +261,7 @@ class BreadthFirst(SearchStrategy):
         return None, next_frontier
 
     def _store_path_to(self, state: int) -> None:
-        """Store the path from an initial state to a packed state in the result."""
+        """Store in the result the path to a packed state, and the final number of states."""
         self.result.states = len(self.parents)
         path: list[GlobalState] = []
         while state != NO_PARENT:
@@ -396,7 +405,10 @@ class PriorityWalks(RandomWalks):
     def choose_successor(
         self, state: GlobalState, successors: list[GlobalState], step: int
     ) -> GlobalState:
-        """Return a random successor among those of the enabled device with the highest priority."""
+        """Return a random successor among those of the enabled device with the highest priority.
+
+        If `step` is one of the `change_points`, that device first drops to the lowest priority.
+        """
         successors_by_device: dict[int, list[GlobalState]] = {}
         for transition, successor in self.system.edges(state):
             successors_by_device.setdefault(transition.device, []).append(successor)

@@ -48,7 +48,7 @@ class DevicePermutation:
         self._device_state_images: list[dict[int, int]] = [{ABSENT: ABSENT} for _ in places]
         self._local_state_images: list[dict[int, int]] = [{} for _ in places]
         self._message_images: dict[int, int] = {}
-        self._monitor_images = {0: 0}
+        self._monitor_images = {0: 0}  # the monitors' initial state is its own image
 
     def permute_device_state(self, device: int, state: int) -> int:
         """Return the image of a state of `device`, which is a state of ``mapping[device]``."""
@@ -82,7 +82,8 @@ class DevicePermutation:
         """Return the number of the message that corresponds to this one."""
         image = self._message_images.get(message)
         if image is None:
-            image = self._message_images[message] = self._find_message_image(message)
+            image = self._find_message_image(message)
+            self._message_images[message] = image
         return image
 
     def _find_message_image(self, message: int) -> int:
@@ -139,7 +140,7 @@ class DevicePermutation:
         return self._monitor_images[monitor]
 
     def _permuted_local_field(self, device: int, local: int) -> int:
-        """Return the image of a local state, shifted to the permuted device's field."""
+        """Return the permuted local state, shifted to its new device's bits in a packed state."""
         field = self._local_state_images[device].get(local)
         if field is None:
             state, inbox = self.system.local_states[device].contents[local]
@@ -150,11 +151,16 @@ class DevicePermutation:
                 new_inbox = new_local_states.inbox_with(new_inbox, self.permute_message(message))
             new_state = self.permute_device_state(device, state)
             new_local = new_local_states.number_of(new_state, new_inbox)
-            field = self._local_state_images[device][local] = new_local << (new_device * FIELD_BITS)
+            field = new_local << (new_device * FIELD_BITS)
+            self._local_state_images[device][local] = field
         return field
 
     def permute_state(self, number: int) -> int:
-        """Return the image of a packed global state. Its context stays as it is."""
+        """Return the permuted form of the packed global state `number`.
+
+        From the lowest bits up, it has a field for each device, one for the monitors, and the
+        context (remaining faults and shared variables). The context stays as it is.
+        """
         # This is the hot path of a search with symmetry.
         devices = self.system.devices
         monitor_shift = devices * FIELD_BITS
@@ -204,7 +210,10 @@ class SymmetryReduction:
         return concrete
 
     def _successor_in_class(self, state: GlobalState, representative: int) -> GlobalState:
-        """Return a successor of `state` that has this representative, or raise `RestartSearch`."""
+        """Return a successor of `state` that has this representative.
+
+        If there is none, raise `RestartSearch` to search again without symmetry.
+        """
         successors, _ = self.system.expand(state)
         for successor in successors:
             if self.representative(pack_state(successor)) == representative:

@@ -93,6 +93,7 @@ class TransitionTable:
         self.layout = layout
         self._compute = compute
         devices = layout.devices
+        # From the lowest bits up: a field for each device, one for the monitors, and the context.
         self._device_shifts = tuple(device * FIELD_BITS for device in range(devices))
         self.monitor_shift = devices * FIELD_BITS
         self._context_shift = (devices + 1) * FIELD_BITS
@@ -113,7 +114,11 @@ class TransitionTable:
         return self.add(entry, self._compute(entry))
 
     def add(self, entry: TableKey, value: TableValue) -> Any:
-        """Store a computed entry, and return it as it is stored: a difference or a `_Row`."""
+        """Store a computed entry, and return it in its stored form.
+
+        Transitions become a `_Row`, and the `argument` of their key is the context. An integer is
+        the difference that some events or messages make, and `argument` is their number.
+        """
         kind, device, field_value, argument = entry
         if not isinstance(value, int):
             row = self._build_row(value)
@@ -126,8 +131,12 @@ class TransitionTable:
         return value
 
     def _build_row(self, transitions: Iterable[PackedTransition]) -> _Row:
-        """Sort transitions into the groups of a row, and link them to the differences they need."""
-        silent = []
+        """Sort the transitions of a local state into three groups, by how costly they are to apply.
+
+        Plain ones only add their difference to the packed state. Sending ones also change one
+        receiver's inbox. General ones may have several receivers, or events for the monitors.
+        """
+        plain = []
         sending = []
         general = []
         for difference, sent, events in transitions:
@@ -143,20 +152,21 @@ class TransitionTable:
             elif deliveries:
                 sending.append((difference, *deliveries[0]))
             else:
-                silent.append(difference)
-        return tuple(silent), tuple(sending), tuple(general)
+                plain.append(difference)
+        return tuple(plain), tuple(sending), tuple(general)
 
     def successors(self, state: int) -> list[int]:
         """Return the successors of a packed state, possibly with duplicates.
 
-        This also sets `was_quiescent`.
+        This also sets `was_quiescent`, which says whether only faults could change the state.
         """
         # This is the hot path: it runs once for every state.
         local_states = [(state >> shift) & FIELD_MASK for shift in self._device_shifts]
         context = state >> self._context_shift
         successors = self._apply_transitions(IMMEDIATE, state, local_states, context)
         fault_kind = FAULT
-        # Timeouts wait until no device can do anything else, even if that changes nothing.
+        # Timeouts wait until no device has an immediate transition. That includes a transition
+        # back to the same state, which `_apply_transitions` reports in `_has_self_loop`.
         if not successors and not self._has_self_loop and self.layout.defers_timeouts:
             successors = self._apply_transitions(TIMEOUT, state, local_states, context)
             fault_kind = TIMEOUT_FAULT
@@ -173,16 +183,17 @@ class TransitionTable:
 
         A transition that leads back to `state` is left out, and sets `_has_self_loop` instead.
         """
-        # This is the hot path, so the three groups of a row are handled inline.
+        # This is the hot path, so the three groups of transitions are handled inline. Plain ones
+        # affect no other device, sending ones have one receiver, and general ones are all others.
         successors: list[int] = []
         for device, rows in enumerate(self._rows[kind][context]):
             local = local_states[device]
             row = rows.get(local)
             if row is None:
                 row = self.fill_entry((kind, device, local, context))
-            silent, sending, general = row
+            plain, sending, general = row
 
-            for difference in silent:
+            for difference in plain:
                 successors.append(state + difference)  # noqa: PERF401 (faster for so few)
 
             for difference, receiver, messages, inbox_differences in sending:
