@@ -43,10 +43,10 @@ _raw_getattr = object.__getattribute__
 
 
 def author_of(kind: type) -> str:
-    """Return who has written a class: the program, a lecture, the engine or a library."""
+    """Return who has written the class `kind`: the program, a lecture, the engine or a library."""
     module = sys.modules.get(kind.__module__)
     file = getattr(module, "__file__", None)
-    if not isinstance(file, str):
+    if not isinstance(file, str):  # as for a built-in module, or one that is not in `sys.modules`
         return LIBRARY_AUTHOR if kind.__module__ in sys.stdlib_module_names else PROGRAM
     if is_framework_file(file):
         return ENGINE_AUTHOR if is_engine_file(file) else LECTURE_AUTHOR
@@ -57,40 +57,41 @@ def is_written_in_python(kind: type) -> bool:
     """Return whether a class and all its bases, except `object`, are written in Python, not C."""
     for base in kind.__mro__[:-1]:
         flags = base.__flags__
+        # A `class` statement always creates a mutable heap type.
         if flags & _IMMUTABLE_TYPE_FLAG or not flags & _HEAP_TYPE_FLAG:
             return False
     return True
 
 
-def has_hidden_c_state(kind: type) -> bool:
+def has_hidden_c_state(cls: type) -> bool:
     """Return whether a class is written in C and may add state that no attribute shows."""
-    if not kind.__flags__ & _HEAP_TYPE_FLAG:
+    if not cls.__flags__ & _HEAP_TYPE_FLAG:
         return True  # a static type, which only C can define
     # An immutable heap type is written in C too. It adds state if its instances are larger.
-    is_larger = kind.__basicsize__ > (kind.__base__ or object).__basicsize__
-    return is_larger and bool(kind.__flags__ & _IMMUTABLE_TYPE_FLAG)
+    is_larger = cls.__basicsize__ > (cls.__base__ or object).__basicsize__
+    return is_larger and bool(cls.__flags__ & _IMMUTABLE_TYPE_FLAG)
 
 
-def class_attribute(kind: type, name: str) -> Any:
+def class_attribute(cls: type, name: str) -> Any:
     """Return the unbound attribute that a class defines or inherits, or `UNKNOWN`."""
-    for base in kind.__mro__:
+    for base in cls.__mro__:
         if name in vars(base):
             return vars(base)[name]
     return UNKNOWN
 
 
-def declared_slots(kind: type) -> dict[str, str] | None:
+def declared_slots(cls: type) -> dict[str, str] | None:
     """Map each slot that a class itself declares to the name of its attribute.
 
     The two differ for a private name: Python stores ``__value`` as ``_Class__value``. Return None
     for a class without ``__slots__``.
     """
-    declared = vars(kind).get("__slots__")
+    declared = vars(cls).get("__slots__")
     if declared is None:
         return None
     names = (declared,) if isinstance(declared, str) else declared
     return {
-        name: mangle_private_name(name, kind.__name__)
+        name: mangle_private_name(name, cls.__name__)
         for name in names
         if name not in _SPECIAL_SLOTS
     }
@@ -162,7 +163,7 @@ def variables_of(value: Any) -> dict[str, Any]:
 
 def _read_attributes(value: Any, slots: Slots) -> dict[str, Any]:
     """Return the values of those `slots` that are set, followed by the object's ``__dict__``."""
-    try:
+    try:  # `__dictoffset__` is 0 if the instances of a class have no dictionary
         instance_dict = _raw_getattr(value, "__dict__") if type(value).__dictoffset__ else {}
     except AttributeError:  # a class written in C need not expose its dictionary
         instance_dict = {}
@@ -184,7 +185,7 @@ def set_attributes(value: Any, fields: Mapping[str, Any]) -> None:
     """
     cls: Any = type(value)  # `Any`, because mypy does not see that it is hashable
     slots = slots_of(cls)
-    if not slots and fields:
+    if not slots and fields:  # a shortcut: all of them go into the dictionary
         _raw_getattr(value, "__dict__").update(fields)
         return
     for name, field_value in fields.items():

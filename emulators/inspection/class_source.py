@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+from collections import deque
 from collections.abc import Iterator
 from functools import lru_cache
 from pathlib import Path
@@ -20,8 +21,11 @@ FunctionNode = ast.FunctionDef | ast.AsyncFunctionDef
 
 def classes_in(file: Path) -> dict[str, ast.ClassDef]:
     """Return the top-level classes of a file by name. Raises SyntaxError and OSError."""
-    body = cached_syntax_tree(read_source(file)).body
-    return {node.name: node for node in body if isinstance(node, ast.ClassDef)}
+    return _top_level_classes(cached_syntax_tree(read_source(file)))
+
+
+def _top_level_classes(tree: ast.Module) -> dict[str, ast.ClassDef]:
+    return {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}
 
 
 def classes_without_unused_members(source: bytes, known: frozenset[str]) -> dict[str, ast.ClassDef]:
@@ -51,11 +55,10 @@ def _unread_names(source: bytes) -> frozenset[str]:
 @lru_cache(maxsize=64)
 def _classes_without(source: bytes, names: frozenset[str]) -> dict[str, ast.ClassDef]:
     """Return the classes of a source, without the statements that only define one of `names`."""
-    # The cached tree is shared, so removing statements needs a fresh one.
-    tree = parse_source(source) if names else cached_syntax_tree(source)
-    classes = {node.name: node for node in tree.body if isinstance(node, ast.ClassDef)}
     if not names:
-        return classes
+        return _top_level_classes(cached_syntax_tree(source))
+    # The cached tree is shared, so removing statements needs a fresh one.
+    classes = _top_level_classes(parse_source(source))
     for definition in classes.values():
         for node in list(ast.walk(definition)):
             if isinstance(node, (ast.ClassDef, ast.FunctionDef, ast.If, ast.For, ast.While)):
@@ -85,7 +88,7 @@ def methods_by_qualified_name(classes: dict[str, ast.ClassDef]) -> dict[str, Fun
 
 
 def methods_of(made: ast.ClassDef) -> list[FunctionNode]:
-    """Return the methods that a class definition contains."""
+    """Return the methods in the body of the class definition `made`."""
     return [node for node in made.body if isinstance(node, FunctionNode)]
 
 
@@ -169,16 +172,18 @@ def _names_in_class_attributes(definition: ast.ClassDef) -> Iterator[str]:
 def is_runnable_class(file: Path, name: str) -> bool:
     """Return whether a file defines this class, and the class may have a method `run`.
 
-    It may if it reaches such a method in the file, or extends an imported class other than the
-    framework's bare devices. A mixin that only collects methods for other classes does neither.
+    It may if `run` is defined in the class, or in a class of the file that it extends or uses. It
+    also may if it extends an imported class other than the framework's bare devices. A mixin that
+    only collects methods for other classes is not runnable.
     """
     try:
         classes = classes_in(file)
         reachable = dict(reachable_definitions(classes, name))
     except (OSError, SyntaxError):
         return False
+    bare_devices = {"Device", "WorkerDevice"}
     lineage = set(name_with_bases(file, name).split())
-    imported_bases = lineage - set(classes) - {"Device", "WorkerDevice"}
+    imported_bases = lineage - set(classes) - bare_devices
     reaches_run = any(qualified_name.endswith(".run") for qualified_name in reachable)
     return name in classes and (bool(imported_bases) or reaches_run)
 
@@ -196,8 +201,9 @@ def source_with_dependencies(file: Path, name: str, only_bases: bool = False) ->
     pending = [name]
     sources = []
     while pending:
-        definition = unvisited.pop(pending.pop(), None)
-        if definition is None:
+        used_name = pending.pop()
+        definition = unvisited.pop(used_name, None)
+        if definition is None:  # it is visited already, or not defined at the top level
             continue
         sources.append(ast.unparse(definition))
         if not only_bases:
@@ -227,7 +233,11 @@ def name_with_bases(file: Path, name: str) -> str:
     except (OSError, SyntaxError):
         return name
     names = [name]
-    for current in names:  # the list grows while we iterate
+    pending = deque([name])
+    while pending:
+        current = pending.popleft()
         if current in classes:
-            names += [base for base in _base_names(classes[current]) if base not in names]
+            new_bases = [base for base in _base_names(classes[current]) if base not in names]
+            names.extend(new_bases)
+            pending.extend(new_bases)
     return " ".join(names)

@@ -52,9 +52,10 @@ class _Pair(NamedTuple):
 
 
 def find_copy_differences(own: type, copy: object, script: str) -> Iterator[CopyDifference]:
-    """Yield the values in which `copy` differs from the class `own`, breadth first.
+    """Yield the values in which `copy` differs from the original class `own`, breadth first.
 
-    `script` is the name of the module from which the class was copied.
+    `script` is the name of the module from which the class was copied. A value counts as imported
+    if the nearest module, class or function on the path to it is defined outside that module.
     """
     pending = deque([_Pair(own.__name__, own, copy, is_imported=False)])
     compared: dict[int, _Pair] = {}  # by the id of the original, which the pair keeps alive
@@ -63,6 +64,7 @@ def find_copy_differences(own: type, copy: object, script: str) -> Iterator[Copy
         name, original, duplicate, is_imported = pair
         if original is duplicate or _belongs_to_library(original):
             continue
+        # Python may or may not reuse an equal scalar or tuple, so their identity means nothing.
         has_identity = type(original) not in _SCALAR_TYPES and type(original) is not tuple
         if has_identity and id(original) in compared:
             if compared[id(original)].copy is not duplicate:  # one object has become two
@@ -76,8 +78,8 @@ def find_copy_differences(own: type, copy: object, script: str) -> Iterator[Copy
             is_imported = original.__module__ != script
         children = _children(original)
         copied_children = _children(duplicate)
-        is_complete = all(key in copied_children for key in children)
-        if not _is_shallowly_equal(original, duplicate, script) or not is_complete:
+        has_all_children = all(key in copied_children for key in children)
+        if not _is_shallowly_equal(original, duplicate, script) or not has_all_children:
             is_imported_data = is_imported and not isinstance(original, FunctionType)
             yield CopyDifference(name, is_imported_data)
             continue
@@ -96,7 +98,11 @@ def _child_name(parent: _Pair, key: str | int) -> str:
 
 
 def _belongs_to_library(value: object) -> bool:
-    """Return whether a value comes from a library or the framework, and holds no user data."""
+    """Return whether a value comes from a library or the framework, and holds no user data.
+
+    Scalars, containers and wrappers never count: their classes are a library's, but their contents
+    may be the user's.
+    """
     if isinstance(value, (*_SCALAR_TYPES, *_COLLECTION_TYPES, *_WRAPPER_TYPES)):
         return False
     if isinstance(value, FunctionType):
@@ -121,9 +127,10 @@ def _is_library_module(module: ModuleType) -> bool:
 
 
 def _is_shallowly_equal(original: Any, copy: Any, script: str) -> bool:
-    """Return whether two values are equal, leaving their `_children` aside.
+    """Return whether two values are equal, without comparing the values that they hold or read.
 
-    A function of the module `script` that looks names up dynamically never counts as equal.
+    `script` is the name of the script's module. A function of it that looks names up dynamically,
+    as with `eval`, never counts as equal, because we cannot compare what it reaches.
     """
     if type(original).__name__ != type(copy).__name__:
         return False
@@ -131,7 +138,8 @@ def _is_shallowly_equal(original: Any, copy: Any, script: str) -> bool:
         return repr(original) == repr(copy)
     if isinstance(original, FunctionType):
         code = original.__code__
-        if original.__module__ == script and not _DYNAMIC_LOOKUPS.isdisjoint(_names_in(code)):
+        is_from_script = original.__module__ == script
+        if is_from_script and not _DYNAMIC_LOOKUPS.isdisjoint(_names_in(code)):
             return False
         is_from_notebook = IPYTHON_HISTORY in original.__globals__
         return _is_same_code(code, copy.__code__, is_from_notebook)
@@ -186,7 +194,10 @@ def _children(value: Any) -> Mapping[Any, Any]:
 
 
 def _children_of_function(function: FunctionType) -> dict[str | int, Any]:
-    """Return the outer variables that a function reads by name, and its defaults by position."""
+    """Return the outer variables that a function reads, and the defaults of its parameters.
+
+    The key of a variable is its name. The defaults have no name, so they are numbered.
+    """
     code = function.__code__
     visible = dict(function.__globals__) if is_user_function(function) else {}
     visible.update(closure_variables(function))
@@ -194,8 +205,7 @@ def _children_of_function(function: FunctionType) -> dict[str | int, Any]:
     for name in [*_globals_read_by(code), *code.co_freevars]:
         if name in visible and not name.startswith(_PYTEST_PREFIX):
             children[name] = visible[name]
-    children[0] = function.__defaults__
-    children[1] = function.__kwdefaults__
+    children.update(enumerate([function.__defaults__, function.__kwdefaults__]))
     return children
 
 

@@ -53,8 +53,8 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     lecture_imports = [node for node in tree.body if _imports_from_lecture(node)]
     other_statements = [node for node in tree.body if node not in lecture_imports]
     imported = list(_imported_devices(other_statements, symbols, importers))
-    provided = _imported_devices(lecture_imports, symbols, importers)
-    known_devices = {*_DEVICE_BASES, *imported, *provided}
+    from_lectures = _imported_devices(lecture_imports, symbols, importers)
+    known_devices = {*_DEVICE_BASES, *imported, *from_lectures}
 
     defined = []
     for node in tree.body:
@@ -65,6 +65,7 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
             if node.name not in defined:
                 defined.append(node.name)
 
+    # A dotted name, such as `helpers.Node`, belongs to an imported module and not to this file.
     excluded = {*defined, *_DEVICE_BASES, _SYSTEM}
     return defined + [name for name in imported if name not in excluded and "." not in name]
 
@@ -105,11 +106,12 @@ def _parse_outline(source: bytes, name: str, symbols: symtable.SymbolTable) -> a
         return parse_source(source, name)
 
 
-def _statement_at(lines: list[bytes], number: int) -> bytes:
-    """Return the line with this number, counted from 1, together with its continuation lines."""
-    text = lines[number - 1]
-    for line in lines[number:]:
-        if text.count(b"(") <= text.count(b")") and not text.endswith(b"\\"):
+def _statement_at(lines: list[bytes], line_number: int) -> bytes:
+    """Return a line, counted from 1, together with its continuation lines."""
+    text = lines[line_number - 1]
+    for line in lines[line_number:]:
+        is_continued = text.count(b"(") > text.count(b")") or text.endswith(b"\\")
+        if not is_continued:
             break
         text += b"\n" + line
     return text
@@ -173,12 +175,14 @@ def _devices_in_module(module: str, importers: tuple[str, ...]) -> Iterable[str]
     """Return the names of the device classes in a module that an exercise file imports.
 
     The module may belong to the framework or a lecture, or be another exercise file or a file
-    beside it. A module that does not parse, or that is among the `importers` already, has none.
+    beside it. If it does not parse, it has no devices. `importers` is the chain of files whose
+    imports have led here, starting with the exercise file. They are skipped, to break cycles.
     """
     package, _, submodule = module.partition(".")
     if package == "emulators" and submodule in _BASES_BY_FRAMEWORK_MODULE:
         return _BASES_BY_FRAMEWORK_MODULE[submodule]
-    paths = [*candidate_files_of_module(module, importers[0]), *_candidate_lecture_files(module)]
+    exercise_file = importers[0]
+    paths = [*candidate_files_of_module(module, exercise_file), *_candidate_lecture_files(module)]
     for path in paths:
         if os.path.abspath(path) not in importers:
             try:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import ast
 import sys
+from collections import deque
 from collections.abc import Iterable, Iterator
 from functools import cached_property, lru_cache
 from typing import NamedTuple
@@ -20,6 +21,8 @@ from emulators.inspection.source import cached_syntax_tree
 _LIBRARIES = frozenset({"emulators", "lectures", *sys.stdlib_module_names})
 _BLOCKS = (ast.If, ast.Try, ast.ExceptHandler, ast.With, ast.For, ast.While)
 _MAIN_GUARD = "__name__ == '__main__'"
+_WHOLE_TEMPLATE = ""
+"""What an alias stands for if it names the template's module, and not something in it."""
 
 
 class Binding(NamedTuple):
@@ -57,7 +60,7 @@ class FileParts:
         self.imports_template = False
         self._template_name = template_name
         self._template_aliases: dict[str, str] = {}
-        """Maps names imported from the template to their names there; "" is the module itself."""
+        """Maps names imported from the template to their names there, or to `_WHOLE_TEMPLATE`."""
         self.bindings: dict[str, list[Binding]] = {}
         for statement in _executed_statements(tree.body):
             self._add_top_level(statement)
@@ -76,14 +79,17 @@ class FileParts:
     def bases(self, name: str) -> list[str]:
         """Return the names of the classes that a class extends, directly or within this file."""
         names = [name]
-        for current in names:  # the list grows while we iterate
+        pending = deque([name])
+        while pending:
+            current = pending.popleft()
             if current not in self.classes:
                 continue
             for base in self.classes[current].bases:
                 base_name = self._resolve(base)
                 if base_name not in names:
                     names.append(base_name)
-        return names[1:]
+                    pending.append(base_name)
+        return names[1:]  # without the class itself
 
     @cached_property
     def print_only_functions(self) -> frozenset[str]:
@@ -111,16 +117,19 @@ class FileParts:
                     self._bind(name, Binding(statement))
 
     def _add_import(self, statement: ast.Import | ast.ImportFrom) -> None:
-        """Record the names that an import binds: as aliases if it imports the template."""
+        """Record the names that an import binds.
+
+        A name for the template, or for something in it, becomes an alias. Any other becomes a part.
+        """
         module = getattr(statement, "module", None) or ""
         for alias in statement.names:
             name = alias.asname or alias.name
-            if module.rpartition(".")[2] == self._template_name:
+            if module.rpartition(".")[2] == self._template_name:  # `from template import name`
                 self.imports_template = True
                 self._template_aliases[name] = alias.name
-            elif alias.name.rpartition(".")[2] == self._template_name:
+            elif alias.name.rpartition(".")[2] == self._template_name:  # `import template`
                 self.imports_template = True
-                self._template_aliases[name] = ""
+                self._template_aliases[name] = _WHOLE_TEMPLATE
             else:
                 self._bind(name.partition(".")[0], Binding(statement))
 
@@ -129,9 +138,8 @@ class FileParts:
         name = definition.name
         for member in self.members(name):  # those of an earlier class with this name are gone
             del self.bindings[member]
-        is_first = name not in self.classes
-        # The condition holds for `class Client(template.Client)`.
-        if is_first and self.imports_template and name in map(self._resolve, definition.bases):
+        is_first_definition = name not in self.classes
+        if is_first_definition and self._extends_template_class(definition):
             self.classes_extending_template.add(name)
         else:
             self._bind(name, Binding(definition))
@@ -139,6 +147,10 @@ class FileParts:
         for statement in _executed_statements(definition.body):
             for member in _bound_names(statement):
                 self._bind(f"{name}.{member}", Binding(statement))
+
+    def _extends_template_class(self, definition: ast.ClassDef) -> bool:
+        """Return whether a class extends its namesake, as ``class Client(template.Client)``."""
+        return self.imports_template and definition.name in map(self._resolve, definition.bases)
 
     def _add_patches(self, outer: ast.stmt) -> None:
         """Record the assignments anywhere within `outer` that change a part from outside."""
@@ -207,7 +219,10 @@ def _without_members(statement: ast.stmt) -> ast.stmt:
 
 @lru_cache(maxsize=2048)
 def _fingerprint(statement: ast.stmt, printers: frozenset[str] = frozenset()) -> str:
-    """Return the fingerprint of a statement, ignoring output and calls to the `printers`."""
+    """Return the fingerprint of a statement, ignoring output and calls to the `printers`.
+
+    For an import, only the module that it imports from counts. For a class, only its header does.
+    """
     if isinstance(statement, (ast.Import, ast.ImportFrom)):
         # The framework offers most names in several modules, so all libraries count as one.
         module = getattr(statement, "module", None) or statement.names[0].name
@@ -228,7 +243,11 @@ def _executed_statements(block: Iterable[ast.AST]) -> Iterator[ast.stmt]:
 
 
 def _is_local(target: ast.expr, declared_global: set[str]) -> bool:
-    """Return whether an assignment's target is a variable of its own scope, or lies in `self`."""
+    """Return whether assigning to a target leaves the file's top-level names and classes alone.
+
+    That holds for a variable that is not declared global, and for an attribute or item of `self` or
+    of a computed value, as in ``f().x``.
+    """
     if isinstance(target, ast.Name):
         return target.id not in declared_global
     while isinstance(target, (ast.Attribute, ast.Subscript)):

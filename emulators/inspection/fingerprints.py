@@ -90,7 +90,7 @@ def only_prints_or_logs(statement: ast.AST, printers: Collection[str] = ()) -> b
 
 @lru_cache(maxsize=256)  # a grader asks again and again
 def loose_fingerprint(made: ast.AST) -> str:
-    """Return a hash that is equal for function or class definitions that do the same.
+    """Return a hash of the function or class definition `made` that ignores its form.
 
     Comments, type hints and printing make no difference. Neither does writing ``self.index()`` for
     ``self.index``.
@@ -100,11 +100,13 @@ def loose_fingerprint(made: ast.AST) -> str:
 
 @lru_cache(maxsize=256)
 def structural_fingerprint(part: ast.AST, made: ast.AST, name: str = "") -> str:
-    """Return a `loose_fingerprint` that also survives the edits of somebody who studies the code.
+    """Return a hash of a class, or of a part of it, that survives a student's harmless edits.
 
-    Variables and attributes may be renamed, and the code may sleep, or keep counters that it only
-    prints. `made` is the definition of a class, and `part` is that class or a part of it. With a
-    `name`, return the fingerprint that the part would have under that name.
+    `made` is the definition of the class, and `part` is that class or a definition in it. The hash
+    ignores all that `loose_fingerprint` does. It also ignores the names of variables and
+    attributes, sleeping, and counters that are only printed.
+
+    If `name` is given, the part is hashed as if it had that name.
     """
     tokens, variables = _structural_tokens(part, made)
     if name:  # the tokens of a definition begin with its node type and its name
@@ -132,6 +134,7 @@ def _structural_tokens(part: ast.AST, whole_class: ast.AST) -> tuple[list[str], 
     def is_output_or_counter(statement: ast.AST) -> bool:
         return _only_prints_or_sleeps(statement) or _updated_counter(statement) is not None
 
+    # A counter is used if its name still occurs once all output and all updates are left out.
     used_tokens = set(_loose_tokens(whole_class, is_output_or_counter))
 
     def is_output_or_unused_counter(statement: ast.AST) -> bool:
@@ -182,7 +185,8 @@ def _digest(tokens: Iterable[str]) -> str:
 def _loose_tokens(node: ast.AST, is_ignored: Callable[[ast.AST], bool]) -> list[str]:
     """Flatten a syntax tree into its node types, names and constants, without the nesting.
 
-    Type hints are left out, and so are statements for which `is_ignored` is true, except returns.
+    Type hints are left out, and so are statements for which `is_ignored` is true. A ``return``
+    statement is always kept.
     """
     tokens = []
     # A call without arguments leaves no token, so that `self.index()` equals `self.index`.

@@ -46,15 +46,19 @@ def may_get_generated_init(cls: type) -> bool:
     if "__init__" in members:
         return False
     # The prefix covers `__annotations__` and the `__annotate…` names of Python 3.14.
-    return (
-        any(name.startswith("__annotat") for name in members)
-        or any(hasattr(cls, table) for table in _FIELD_TABLES)
-        or any(type(member).__module__ == "attr._make" for member in members.values())
-    )
+    if any(name.startswith("__annotat") for name in members):
+        return True
+    if any(hasattr(cls, table) for table in _FIELD_TABLES):  # it inherits fields
+        return True
+    # attrs also accepts fields without annotations, as in `value = attr.ib()`.
+    return any(type(member).__module__ == "attr._make" for member in members.values())
 
 
 def prepare_for_generated_init(cls: Any, stub: type) -> None:
-    """Arrange for a subclass of the message base class `stub` to be completed on first use."""
+    """Arrange for a message class to get its handling of addresses when it is first used.
+
+    Its decorator has not generated the constructor yet. `stub` is the base class of all messages.
+    """
     if is_pydantic_model(cls):
         _prepare_model(cls, stub)
     _incomplete_classes.add(cls)
@@ -76,13 +80,20 @@ def _create_instance(cls: Any, /, *args: Any, **kwargs: Any) -> Any:
 
 
 def complete_message_classes() -> None:
-    """Complete all message classes now, instead of when their first messages are built."""
+    """Add the handling of addresses to all message classes with generated constructors.
+
+    Otherwise, that happens for each class when its first message is built.
+    """
     for cls in list(_incomplete_classes):
         _complete(cls)
 
 
 def _complete(cls: Any) -> None:
-    """Make a message class handle addresses, if its constructor turns out to be generated."""
+    """Teach a message class with generated fields to store its source and destination.
+
+    This runs once, after the class's decorators. It replaces the temporary ``__new__``, links the
+    fields that are named like addresses to them, and wraps a generated ``__init__``.
+    """
     _incomplete_classes.discard(cls)
     cls.__new__ = _create_instance  # Python does not let a class give up its `__new__`
     fields = _generated_fields(cls)
@@ -90,17 +101,22 @@ def _complete(cls: Any) -> None:
         return
     if is_pydantic_model(cls) and any(name in fields for name in ADDRESS_FIELDS):
         return  # `_prepare_model` has made these fields the addresses
-    has_hook = any(hasattr(cls, hook) for hook in _POST_INIT_HOOKS)
+    has_post_init = any(hasattr(cls, hook) for hook in _POST_INIT_HOOKS)
     if "__attrs_attrs__" in vars(cls):
         _complete_attrs(cls, fields)
-    elif not (has_hook or is_pydantic_model(cls)):  # a hook may give the message other addresses
+    elif not has_post_init and not is_pydantic_model(cls):
+        # Only without a `__post_init__`, since that may give the message other addresses.
         _link_fields_to_addresses(cls, fields)
     if not _has_handwritten_init(cls):
-        cls.__init__ = _with_addresses(cls, fields, has_hook)
+        cls.__init__ = _with_addresses(cls, fields, has_post_init)
 
 
 def _generated_fields(cls: Any) -> dict[str, bool] | None:
-    """Map each field of a class to whether it is required; None if no library generates them."""
+    """Map each field of a dataclass, attrs class or pydantic model to whether it is required.
+
+    All fields of a pydantic model count as optional. Return None for any other class, and for a
+    model with a handwritten constructor.
+    """
     if is_pydantic_model(cls):
         is_generated = hasattr(_unwrap_init(cls.__init__), "__pydantic_base_init__")
         return dict.fromkeys(cls.model_fields, False) if is_generated else None
@@ -133,16 +149,17 @@ def _unwrap_init(init: Any) -> Any:
     return getattr(init, "generated", init)
 
 
-def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callable[..., None]:  # noqa: C901
+def _with_addresses(cls: Any, fields: dict[str, bool], has_post_init: bool) -> Callable[..., None]:  # noqa: C901
     """Return a wrapper for a class's generated ``__init__`` that also takes the two addresses.
 
-    Unless the class has a field for the destination, they may be passed by keyword or as the first
-    two arguments. `fields` maps each field to whether it is required, and `has_hook` says whether
-    the class has a method such as ``__post_init__``.
+    The addresses are the source and the destination. They may be passed by keyword or as the first
+    two arguments, unless the class has a field for the destination. `fields` maps each field to
+    whether it is required. `has_post_init` says whether the class has a method such as
+    ``__post_init__``.
     """
     generated_init = _unwrap_init(cls.__init__) if is_pydantic_model(cls) else cls.__init__
     required_fields = [name for name, is_required in fields.items() if is_required]
-    min_arguments = len(fields) if has_hook else len(required_fields)
+    min_arguments = len(fields) if has_post_init else len(required_fields)
     takes_addresses = "destination" not in fields
     address_keywords = _STORED_AS.keys() - fields if takes_addresses else set()
     address_fields = [name for name in _STORED_AS if name in fields]
@@ -157,7 +174,7 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callab
             for name in list(kwargs):
                 if name in address_keywords:
                     stored[_STORED_AS[name]] = kwargs.pop(name)
-            if args and "_source" not in stored:
+            if args and "_source" not in stored:  # as in `Ping(0, destination=1)`
                 stored["_source"] = args[0]
                 args = args[1:]
         elif takes_addresses and len(args) >= 2 and len(args) + len(kwargs) >= 2 + min_arguments:
@@ -173,7 +190,7 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_hook: bool) -> Callab
             for name in ADDRESS_FIELDS:
                 if name in current:
                     current[f"_{name}"] = current.pop(name)
-        for name in address_fields:
+        for name in address_fields:  # a field such as `sender` supplies a missing address
             if _STORED_AS[name] not in self.__dict__:
                 self.__dict__[_STORED_AS[name]] = getattr(self, name)
 
@@ -258,6 +275,7 @@ def _prepare_model(cls: Any, stub: type) -> None:
     warnings.filterwarnings("ignore", 'Field name "(source|destination)" in .* shadows')
     for name in ADDRESS_FIELDS:
         if any(name in _annotated_names(base) for base in cls.__mro__):
+            # Hide the inherited property, which pydantic would take for the field's default.
             setattr(cls, name, vars(cls).get(name, PydanticUndefined))
             setattr(cls, f"_{name}", _make_address_property(name))
     if cls.__init__ is vars(stub)["__init__"]:
@@ -289,7 +307,8 @@ def restore_pydantic_model(model: Any, fields: dict[str, Any]) -> None:
     cls = type(model)
     attributes = {}
     for name, value in fields.items():
-        field_name = name[1:]  # `_source` is `source` if the model has such a field
+        # An address comes as `_source`, but a model with a field for it stores it as `source`.
+        field_name = name[1:]
         is_address_field = field_name in ADDRESS_FIELDS and field_name in cls.model_fields
         attributes[field_name if is_address_field else name] = value
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import os
+from collections import deque
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
 from pathlib import Path, PurePosixPath
@@ -62,13 +63,15 @@ def imports_of(
 
 
 def transitive_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Iterator[ImportedFile]:
-    """Like `imports_of`, but also yield what the imported files import, directly or not.
+    """Yield the files that a file imports, directly or through other files.
 
-    Files of the framework and the lectures are not followed. Raises `UsageError` and `OSError`.
+    `name` is the file's path within a handout, and `homes` are the course folders to search. Files
+    of the framework and the lectures are not followed. Raises `UsageError` and `OSError`.
     """
-    pending = [(name, file)]
+    pending = deque([(name, file)])
     seen = {name}
-    for importer_name, importer in pending:  # the list grows while we iterate
+    while pending:
+        importer_name, importer = pending.popleft()
         for imported in imports_of(importer_name, importer.read_bytes(), importer, homes):
             yield imported
             if imported.name not in seen and not imported.name.startswith(_PROVIDED_FOLDERS):
@@ -79,10 +82,16 @@ def transitive_imports_of(name: str, file: Path, homes: Sequence[Path]) -> Itera
 @lru_cache(maxsize=512)
 def import_statements(source: bytes) -> list[ast.Import | ast.ImportFrom]:
     """Return the imports in a source, also those inside functions. Raises SyntaxError."""
-    nodes: list[ast.AST] = [parse_source(source)]
-    for node in nodes:  # like `ast.walk`, but faster, since an expression contains no import
-        nodes += [child for child in ast.iter_child_nodes(node) if not isinstance(child, ast.expr)]
-    return [node for node in nodes if isinstance(node, (ast.Import, ast.ImportFrom))]
+    imports: list[ast.Import | ast.ImportFrom] = []
+    pending: deque[ast.AST] = deque([parse_source(source)])
+    while pending:  # like `ast.walk`, but faster, since an expression contains no import
+        node = pending.popleft()
+        if isinstance(node, (ast.Import, ast.ImportFrom)):
+            imports.append(node)
+        for child in ast.iter_child_nodes(node):
+            if not isinstance(child, ast.expr):
+                pending.append(child)
+    return imports
 
 
 def _candidate_modules(
@@ -106,8 +115,9 @@ def _candidate_modules(
         for prefix in prefixes:
             # In `from a import b`, the name `b` is either a submodule or a member of `a`.
             module = prefix + base + member
-            is_former_module = ".".join(module[1:]) in FORMER  # its keys omit the top package
-            if _locate_module(module, course_roots) is None and not is_former_module:
+            # `FORMER` lists the framework's renamed modules, without the name of the top package.
+            is_renamed = ".".join(module[1:]) in FORMER
+            if _locate_module(module, course_roots) is None and not is_renamed:
                 module = prefix + base
             for current_module in _resolve_former_name(module):
                 yield current_module, alias.name
@@ -129,6 +139,7 @@ def _is_in_framework(module: _ModulePath) -> bool:
 
 def _resolve_former_name(module: _ModulePath) -> Iterator[_ModulePath]:
     """Yield the module itself or, if the framework has renamed or split it, its successors."""
+    # `FORMER` maps an old name, without "emulators.", to the new names, separated by spaces.
     successors = FORMER.get(".".join(module[1:])) if _is_in_framework(module) else None
     if not successors:
         yield module

@@ -80,7 +80,11 @@ BUILTIN_BY_LEGACY_TYPE: dict[type, Any] = {CallableInt: int, CallableFlag: bool,
 
 
 def is_legacy_callable(value: object) -> bool:
-    """Return whether a value can be called only for the sake of the legacy syntax."""
+    """Return whether a value can be called only for the sake of the legacy syntax.
+
+    Calling it just returns the value, as in ``self.index()``. This holds for the types of this
+    module, and for a class that sets the marker `_returns_itself`, as `CallMedium` does.
+    """
     return type(value) in BUILTIN_BY_LEGACY_TYPE or "_returns_itself" in vars(type(value))
 
 
@@ -101,7 +105,8 @@ def factory_uses_legacy_syntax(kind: Any) -> bool:
     factory = getattr(factory, "__wrapped__", factory)
     if not isinstance(factory, type):
         return _file_uses_legacy_syntax(_file_of_function(factory))
-    cached_answer = getattr(factory, "_calls", None)  # only device classes have it
+    # A device class stores in `_calls` whether it uses the legacy syntax.
+    cached_answer = getattr(factory, "_calls", None)
     if cached_answer is not None:
         return bool(cached_answer)
 
@@ -130,8 +135,10 @@ def module_uses_legacy_syntax(name: str) -> bool:
 @cached_while_files_unchanged
 def _file_uses_legacy_syntax(file: str | None) -> bool:
     """Return whether a file uses the legacy syntax; False if there is none or it is unreadable."""
+    if not file:
+        return False
     try:
-        status = os.stat(file or "")
+        status = os.stat(file)
         return _check_file_cached(file, status.st_mtime_ns, status.st_size)
     except (OSError, SyntaxError):
         return False
@@ -152,6 +159,7 @@ def source_uses_legacy_syntax(source: bytes) -> bool:
     classes = {node.name: node for node in ast.walk(tree) if isinstance(node, ast.ClassDef)}
     methods = {name: _plain_method_names(node) for name, node in classes.items()}
 
+    # Look for calls on other objects, such as `device.medium()`, and then for calls on `self`.
     # A call is no evidence if the file defines a method of that name itself.
     all_methods = frozenset().union(*methods.values())
     for callee in _calls_without_arguments(tree):
@@ -192,18 +200,20 @@ def _methods_with_inherited(
 
     `classes` and `methods` hold the definition and the method names of each class in that file.
     """
-    lineage = [node.name]
-    for name in lineage:  # the list grows while we iterate
-        bases = (base.id for base in classes[name].bases if isinstance(base, ast.Name))
-        lineage += [base for base in bases if base in classes and base not in lineage]
+    lineage: set[str] = set()
+    pending = [node.name]
+    while pending:
+        name = pending.pop()
+        if name in classes and name not in lineage:
+            lineage.add(name)
+            pending.extend(base.id for base in classes[name].bases if isinstance(base, ast.Name))
     return frozenset().union(*(methods[name] for name in lineage))
 
 
 def index_for(kind: type, index: int) -> int:
-    """Return an index for an object of a provided class that is not a device, such as an
-    application.
+    """Return `index` in the form that the code of the class `kind` expects.
 
-    `kind` is the class of the object. If the file that defines the class uses `self.index()`, the
-    number is also callable, so students can use either `self.index` or `self.index()`.
+    If the class uses the legacy syntax, the result is also callable, so that both `self.index` and
+    `self.index()` work. This is for provided classes that are not devices, such as an application.
     """
     return CallableInt(index) if class_uses_calls(kind) else index

@@ -111,6 +111,7 @@ class _LineageSearch:
             module = from_module
             class_name = name
         elif name == bound_name or name.startswith(f"{bound_name}."):
+            # After `import a.b as c`, the name `c.Node` means the class `Node` of the module `a.b`.
             attribute_path = name.removeprefix(bound_name)
             full_name = f"{from_module}.{alias.name}{attribute_path}".strip(".")
             module, _, class_name = full_name.rpartition(".")
@@ -122,6 +123,7 @@ class _LineageSearch:
                 return self.lineage_of(path, class_name)
 
         # We do not read other modules, so a star is only known to provide the framework's devices.
-        if is_star and not (module in _MODULES_WITH_DEVICES and class_name.endswith("Device")):
+        is_framework_device = module in _MODULES_WITH_DEVICES and class_name.endswith("Device")
+        if is_star and not is_framework_device:
             return []
         return _FRAMEWORK_LINEAGES.get(class_name, [class_name])

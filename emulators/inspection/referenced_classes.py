@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import dis
+from collections import deque
 from collections.abc import Iterator
 from enum import Enum
 from functools import partial
@@ -23,18 +24,19 @@ def classes_used_by(value: object) -> Iterator[type]:
     The search follows the user's own functions and collections. Merely reading a constant of a
     class does not count as using the class, but using a member of an enum does.
     """
-    candidates = [value, *variables_of(value).values(), *_members_of_class(type(value))]
-    seen = set()
-    for candidate in candidates:  # the list grows while we iterate, and keeps the ids unique
+    pending = deque([value, *variables_of(value).values(), *_members_of_class(type(value))])
+    seen: dict[int, object] = {}  # keeps the objects alive, so that their ids stay unique
+    while pending:
+        candidate = pending.popleft()
         if id(candidate) in seen:
             continue
-        seen.add(id(candidate))
+        seen[id(candidate)] = candidate
         if isinstance(candidate, type):
             yield candidate
         elif isinstance(candidate, Enum):
             yield type(candidate)
         else:
-            candidates.extend(_referents(candidate))
+            pending.extend(_referents(candidate))
 
 
 def closure_variables(function: FunctionType) -> Iterator[tuple[str, object]]:
@@ -79,10 +81,10 @@ def _referents(value: Any) -> list[object]:
 def _loaded_values(code: CodeType, variables: dict[str, object]) -> Iterator[object]:
     """Yield the values that code loads from the outer `variables`, or from modules among them.
 
-    A value is yielded only at the next instruction, which shows how it is used: a class is skipped
-    if the code merely reads an attribute of it. None is yielded where nothing was loaded.
+    A class is skipped if the code only reads an attribute of it, unless it is an enum. The result
+    also contains None for instructions that load no such value.
     """
-    loaded: object = None
+    loaded: object = None  # what the previous instruction loaded; the next shows how it is used
     for instruction in dis.get_instructions(code):
         reads_attribute = instruction.opname in ("LOAD_ATTR", "LOAD_METHOD")
         if reads_attribute and isinstance(loaded, ModuleType):

@@ -65,7 +65,12 @@ class EvaluationScope(NamedTuple):
     def from_frame(
         cls, frame: FrameType, *around: FrameType, is_after: bool = False
     ) -> EvaluationScope:
-        """Return the scope of a frame; that of a comprehension also needs the frames around it."""
+        """Return the scope of a frame.
+
+        If the frame is a comprehension's, `around` are the enclosing frames, whose variables it can
+        use. `is_after` says that the expression has been executed, so its ``:=`` have assigned
+        their values.
+        """
         local_scopes = [dict(current.f_locals) for current in (frame, *around)]
         variables = ChainMap(*local_scopes, frame.f_globals, frame.f_builtins)
         return cls(variables, frame.f_code, is_after)
@@ -103,7 +108,7 @@ def _evaluate(node: ast.AST, scope: EvaluationScope) -> Any:  # noqa: C901
             return value
         case ast.Name(name):
             return scope.variables[name]
-        case ast.NamedExpr(target) if scope.is_after:
+        case ast.NamedExpr(target) if scope.is_after:  # the `:=` has already assigned its value
             return _evaluate(target, scope)
         case ast.Attribute(owner, name):
             if name.startswith("__"):
@@ -231,9 +236,12 @@ def _require_collection(value: Any) -> Any:
 
 def _check_operands(*operands: Any) -> None:
     """Raise `UnknownValue` if an operator on these might call the program, or take long."""
-    values = list(operands)
+    values = list(operands)  # the operands, followed by all that they turn out to contain
     seen = set()
-    for value in values:  # the list grows by what each value contains
+    checked_count = 0
+    while checked_count < len(values):
+        value = values[checked_count]
+        checked_count += 1
         cls: Any = type(value)
         if cls in _SCALARS or id(value) in seen:
             continue
@@ -264,18 +272,19 @@ def _is_program_function(method: object) -> bool:
 
 
 def _call(function: Any, arguments: list[Any], scope: EvaluationScope) -> Any:
-    """Return the result of a call to a harmless built-in, or to a function that only returns.
+    """Return the result of a call, without running any of the program's code.
 
-    Raises `UnknownValue` for any other function.
+    A few harmless built-ins are called. A function whose body is a single ``return`` is
+    interpreted. Raises `UnknownValue` for any other function.
     """
     if function is len:
         [value] = arguments
         return _call_special_method("__len__", value, scope)
-    if function is isinstance:
+    if function is isinstance:  # the real one may read a `__class__` that the program defines
         return issubclass(type(arguments[0]), *arguments[1:])
     if function is min or function is max or function is sum:
         return _aggregate(function, arguments)
-    if is_legacy_callable(function):
+    if is_legacy_callable(function):  # as in `self.index()`, which only returns the value
         return function(*arguments)
     if type(function) is MethodType:
         arguments = [function.__self__, *arguments]
@@ -292,6 +301,7 @@ def _call(function: Any, arguments: list[Any], scope: EvaluationScope) -> Any:
 def _aggregate(function: Any, arguments: list[Any]) -> Any:
     """Call `min`, `max` or `sum`. Raises `UnknownValue` if that might have side effects."""
     # `sum` always iterates over its first argument; `min` and `max` only if it is the only one.
+    # Iterating would use up anything but a collection.
     summands = _require_collection(arguments[0]) if function is sum else None
     _check_operands(summands, *arguments)
     if len(arguments) == 1:

@@ -11,6 +11,7 @@ from __future__ import annotations
 import ast
 import math
 import sys
+from collections import deque
 from collections.abc import Iterable, Iterator, Sequence
 from enum import Enum
 from pathlib import Path, PurePath
@@ -55,19 +56,26 @@ def extract_definitions(
 ) -> ExtractedSource:
     """Return a source that defines some classes of one module, each on its original lines.
 
-    Constants get the values that they have now. With `may_share`, or if some object has to be
-    shared anyway, stateless classes such as enums and messages are shared instead of copied. With
-    `in_full`, the source also has earlier definitions of a name, and statements that fill a table
-    or change a class. Raises `DefinitionNotFound`.
+    Constants get the values that they have now. An object that no statement can recreate is shared:
+    the source refers to the script's own object. Raises `DefinitionNotFound`.
+
+    With `may_share`, stateless classes such as enums and messages are shared too, instead of
+    copied. With `in_full`, the source also has earlier definitions of a name, and statements that
+    fill a table or change a class.
     """
     extractor = _Extractor(classes, may_share, in_full)
     if extractor.shares_objects and not may_share:
+        # The source depends on the script's objects anyway, so share the stateless classes too.
         extractor = _Extractor(classes, may_share=True, in_full=in_full)
     return extractor.result()
 
 
 def shared(key: int) -> object:
-    """Return the object of the script that has this id. Extracted sources call this."""
+    """Return the script's object whose `id` is `key`.
+
+    An extracted source calls this for each value that it takes from the script instead of
+    recreating it.
+    """
     return _shared_objects[key]
 
 
@@ -140,13 +148,18 @@ class _Extractor:
         return "__init_subclass__" in getattr(base_class, "__dict__", ())
 
     def _add_name(self, name: str) -> None:
-        """Make the source define a name: by a literal, by its statement, or by sharing."""
+        """Make the extracted source define a name that it uses.
+
+        The source assigns a literal, repeats the statement that defines the name, or shares the
+        script's own object.
+        """
         if name in self._seen_names or name.startswith("__"):
             return
         self._seen_names.add(name)
         value = self._values.get(name, _UNKNOWN)
         statement = self._defining_statement(name)
 
+        # A full extraction keeps the statements that fill a table, so it needs no literal for it.
         is_table = isinstance(value, (list, dict, set))
         rebuilds_table = self._in_full and is_table and statement is not None
         if _is_literal(value) and not rebuilds_table:
@@ -178,7 +191,8 @@ class _Extractor:
         candidates = [node for node in self._statements if name in _names_bound_by(node)]
         if not candidates:
             return None
-        if IPYTHON_HISTORY not in self._values:  # in a notebook, each cell counts its lines from 1
+        is_notebook = IPYTHON_HISTORY in self._values
+        if not is_notebook:  # there, line numbers do not help: each cell counts from 1
             functions = _functions_of(self._values.get(name))
             first_lines = [function.__code__.co_firstlineno for function in functions]
             for node in reversed(candidates):
@@ -255,10 +269,11 @@ class _Extractor:
     def _lines_of(self, node: ast.stmt) -> list[str]:
         """Return the unindented lines of a statement, without any other statement on them."""
         line_numbers = _line_range(node)
-        indent = self._lines[node.lineno - 1][: node.col_offset]  # or an earlier statement
+        # The text before the statement is its indentation, or an earlier statement on that line.
+        prefix = self._lines[node.lineno - 1][: node.col_offset]
         original = self._lines[line_numbers[0] - 1 : line_numbers[-1]]
-        lines = [line.removeprefix(indent) for line in original]
-        shares_a_line = indent.strip() != "" or ";" in lines[-1]
+        lines = [line.removeprefix(prefix) for line in original]
+        shares_a_line = prefix.strip() != "" or ";" in lines[-1]
         if shares_a_line and not isinstance(node, _Definition):
             return ast.unparse(node).splitlines()
         return lines
@@ -331,9 +346,10 @@ def _is_record(cls: type) -> bool:
 
 
 def _names_mutated_by(node: ast.stmt) -> set[str]:
-    """Return the names of the objects that a statement fills, or whose items or attributes it sets.
+    """Return the variables whose objects a statement changes in place.
 
-    A loop counts only if it does nothing else.
+    It may do so as in ``x[key] = …``, ``x.name = …``, ``setattr(x, …)`` or ``x.append(…)``. A loop
+    counts only if each of its statements makes such a change.
     """
     if isinstance(node, ast.For):
         names_by_statement = [_names_mutated_by(statement) for statement in node.body]
@@ -379,10 +395,11 @@ def _names_bound_by(node: ast.stmt) -> set[str]:
 
 def _free_names(node: ast.stmt) -> list[str]:
     """Return the names that a statement uses, without the local variables of its functions."""
-    tables = [symbol_table_of(ast.unparse(node))]
+    pending = deque([symbol_table_of(ast.unparse(node))])
     names = []
-    for table in tables:  # the list grows by the nested scopes
-        tables += table.get_children()
+    while pending:
+        table = pending.popleft()
+        pending.extend(table.get_children())
         is_function = table.get_type() == "function"
         used = [symbol for symbol in table.get_symbols() if symbol.is_referenced()]
         names += [symbol.get_name() for symbol in used if symbol.is_global() or not is_function]

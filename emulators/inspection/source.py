@@ -50,14 +50,15 @@ def decode_source_leniently(source: bytes) -> str:
 
 def first_undecodable_line(source: bytes) -> int:
     """Return the number of the first line that cannot be decoded, or 0 if all of them can."""
-    offset = source.find(b"\0")  # a null byte is a sign of UTF-16
+    # A null byte is a sign of UTF-16, so it counts even if it can be decoded.
+    offset = source.find(b"\0")
     try:
         decode_source(source)
     except UnicodeDecodeError as error:
         offset = error.start
     except (SyntaxError, ValueError, LookupError):  # in the lines that may declare an encoding
         offset = 0
-    if offset < 0:
+    if offset < 0:  # neither a null byte nor an error
         return 0
     return source.count(b"\n", 0, offset) + 1
 

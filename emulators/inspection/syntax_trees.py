@@ -114,6 +114,6 @@ def definition_of_code(code: CodeType) -> ast.FunctionDef | None:
 
 
 def student_method_definitions(kind: type) -> list[ast.FunctionDef]:
-    """Return the syntax trees of a class's methods, inherited or not, that a student wrote."""
+    """Return the syntax trees of all methods of the class `kind` that a student wrote."""
     definitions = (definition_of(member) for base in kind.__mro__ for member in vars(base).values())
     return [method for method in definitions if method is not None]

@@ -22,6 +22,9 @@ thread_state = _ThreadState()
 
 
 def is_replaying_first_release() -> bool:
-    """Return whether the active emulator replays a recording by the rules of the first release."""
-    _, emulator, _ = thread_state.active
+    """Return whether this thread replays a recording made by the framework's first release.
+
+    Such a replay needs that release's behavior: for example, the text of a message shows no fields.
+    """
+    _scheduler, emulator, _devices = thread_state.active
     return emulator is not None and emulator.first_release

@@ -66,6 +66,7 @@ class StandInModules:
                 replacements = refusing_replacements(real_module)
             else:
                 replacements = _REPLACEMENT_FACTORIES[name]()
+            # `__virtual__` marks the module as a stand-in.
             namespace = {**real_globals, **replacements, "__virtual__": True}
             self._modules[name] = overlay_module(real_module, namespace)
         return self._modules[name]

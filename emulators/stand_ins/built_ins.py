@@ -49,7 +49,7 @@ def _hash_tuple(items: tuple[Any, ...]) -> int:
     state = _XXHASH_PRIME_5
     for item in items:
         state = (state + emulate_hash64(item) * _XXHASH_PRIME_2) & _MASK_64_BITS
-        rotated = (state << 31) | (state >> 33)
+        rotated = (state << 31) | (state >> 33)  # rotate the 64 bits left by 31
         state = (rotated * _XXHASH_PRIME_1) & _MASK_64_BITS
     state = (state + (len(items) ^ _TUPLE_LENGTH_SALT)) & _MASK_64_BITS
     return state - 2**64 if state >= 2**63 else state  # as a signed integer

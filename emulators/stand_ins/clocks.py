@@ -34,7 +34,7 @@ class _Time:
         scheduler = active_scheduler()
         if scheduler is None:
             return None
-        scheduler.input_count += 1
+        scheduler.input_count += 1  # a device that reads the clock may not be repeating itself
         if scheduler.current_task() is not None:
             scheduler.pause(scheduler.actual_duration(scheduler.clock_read_duration))
         return scheduler.local_time()
@@ -88,9 +88,9 @@ class _Time:
         if duration < 0:
             raise ValueError("sleep length must be non-negative")
         if scheduler.current_task() is not None:
-            # A polling loop makes this a hot path, so `ticks` is inlined.
+            # A polling loop makes this a hot path, so the conversion to ticks is inlined.
             sleep_ticks = round(duration * TICKS_PER_SECOND)
-            if scheduler.clocks:
+            if scheduler.clocks:  # the device's own clock may run fast or slow
                 sleep_ticks = scheduler.true_duration(sleep_ticks)
             scheduler.pause(scheduler.actual_duration(sleep_ticks or scheduler.clock_read_duration))
 
@@ -146,8 +146,8 @@ def _nanoseconds(ticks: int) -> int:
 
 def _counts_from_1970(clock: int) -> bool:
     """Return whether a clock id stands for a wall clock. Raise Python's error for an invalid id."""
-    # The call only validates the id. These names do not exist on every platform.
-    vars(real_time)["clock_gettime"](clock)
+    # These names do not exist on every platform, so they are looked up dynamically.
+    vars(real_time)["clock_gettime"](clock)  # only to validate the id
     wall_clocks = [getattr(real_time, name, None) for name in ("CLOCK_REALTIME", "CLOCK_TAI")]
     return clock in wall_clocks
 

@@ -50,7 +50,8 @@ def find_module_code(name: str) -> tuple[Path, CodeType, bool] | None:
         return None
     path = Path(spec.origin)
     loader = cast("Any", spec.loader)
-    if name == "concurrent.futures.thread" and path.is_file():  # its workers catch everything
+    if name == "concurrent.futures.thread" and path.is_file():
+        # Its workers catch every exception, so they need the checks that let a run end them.
         code = compile_program(path.read_bytes(), str(path))
     else:
         code = loader.get_code(name)  # from Python's cache, or from an archive as in a browser

@@ -84,6 +84,11 @@ class Loader:
     """
 
     def __init__(self, folder: Path | None = None, program: ProgramCode | None = None) -> None:
+        """Prepare to load the files of `folder`, by default the course's exercises.
+
+        `program` holds compiled code by path. It is used instead of the files, and is extended by
+        those that it lacks. As a side effect, UTF-8 becomes the default encoding of programs.
+        """
         self._program: ProgramCode = {} if program is None else program
         self._course_folders = _exercise_folders(course_roots())
         self.folder = _resolve_path(folder) if folder else self._course_folders[0]
@@ -139,7 +144,7 @@ class Loader:
         if path in self._loaded:
             return self._loaded[path]
         if path not in self._program:
-            self._program[path] = self._compile(path, None)
+            self._program[path] = self._compile(path, None)  # no tree replaces the file's own
         code = self._program[path]
         if on_load is not None:
             on_load(code)
@@ -153,7 +158,7 @@ class Loader:
         try:
             with caching_generated_code():
                 exec(code, module.__dict__)
-        except BaseException:
+        except BaseException:  # forget the file, so that another import tries it again
             del self._loaded[path]
             del self._program[path]
             raise
@@ -214,11 +219,12 @@ class Loader:
             if all(hasattr(module, attribute) for attribute in fromlist or ()):
                 return module
         # Python's function can only be called from module-level code, which `eval` provides.
-        call = {
+        namespace = {
+            "__builtins__": self._builtins,
             "lazily": _real_lazy_import,
             "arguments": (name, importer_globals, importer_globals, fromlist, level),
         }
-        return eval("lazily(*arguments)", {"__builtins__": self._builtins, **call})
+        return eval("lazily(*arguments)", namespace)
 
     def _import_module(self, name: str, package: str | None = None) -> ModuleType:
         """Replacement for ``importlib.import_module``."""
@@ -243,7 +249,7 @@ class Loader:
             if debuggers.stand_in(name) is module:
                 # Let Python raise its usual error if the real debugger is not installed.
                 builtins.__import__(name, fromlist=[child])
-            self._find_module(f"{name}.{child}", importer)
+            self._find_module(f"{name}.{child}", importer)  # makes it an attribute of `module`
 
     def _find_module(self, name: str, importer: str) -> ModuleType | None:
         """Return this run's module for an import, or None if Python should import it.
@@ -253,24 +259,24 @@ class Loader:
         """
         if name == _EXERCISES_PACKAGE:
             return self._exercises_package()
-        if importer in self._library_names:
+        if importer in self._library_names:  # a standard module that this run has executed afresh
             overrides = from_source.import_overrides(self._library_names[importer])
             if name in overrides:
                 return overrides[name]
 
         path = self._find_student_file(name, importer)
         has_source = path is not None or from_source.is_reloaded_per_run(name)
-        folder = None if has_source else self._find_student_folder(name, importer)
+        namespace_folder = None if has_source else self._find_student_folder(name, importer)
 
         package_name, _, child_name = name.rpartition(".")
         package = None
-        if package_name and (has_source or folder):
+        if package_name and (has_source or namespace_folder):
             package = self._find_module(package_name, importer)
 
-        if folder is None:
+        if namespace_folder is None:
             module = self._load_module(name, path)
         else:
-            module = self._namespace_package(folder, name)
+            module = self._namespace_package(namespace_folder, name)
         if package is not None and module is not None:
             vars(package).setdefault(child_name, module)
         return module
@@ -346,7 +352,7 @@ class Loader:
             return []
         relative_name = name.removeprefix(f"{_EXERCISES_PACKAGE}.")
         other_folders: Sequence[Path | str] = ()
-        if relative_name != name:
+        if relative_name != name:  # `exercises.…` may be in any folder of the course
             other_folders = self._course_folders
         elif self._loaded:
             # A file extracted from a script lists the folders that the script imported from.
@@ -377,7 +383,7 @@ class Loader:
             return None
         top_package = name.partition(".")[0]
         if top_package == _EXERCISES_PACKAGE or self._find_student_file(top_package, importer):
-            return folder
+            return folder  # it lies within a package of the student's
         return None if _is_installed(top_package) else folder
 
     def _namespace_package(self, folder: str, name: str) -> ModuleType:
