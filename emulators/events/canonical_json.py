@@ -136,9 +136,11 @@ def _convert_object(value: Any, seen: _Visited) -> Any:
 
 def _split_state(reduced: tuple[Any, ...], cls: type) -> tuple[list[Any], dict[str, Any]]:
     """Split the result of `__reduce_ex__` for a `cls` into unnamed parts and named attributes."""
-    padded = (*reduced, None, None, None)  # all items after the second are optional
-    _, arguments, state, list_items, dict_items = padded[:5]
+    # The pickle protocol defines the order of the items. All after the second are optional.
+    padded = (*reduced, None, None, None)
+    _constructor, arguments, state, list_items, dict_items = padded[:5]
 
+    # The class itself is often passed to the constructor, but is not part of the state.
     unnamed_parts = [argument for argument in arguments if argument is not cls]
     unnamed_parts.extend(list_items or ())
     unnamed_parts.extend(dict_items or ())

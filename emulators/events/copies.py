@@ -63,16 +63,19 @@ def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
     cls: Any = type(value)
 
     if cls is list:
-        copied = memo[id(value)] = value.copy()
+        copied = value.copy()
+        memo[id(value)] = copied
         if copied and not all_immutable(map(type, copied)):
             for index, item in enumerate(value):
                 if type(item) not in IMMUTABLE_TYPES:
                     copied[index] = deep_copy(item, memo)
         return copied
 
-    # The keys are shared, so they must be immutable. The first test is the faster one.
+    # The copy shares the keys, so they must be immutable. `all_immutable` is a fast test for
+    # scalar keys, and `is_deeply_immutable` also accepts tuples.
     if cls is dict and (all_immutable(map(type, value)) or all(map(is_deeply_immutable, value))):
-        copied = memo[id(value)] = value.copy()
+        copied = value.copy()
+        memo[id(value)] = copied
         for key, item in value.items():
             if type(item) not in IMMUTABLE_TYPES:
                 copied[key] = deep_copy(item, memo)
@@ -84,7 +87,8 @@ def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
         return _copy_tuple(value, memo)
 
     if _state_is_in_dict(cls):
-        copied = memo[id(value)] = object.__new__(cls)
+        copied = object.__new__(cls)
+        memo[id(value)] = copied
         attributes = copied.__dict__
         attributes.update(value.__dict__)
         for name, item in value.__dict__.items():
@@ -99,7 +103,7 @@ def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
 
 def _copy_tuple(value: Any, memo: Memo) -> Any:
     """Return a deep copy of a tuple that contains something mutable."""
-    if type(value) is not tuple:
+    if type(value) is not tuple:  # a subclass may have attributes or its own constructor
         return copy.deepcopy(value, memo)
     items = [item if type(item) in IMMUTABLE_TYPES else deep_copy(item, memo) for item in value]
     # If the tuple is part of a cycle, copying its items has already put a copy into the memo.
@@ -108,7 +112,8 @@ def _copy_tuple(value: Any, memo: Memo) -> Any:
 
 def _copy_object(value: Any, memo: Memo) -> Any:
     """Return a deep copy of an object, attribute by attribute and including its slots."""
-    copied = memo[id(value)] = object.__new__(type(value))
+    copied = object.__new__(type(value))
+    memo[id(value)] = copied  # before the attributes are copied, so that cycles find it
     attributes = {name: deep_copy(item, memo) for name, item in attributes_of(value).items()}
     set_attributes(copied, attributes)
     return copied
@@ -174,24 +179,26 @@ def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
     """
     memo: Memo = {}
     copied = fields.copy()
-    try:
-        for name, value in fields.items():
+    for name, value in fields.items():
+        try:
             cls = type(value)
             if cls in IMMUTABLE_TYPES:
                 continue
-            if cls is set and id(value) not in memo and all_immutable(map(type, value)):
+            is_unseen_set = cls is set and id(value) not in memo
+            if is_unseen_set and all_immutable(map(type, value)):
                 # Recordings depend on the iteration order that `set.copy` gives.
-                copied[name] = memo[id(value)] = value.copy()
+                copied[name] = value.copy()
+                memo[id(value)] = copied[name]
             elif cls in BUILTIN_BY_LEGACY_TYPE:
-                # The legacy syntax `self.index()` needs callable numbers and lists. Send them as
-                # ordinary ones.
+                # Old exercises write `self.index()`, so such values are callable subclasses of int
+                # or list. They are sent as the built-in type.
                 copied[name] = BUILTIN_BY_LEGACY_TYPE[cls](value)
             else:
                 copied[name] = deep_copy(value, memo)
-    except StudentError:
-        raise
-    except Exception as error:
-        raise _uncopyable_field_error(name, value, error) from error
+        except StudentError:
+            raise
+        except Exception as error:
+            raise _uncopyable_field_error(name, value, error) from error
     return copied
 
 

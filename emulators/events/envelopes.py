@@ -68,7 +68,7 @@ class Envelope(NamedTuple):
         """The `serial` of the first copy if this message is a duplicate, and otherwise its own
         `serial`.
         """
-        return self.serial
+        return self.serial  # `DuplicateEnvelope` overrides this property
 
     def is_a(self, *names: str) -> bool:
         """Return whether the class of the message, or one of its base classes, has one of these

@@ -131,7 +131,7 @@ def recorded_options(recorded: dict[str, Any]) -> dict[str, Any]:
         value = recorded[option.key]
         if isinstance(value, list):  # JSON has no tuples
             value = tuple(value)
-        if option.key not in SCHEMA_KEYS:
+        if option.key not in SCHEMA_KEYS:  # the header's schema validates the others
             value = option.parse(value)
         values[name] = value
     return values
@@ -141,6 +141,7 @@ def is_valid_header(fields: dict[str, Any]) -> bool:
     """Return whether the fields of a header have the right types and agree with each other."""
     try:
         header = msgspec.convert(fields, _Header)
+        # The options and actions are parsed only to see whether that raises an error.
         recorded_options(fields["options"])
         for action in fields["actions"]:
             Action.parse(action)
@@ -162,10 +163,13 @@ def _has_consistent_schedule(header: _Header) -> bool:
     has_attack = options.attack is not msgspec.UNSET
 
     if options.lives is not msgspec.UNSET:
-        if has_plan or has_attack or options.end is msgspec.UNSET:
+        if has_plan or has_attack:
+            return False
+        if options.end is msgspec.UNSET:  # real processes also record their end time
             return False
         return all(incarnation.device < header.devices for incarnation in options.lives)
-    if header.type in ("process", "zeromq"):
+    uses_real_processes = header.type in ("process", "zeromq")
+    if uses_real_processes:
         return False
     if options.attack is not msgspec.UNSET:
         return not has_plan and _is_valid_attack(options.attack, header)
@@ -173,7 +177,10 @@ def _has_consistent_schedule(header: _Header) -> bool:
 
 
 def _is_valid_attack(stored_attack: dict[str, Any], header: _Header) -> bool:
-    """Return whether a stored attack is well formed and suits the run that a header describes."""
+    """Return whether a stored attack is well formed and suits the run that a header describes.
+
+    An attack is the schedule and the faults that an adversary has chosen for a run.
+    """
     try:
         attack = Attack.parse(stored_attack)
     except msgspec.ValidationError:

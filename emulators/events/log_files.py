@@ -41,9 +41,10 @@ class LogFileWriter(Observer):
         except OSError as error:
             raise UsageError(f"cannot write to {folder}: {error.strerror}") from None
         self._folder = folder
-        self._round = 0
+        self._round = 0  # stays 0 in a run without rounds
         self._started_logs: set[str] = set()
         self.write_error = ""
+        """Why writing has failed, or an empty string."""
 
     def on_round(self, event: RawEvent) -> None:
         """Remember the number of the current round."""
@@ -51,7 +52,7 @@ class LogFileWriter(Observer):
         self._round = round_number
 
     def on_log(self, event: RawEvent) -> None:
-        """Append a line to its log file."""
+        """Append a line to its log file. After an error, set `write_error` and write no more."""
         if self.write_error:
             return
         _, time, device, text = event

@@ -166,7 +166,7 @@ def as_event(event: RawEvent) -> Event:
     # Hot path: `new_tuple` avoids the slower constructors of the named tuples.
     kind, time, device, subject = event
     if kind in MESSAGE_KINDS:
-        if type(subject) is tuple:
+        if type(subject) is tuple:  # a raw envelope
             return new_tuple(_MessageEvent, (kind, time, device, new_tuple(Envelope, subject)))
         if isinstance(subject, Envelope):
             return new_tuple(_MessageEvent, event)

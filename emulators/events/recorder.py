@@ -44,9 +44,12 @@ class Recorder(Observer):
         decisions: Recording,
         on_whole: Callable[[], object] = lambda: None,
     ) -> None:
+        """Write `header` to `file`. `close` calls `on_whole` if the whole recording was written."""
         self.write_error = ""
+        """Why writing has failed, or an empty string."""
         self._file = file
         self._on_complete = on_whole
+        # Events go into the same list as the random decisions, which keeps both in order.
         self._buffer = decisions.taken
         self._event_count = 0
         self._is_writing = False
@@ -79,10 +82,11 @@ class Recorder(Observer):
             raise KeyboardInterrupt
 
     def interrupt(self) -> bool:
-        """End the recording here, since no replay repeats what devices do while they are stopped.
+        """Handle Ctrl-C by ending the recording at the current event.
 
-        Returns whether the caller may raise `KeyboardInterrupt` at once. If not, the recorder is in
-        the middle of writing, and the run ends when it is done.
+        Later events come from shutting the devices down, which a replay would not repeat. Returns
+        whether the caller may raise `KeyboardInterrupt` at once. If not, the recorder is in the
+        middle of writing, and the run ends when it is done.
         """
         if self._cutoff is None:
             self._cutoff = len(self._buffer)
@@ -110,11 +114,14 @@ class Recorder(Observer):
         self._buffer[:] = decisions  # in place: the source of decisions appends to this list
 
     def close(self, ended: str, time: int) -> None:
-        """Write the remaining events, and a last line that says how and when the run ended."""
+        """Write the remaining events, and a last line with the outcome `ended` and the `time`.
+
+        If all went well, call the `on_whole` callback. Otherwise set `write_error`.
+        """
         if self._file.closed:
             return
-        self._is_writing = True
-        if self._cutoff is not None:
+        self._is_writing = True  # from now on, `interrupt` holds back Ctrl-C
+        if self._cutoff is not None:  # drop what happened after an interruption
             del self._buffer[self._cutoff :]
         self._flush()
         self._write(encode_lines([self._make_finish_line(ended, time)]))

@@ -48,6 +48,7 @@ class RecordingHeader(msgspec.Struct, omit_defaults=True):
 
         Such a recording has a checksum in its last line, to detect damage.
         """
+        # A header has the option "follow" if the seed alone would not repeat the run.
         return bool(self.options.get("follow"))
 
 
@@ -114,7 +115,10 @@ def _contains_non_finite(value: Any) -> bool:
 
 
 def event_to_line(event: RawEvent) -> RecordingLine:
-    """Convert an event to a line of a recording. The caller adds the decisions."""
+    """Convert an event to a line of a recording. The caller adds the decisions.
+
+    The line's field `s` holds the event's subject or, for a message, the reason for a fault.
+    """
     # Hot path of a recorded run: the event and its envelope are plain tuples.
     kind, time, device, subject = event
     if kind in MESSAGE_KINDS:
@@ -123,13 +127,13 @@ def event_to_line(event: RawEvent) -> RecordingLine:
             return RecordingLine(kind, time, device, serial)
         if not has_immutable_fields:
             fields = to_canonical_json(fields)
-        reason = getattr(subject, "reason", None)
+        reason = getattr(subject, "reason", None)  # only an envelope hit by a fault has one
         return RecordingLine(kind, time, device, serial, cls.__name__, fields, reason)
     if isinstance(subject, LogLine):
         return RecordingLine(kind, time, device, type=subject.name, s=str(subject))
     if isinstance(subject, Failure):
         return RecordingLine(kind, time, device, s=subject.problem)
-    if kind == "todo":
+    if kind == "todo":  # a part of the exercise that is not implemented yet
         text, path, line_number = subject
         file_name = PurePosixPath(path).name  # the folder would differ between machines
         return RecordingLine(kind, time, device, s=(text, file_name, line_number))

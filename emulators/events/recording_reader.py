@@ -6,6 +6,7 @@ are all limited.
 
 from __future__ import annotations
 
+import errno
 import os
 import re
 from codecs import BOM_UTF8
@@ -30,6 +31,8 @@ from emulators.events.recording import (
 
 _FORMAT_MARKER = f'"format":"{RECORDING_FORMAT}"'.encode()
 """What the header contains in every version of the format."""
+_HEADER_START = b'{"lecture":'
+"""How a header begins, which identifies one that was cut off before its format marker."""
 _READ_SIZE = 64 * 1024
 _TIME_LIMIT = 2**100
 """A time in ticks that no real run reaches."""
@@ -89,8 +92,9 @@ def _open_recording(path: Path) -> BinaryIO:
     """Open a recording for reading. Raises `UsageError` if that is not possible."""
     try:
         # Opening a pipe or a device could block. For a folder, `open` has its own message.
-        if path.exists() and not path.is_file() and not path.is_dir():
-            raise OSError(0, "it is not a file")
+        is_special_file = path.exists() and not (path.is_file() or path.is_dir())
+        if is_special_file:
+            raise OSError(errno.EINVAL, "it is not a file")
         return path.open("rb")
     except OSError as error:
         raise UsageError(f"cannot read the recording {path}: {error.strerror}") from None
@@ -140,9 +144,9 @@ class Recorded:
         except _DECODING_ERRORS:
             header = None
 
-        looks_like_header = _FORMAT_MARKER in text or text.startswith(b'{"lecture":')
+        looks_like_header = _FORMAT_MARKER in text or text.startswith(_HEADER_START)
         if header is None and looks_like_header:
-            raise self.damaged_line_error(1)
+            raise self.damaged_line_error(line=1)
         if header is None or header.format != RECORDING_FORMAT:
             raise UsageError(f"{self.path} is not a recording of a run; --record FILE makes one")
         if header.version != RECORDING_VERSION:
@@ -152,7 +156,7 @@ class Recorded:
             )
         fields = msgspec.structs.asdict(header)
         if _is_too_deep(text, fields) or not is_valid_header(fields):
-            raise self.damaged_line_error(1)
+            raise self.damaged_line_error(line=1)
 
         max_bytes = input_limits.MAX_RECORDING_BYTES
         if os.fstat(self._file.fileno()).st_size > max_bytes:
@@ -198,6 +202,7 @@ class Recorded:
         round_start = 0
         checksum = 0
         for text, line in self._decode_lines():
+            # The fields of a line have the one-letter names of the keys in the file.
             kind = line.e
             time = line.t
             self.longest_round = max(self.longest_round, time - round_start)
@@ -221,11 +226,12 @@ class Recorded:
     def _gather_facts(self, text: bytes, line: RecordingLine) -> None:
         """Update `in_transit` and the `has_…` flags from one line, given as text and decoded.
 
-        A replay uses them to work out which release made the recording.
+        Releases of the framework differ in these details, so a replay uses them to work out which
+        one made the recording. A bare message is one shown without fields, as ``Ping 0 -> 1``.
         """
         kind = line.e
         self.in_transit += _IN_TRANSIT_CHANGE.get(kind, 0)
-        if kind == "invoke":
+        if kind == "invoke":  # a client begins an operation
             self.has_operations = True
         if kind == "fail":
             problem = line.s
@@ -251,7 +257,9 @@ class Recorded:
 
         # The outcome is followed by the number of events and, in some recordings, a checksum.
         _, *totals = summary
-        self.is_undamaged = totals in ([self.event_count], [self.event_count, checksum])
+        matches_without_checksum = totals == [self.event_count]
+        matches_with_checksum = totals == [self.event_count, checksum]
+        self.is_undamaged = matches_without_checksum or matches_with_checksum
 
     @property
     def duration(self) -> int:

@@ -86,11 +86,12 @@ class Statistics(Observer):
         self.sent_by[sender] += 1
         self.sent_by_class[cls] += 1
 
-        # Sizes are measured later. A sample tells when the backlog takes too much memory.
+        # Measuring is slow, so messages are kept in a backlog and measured later. Only a sample is
+        # measured now, to estimate when the backlog takes too much memory.
         unsized = self._unsized
         unsized.append(fields)
         if len(unsized) % _SAMPLE_INTERVAL == 0:
-            self._sampled_bytes += _total_size(fields.values(), 0)
+            self._sampled_bytes += _total_size(fields.values(), depth=0)
             if self._sampled_bytes * _SAMPLE_INTERVAL > _MAX_BACKLOG_BYTES:
                 self._measure_backlog()
 
@@ -109,7 +110,8 @@ class Statistics(Observer):
 
     @bytes.setter  # noqa: A003
     def bytes(self, size: int) -> None:
-        self._measure_backlog()  # empties it, so that it is not added to the new total later
+        # Empty the backlog of unmeasured messages, so that they are not added to `size` later.
+        self._measure_backlog()
         self._measured_bytes = size
 
     def _measure_backlog(self) -> None:
@@ -255,6 +257,7 @@ class Statistics(Observer):
     def _format_time(self) -> str:
         """Return how long the run took. For a simulated run, this includes the real time."""
         text = f"{self.clock_label} {seconds(self.time):.3f} s"
+        # The subclass for real processes overrides the label.
         is_simulated = self.clock_label == Statistics.clock_label
         if is_simulated:
             text += f" (took {self.elapsed:.3f} s)"

@@ -111,6 +111,7 @@ class ConsolePrinter(Observer):
         logs: bool = True,
         operations: bool = False,
     ) -> None:
+        """Choose what to print. `reports` means the full reports of failures."""
         self._prints_reports = reports
         # An observer gets only the events for which it has a method, so the options decide which
         # methods exist.
@@ -121,11 +122,22 @@ class ConsolePrinter(Observer):
             self.on_respond = self._on_respond
             self.on_refuse = self._on_refuse
         if messages:
-            self.on_send = self.on_receive = self.on_pick = self.on_delay = self._on_message
-            self.on_lose = self.on_duplicate = self.on_corrupt = self._on_message
-            self.on_enter = self.on_leave = self.on_crash = self.on_restart = self._on_device_event
-            self.on_pause = self.on_resume = self.on_timeout = self._on_device_event
-            self.on_partition = self.on_heal = self._on_partition_or_heal
+            self.on_send = self._on_message
+            self.on_receive = self._on_message
+            self.on_pick = self._on_message
+            self.on_delay = self._on_message
+            self.on_lose = self._on_message
+            self.on_duplicate = self._on_message
+            self.on_corrupt = self._on_message
+            self.on_enter = self._on_device_event
+            self.on_leave = self._on_device_event
+            self.on_crash = self._on_device_event
+            self.on_restart = self._on_device_event
+            self.on_pause = self._on_device_event
+            self.on_resume = self._on_device_event
+            self.on_timeout = self._on_device_event
+            self.on_partition = self._on_partition_or_heal
+            self.on_heal = self._on_partition_or_heal
             self.on_request = self._on_request
             self.on_idle = self._on_idle
             self.on_live = self._on_live
@@ -179,7 +191,7 @@ class ConsolePrinter(Observer):
         self._print_action(device, f"is asked to {replace_unprintable(request)}")
 
     def _on_idle(self, event: RawEvent) -> None:
-        """Print why a live run is waiting for the user."""
+        """Print why a live run, in which all work comes from the user, is waiting."""
         _, _, _, reason = event
         sentence = reason[:1].upper() + reason[1:]  # `capitalize` would lowercase the rest
         print(f"\t{sentence}")
@@ -226,7 +238,11 @@ class ConsolePrinter(Observer):
         print(colorize(f"Not implemented yet: {text} ({file}, line {line})", "yellow", sys.stdout))
 
     def on_fail(self, event: RawEvent) -> None:
-        """Print a failure to standard error: its full report, or only its headline."""
+        """Print a failure to standard error.
+
+        If full reports are off, print only the headline of a device's failure, and nothing for a
+        failure that belongs to no device.
+        """
         _, _, device, failure = event
         if not self._prints_reports and device is None:
             return

@@ -72,7 +72,7 @@ class ClassRegistry:
     """
 
     def __init__(self, modules: Callable[[], Iterable[ModuleType]]) -> None:
-        self._modules = modules
+        self._get_modules = modules
         self._names: dict[type, str] = {MessageStub: "MessageStub"}
         self._classes: dict[str, type] = {"MessageStub": MessageStub}
 
@@ -100,7 +100,7 @@ class ClassRegistry:
 
     def _scan_modules(self) -> None:
         """Register the classes of the exercise, and of the lecture modules that it imports."""
-        exercise_modules = list(self._modules())
+        exercise_modules = list(self._get_modules())
         for module in exercise_modules + _find_lecture_modules(exercise_modules):
             self._register_classes(vars(module).values(), module.__name__)
 
@@ -121,16 +121,22 @@ class ClassRegistry:
 
 def _find_lecture_modules(exercise_modules: list[ModuleType]) -> list[ModuleType]:
     """Return the lecture modules that the exercise imports from, directly or indirectly."""
-    reached = list(exercise_modules)
-    for module in reached:  # a breadth-first search: the list grows during the loop
+    lecture_modules: list[ModuleType] = []
+    pending = deque(exercise_modules)
+    while pending:
+        module = pending.popleft()
         for value in list(vars(module).values()):
+            # An import leaves either a module in the namespace, or something that one defines.
             source = value
             if isinstance(value, (type, FunctionType)):
                 source = sys.modules.get(value.__module__)
             is_lecture = isinstance(source, ModuleType) and source.__name__.startswith("lectures.")
-            if is_lecture and source not in reached:
-                reached.append(source)
-    return reached[len(exercise_modules) :]
+            if not is_lecture:
+                continue
+            if source not in exercise_modules and source not in lecture_modules:
+                lecture_modules.append(source)
+                pending.append(source)
+    return lecture_modules
 
 
 def _is_sendable(cls: type, module_name: str) -> bool:
@@ -140,9 +146,9 @@ def _is_sendable(cls: type, module_name: str) -> bool:
     lecture provides. Devices are never sent.
     """
     is_provided = cls.__module__.startswith(("emulators.", "lectures."))
-    if cls.__module__ == module_name or (is_provided and issubclass(cls, MessageStub)):
-        return not issubclass(cls, Device)
-    return False
+    is_provided_message = is_provided and issubclass(cls, MessageStub)
+    is_defined_in_module = cls.__module__ == module_name
+    return (is_defined_in_module or is_provided_message) and not issubclass(cls, Device)
 
 
 class Codec:
@@ -186,12 +192,12 @@ class Codec:
 
     def encode_value(self, value: Any) -> bytes:
         """Convert any value to bytes. Raise `NotSerializable` if that is impossible."""
-        return self._encode(self._pack(value, 0))
+        return self._encode(self._pack(value, depth=0))
 
     def _pack_field(self, name: str, value: Any) -> Any:
         """Prepare a field of a message for MessagePack, or tell the student why it is unfit."""
         try:
-            return self._pack(value, 0)
+            return self._pack(value, depth=0)
         except NotSerializable as error:
             raise StudentError(
                 f"the message cannot be sent to another process: its field {name!r} holds {error}",
@@ -229,7 +235,7 @@ class Codec:
         return self._make_extension(_DICT, pairs)
 
     def _pack_scalar(self, value: Any) -> Any:
-        """Return a scalar unchanged, unless it is too large an integer or not valid UTF-8."""
+        """Wrap a huge integer or a non-UTF-8 string in an extension. Return others unchanged."""
         if type(value) is int and not _MIN_MSGPACK_INT <= value <= _MAX_MSGPACK_INT:
             byte_count = value.bit_length() // 8 + 1  # with space for the sign bit
             return Ext(_BIG_INT, value.to_bytes(byte_count, "big", signed=True))
@@ -257,12 +263,14 @@ class Codec:
             if value.name in type(value).__members__:
                 return self._make_extension(_ENUM, [class_name, value.name])
             return self._make_extension(_ENUM, [class_name, value.value])  # combined flags
+
         if not isinstance(value, tuple) and not _is_plain_class(cls):
             raise NotSerializable(f"a {cls.__name__}, which is more than a plain object")
         attributes = {name: self._pack(item, depth) for name, item in attributes_of(value).items()}
         if not isinstance(value, tuple):
             return self._make_extension(_OBJECT, [class_name, attributes])
-        # The subclass may have overridden __iter__.
+
+        # Read the items with `tuple.__iter__`, because the subclass may have overridden it.
         items = [self._pack(item, depth) for item in tuple.__iter__(value)]
         if attributes:
             return self._make_extension(_TUPLE_SUBCLASS, [class_name, items, attributes])
@@ -336,13 +344,17 @@ class Codec:
     def _read_tuple_subclass(self, data: memoryview) -> Any:
         """Decode an instance of a subclass of tuple, such as a named tuple."""
         # A dictionary of attributes follows the items only if the instance has any.
-        class_name, items, *optional = self._read_list(data)
+        class_name, items, *optional_attributes = self._read_list(data)
         cls = self._classes.class_named(class_name)
+        mismatch = f"{class_name} is a different tuple"
+        if not issubclass(cls, tuple):
+            raise MalformedMessage(mismatch)
         # Only a named tuple has `_fields`. Any other subclass can have any length.
-        if not issubclass(cls, tuple) or len(items) != len(getattr(cls, "_fields", items)):
-            raise MalformedMessage(f"{class_name} is a different tuple")
+        expected_length = len(getattr(cls, "_fields", items))
+        if len(items) != expected_length:
+            raise MalformedMessage(mismatch)
         instance = tuple.__new__(cls, items)
-        attributes = optional[0] if optional else {}
+        attributes = optional_attributes[0] if optional_attributes else {}
         _restore_attributes(instance, attributes)
         return instance
 
@@ -388,7 +400,7 @@ _EXTENSION_READERS: dict[int, Callable[[Codec, memoryview], Any]] = {
 
 
 def _check_attribute_name(name: Any) -> None:
-    """Raise `MalformedMessage` for a received name that is special, such as `__class__`."""
+    """Raise `MalformedMessage` if a received name is no string, or special like `__class__`."""
     if type(name) is not str or (name.startswith("__") and name.endswith("__")):
         raise MalformedMessage("a field name is invalid")
 
@@ -410,8 +422,9 @@ def _restore_attributes(instance: Any, attributes: Any) -> None:
         raise MalformedMessage("the fields are missing")
     cls: Any = type(instance)
     has_instance_dict = cls.__dictoffset__ != 0
-    # Slots are not checked, because those of pydantic have special names.
-    for name in attributes.keys() - slots_of(cls).keys():
+    # The names of slots are not checked, because those of pydantic have special names.
+    names_without_slot = attributes.keys() - slots_of(cls).keys()
+    for name in names_without_slot:
         _check_attribute_name(name)
         if not has_instance_dict:
             raise MalformedMessage(f"a {cls.__name__} has no {name!r:.80}")

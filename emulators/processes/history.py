@@ -49,10 +49,7 @@ _encode = msgspec.msgpack.Encoder().encode
 
 
 class DeviceHistory(Observer):
-    """Records the decisions and events of one device, and passes them to `publish` as bytes.
-
-    `first` is the number from which the device counts its messages.
-    """
+    """Records the decisions and events of one device, and passes them to `publish` as bytes."""
 
     def __init__(
         self,
@@ -61,9 +58,10 @@ class DeviceHistory(Observer):
         publish: Callable[[bytes], object],
         first: int = 0,
     ) -> None:
+        """Start the history of device `index`, which numbers its messages from `first` on."""
         self.clock = [0] * number_of_devices
         """The vector clock of the last event. It counts events as events/causality.py does."""
-        self._first_number = first
+        self._message_number_offset = first
         self._index = index
         self._publish = publish
         self._records: list[tuple[Any, ...]] = []
@@ -85,6 +83,7 @@ class DeviceHistory(Observer):
     def log_decision(self, time: int, value: Decision) -> None:
         """Record a decision, such as a random number."""
         if isinstance(value, int) and value.bit_length() > _MAX_INT_BITS:
+            # MessagePack has no integers of this size, so a DRAWN record holds it as bytes.
             byte_count = value.bit_length() // 8 + 1
             self._records.append((RecordKind.DRAWN, time, value.to_bytes(byte_count, "big")))
         else:
@@ -100,11 +99,17 @@ class DeviceHistory(Observer):
         return self._open_decision_count
 
     def log_duration(self, number: int, value: int) -> None:
-        """Record the value of the open decision with this number."""
+        """Record that a wait has lasted `value` ticks.
+
+        `number` is what `log_open_decision` returned when the wait began.
+        """
         self._records.append((RecordKind.FILLED, number, value))
 
     def log_flight(self, time: int, number: int) -> None:
-        """Record that message `number` was sent. Its receiver records when it arrives."""
+        """Record that message `number` is in flight since `time`, with a latency yet unknown.
+
+        The latency is filled in when the histories are merged, from the receiver's arrival time.
+        """
         self._records.append((RecordKind.FLIGHT, time, number))
 
     def log_arrival(self, sender: int, number: int, time: int, clock: list[int] | None) -> None:
@@ -121,12 +126,14 @@ class DeviceHistory(Observer):
         message_id = None
         if kind in MESSAGE_KINDS:
             _, number, sender, _, _, _, _, _ = subject  # hot path: an envelope as a plain tuple
-            if kind != "receive":  # the number of a received message includes its sender's offset
-                number += self._first_number
+            # A message is identified by its serial number plus the offset of its sender. In a
+            # received message, the sender has already added that.
+            if kind != "receive":
+                number += self._message_number_offset
             message_id = (sender, number)
         if kind == "receive" and message_id in self._sender_clocks:
             sender_clock = self._sender_clocks.pop(message_id)
-            self.clock = list(map(max, self.clock, sender_clock))
+            self.clock = list(map(max, self.clock, sender_clock))  # the elementwise maximum
         if device is not None and kind in CLOCKED_KINDS:
             self.clock[self._index] += 1
         line = encode_lines([event_to_line(event)])
@@ -173,24 +180,23 @@ class Incarnation:
     """When each message arrived at the device, or was due to arrive."""
 
     def as_list(self) -> list[Any]:
-        """Return what a replay needs to know about this incarnation, for the recording's header."""
-        counted = [entry for entry in self.entries if entry.event_kind not in _UNCOUNTED_KINDS]
+        """Return what a replay needs to know about this incarnation, for the recording's header.
+
+        The items are the fields of `header_schema._Incarnation`, in order.
+        """
+        entry_count = sum(entry.event_kind not in _UNCOUNTED_KINDS for entry in self.entries)
         return [
             self.device,
             self.number,
             self.start_time,
             self.kill_time,
-            len(counted),
+            entry_count,
             self.stable_storage.hex(),
         ]
 
 
 class GlobalHistory:
-    """The histories of all devices of a real run, merged into one order.
-
-    `histories` maps (device, incarnation) to the pieces that it published. `kills` lists the
-    crashes as (device, incarnation, time).
-    """
+    """The histories of all devices of a real run, merged into one order."""
 
     def __init__(
         self,
@@ -198,6 +204,11 @@ class GlobalHistory:
         number_of_devices: int,
         kills: Iterable[tuple[int, int, int]],
     ) -> None:
+        """Merge the histories. Each start or restart of a device is a numbered incarnation.
+
+        `histories` maps (device, incarnation number) to the pieces of history that it published.
+        `kills` lists the crashes as (device, incarnation number, time).
+        """
         self._number_of_devices = number_of_devices
         incarnations = [
             _read_incarnation(device, number, pieces)
@@ -211,6 +222,7 @@ class GlobalHistory:
         self._fill_in_latencies()
         self.entries = self._merge_entries()
         last_time = max((entry.time for entry in self.entries), default=0)
+        # Each device owns one tick in every `number_of_devices`, so all get one more tick.
         self.end_time = last_time + number_of_devices
 
     def _choose_kill_time(self, incarnation: Incarnation, observed_time: int) -> int:
@@ -231,7 +243,8 @@ class GlobalHistory:
             arrival_times.update(_arrivals_before_crash(receiver))
         for sender in self.incarnations:
             for entry in sender.entries:
-                if entry.line is None and entry.message_id is not None:  # a latency decision
+                # A decision (an entry without a line) that names a message stands for its latency.
+                if entry.line is None and entry.message_id is not None:
                     arrival_time = arrival_times.get(entry.message_id)
                     entry.decision = NEVER if arrival_time is None else arrival_time - entry.time
 
@@ -246,15 +259,19 @@ class GlobalHistory:
         return list(_without_repeated_todos(entries))
 
     def _make_crash_and_restart_entries(self) -> Iterator[HistoryEntry]:
-        """Yield the events that the devices could not record themselves."""
+        """Yield the crashes and restarts, which the devices could not record themselves.
+
+        The position of an entry orders it among those of its incarnation that have the same time.
+        """
         for incarnation in self.incarnations:
             device = incarnation.device
             if incarnation.kill_time is not None:
                 time = incarnation.kill_time
-                position: float = len(incarnation.entries)
+                position: float = len(incarnation.entries)  # after all others
                 line = RecordingLine("crash", time, device)
                 yield HistoryEntry(time, device, incarnation.number, position, line=line)
-            if incarnation.number != 0:
+            was_restarted = incarnation.number != 0
+            if was_restarted:
                 time = incarnation.start_time
                 # Between the last entry of the constructor and the first one of `run`.
                 position = incarnation.constructor_entry_count - 0.5
@@ -281,15 +298,16 @@ class GlobalHistory:
     def recording_lines(self, ended: str) -> Iterator[RecordingLine]:
         """Yield the lines of the recording after its header. `ended` says why the run ended.
 
-        Each line carries the decisions that were made since the previous one (`c`). Messages are
-        renumbered in the order in which they were sent (`m`), as the simulator numbers them.
+        The lines of the entries are completed in place. The field `c` gets the decisions made since
+        the previous line. The field `m` gets the message's serial number, counted in the order of
+        sending, as in the simulator.
         """
         serials: dict[MessageId, int] = {}
         decisions: list[Decision] = []
         line_count = 0
         for entry in self.entries:
             line = entry.line
-            if line is None:
+            if line is None:  # a decision, not an event
                 assert entry.decision is not None
                 decisions.append(entry.decision)
                 continue
@@ -301,13 +319,14 @@ class GlobalHistory:
             decisions = []
             line_count += 1
             yield line
-        yield RecordingLine("finish", self.end_time, s=[ended, line_count], c=decisions or None)
+        summary = [ended, line_count]
+        yield RecordingLine("finish", self.end_time, s=summary, c=decisions or None)
 
     def find_inconsistency(self) -> str:
         """Describe the first event whose position contradicts its vector clock, or return "".
 
-        The cut before any event must be consistent: all the events that its clock counts must come
-        before it (Mattern 1989).
+        A vector clock counts the events of each device that happened before. All of those must
+        come earlier in the merged order (a consistent cut, Mattern 1989).
         """
         if any(incarnation.number != 0 for incarnation in self.incarnations):
             return ""  # a restart resets the vector clock of a device
@@ -319,7 +338,8 @@ class GlobalHistory:
             ahead = [
                 device for device, count in enumerate(entry.clock) if count > event_counts[device]
             ]
-            if ahead or entry.clock[entry.device] != event_counts[entry.device]:
+            own_count_differs = entry.clock[entry.device] != event_counts[entry.device]
+            if ahead or own_count_differs:
                 return (
                     f"event {number} of device {entry.device} knows what device {ahead} does later"
                 )
@@ -369,21 +389,24 @@ def _without_repeated_todos(entries: Iterable[HistoryEntry]) -> Iterator[History
 
 
 def _read_incarnation(device: int, number: int, pieces: list[bytes]) -> Incarnation:
-    """Rebuild one incarnation of a device from the pieces of history that it published."""
+    """Rebuild the history of a device after `number` restarts, from the pieces that it published.
+
+    Each piece is an encoded list of records. `RecordKind` lists the values of each kind of record.
+    """
     incarnation = Incarnation(device, number)
     open_decisions: dict[int, HistoryEntry] = {}
     for piece in pieces:
         for kind, *values in msgspec.msgpack.decode(piece):
-            if kind == RecordKind.BEGAN:
+            if kind == RecordKind.BEGAN:  # the device's constructor has returned
                 incarnation.start_time, incarnation.stable_storage = values
                 incarnation.constructor_entry_count = len(incarnation.entries)
-            elif kind == RecordKind.FILLED:
+            elif kind == RecordKind.FILLED:  # a wait has ended, so its length is now known
                 decision_number, duration, *_ = values
                 open_decisions[decision_number].decision = duration
             elif kind == RecordKind.ARRIVAL:
                 sender, message_number, time, *_ = values
                 incarnation.arrivals[sender, message_number] = time
-            else:
+            else:  # an event or a decision, which becomes an entry
                 time, *details = values
                 entry = HistoryEntry(time, device, number, position=len(incarnation.entries))
                 incarnation.entries.append(entry)
@@ -409,12 +432,14 @@ def _fill_entry(
     value = details[0]
     if kind == RecordKind.DECIDED:
         entry.decision = value
-    elif kind == RecordKind.DRAWN:
+    elif kind == RecordKind.DRAWN:  # a very large integer, stored as bytes
         entry.decision = int.from_bytes(value, "big")
     elif kind == RecordKind.UNDECIDED:
         entry.decision = NEVER  # unless a later record gives the length of the wait
-        open_decisions[value] = entry
-    elif kind == RecordKind.FLIGHT:
-        entry.message_id = (entry.device, value)
+        decision_number = value
+        open_decisions[decision_number] = entry
+    elif kind == RecordKind.FLIGHT:  # the latency of a message, which is filled in later
+        message_number = value
+        entry.message_id = (entry.device, message_number)
     else:
         raise ValueError(f"unknown kind of record: {kind!r}")

@@ -7,6 +7,7 @@ process is killed. A part holds the history of one machine in a run on several m
 from __future__ import annotations
 
 import contextlib
+import errno
 import os
 from collections.abc import Iterator
 from pathlib import Path
@@ -52,17 +53,19 @@ class HistoryJournal:
     """
 
     def __init__(self, file: BinaryIO, header: RecordingHeader) -> None:
+        """Mark `header` as that of a journal, in place, and write it to `file`."""
         # Bypass the buffer, which would hold on to bytes that do not fit on the disk.
         self._file: Any = getattr(file, "raw", file)
         self._is_disk_full = False
         header.options[_JOURNAL_OPTION] = True
         with contextlib.suppress(OSError):  # a full disk is reported when the recording is written
-            write_recording(self._file, header, [])
+            write_recording(self._file, header, lines=[])
 
     def add(self, device: int, life: int, piece: bytes | int) -> None:
-        """Append an entry for incarnation `life` of a device, unless the disk is full.
+        """Append an entry for a device, unless the disk is full.
 
-        `piece` is either the next piece of its history, or the time at which it was killed.
+        `life` is the number of its incarnation: how often it has been restarted. `piece` is either
+        the next piece of its history (bytes), or the time at which it was killed (an integer).
         """
         if self._is_disk_full:
             return
@@ -93,28 +96,37 @@ def recover_journal(path: Path) -> None:
 def _read_journal_header(file: BinaryIO) -> RecordingHeader | None:
     """Read the header of a journal. Return None if the file is not a journal."""
     line = read_header_line(file)
-    if f'"{_JOURNAL_OPTION}":true'.encode() not in line:
+    # Search before decoding, because a file that is not a journal need not have a valid header.
+    journal_marker = f'"{_JOURNAL_OPTION}":true'.encode()
+    if journal_marker not in line:
         return None
     header = msgspec.json.decode(line, type=RecordingHeader)
-    if header.options.get(_JOURNAL_OPTION) is not True:  # the text was part of a setting
+    if header.options.get(_JOURNAL_OPTION) is not True:  # the marker was in some other field
         return None
     return header
 
 
 def _read_journal_entries(file: BinaryIO) -> Iterator[Any]:
-    """Yield the entries that follow the header of a journal, as [device, incarnation, piece]."""
+    """Yield the entries that follow the header of a journal, as [device, incarnation, piece].
+
+    Each is stored after its length. One that is cut off or exceeds the size limit is left out.
+    """
     while True:
         prefix = file.read(_LENGTH_BYTES)
         if len(prefix) < _LENGTH_BYTES:
             return
         length = int.from_bytes(prefix, "big")
         data = file.read(min(length, input_limits.MAX_LINE_BYTES))
-        if len(data) == length:  # the last entry may have been cut off
+        if len(data) == length:
             yield msgspec.msgpack.decode(data)
 
 
 def _merge_journal(header: RecordingHeader, entries: list[Any]) -> GlobalHistory:
-    """Merge the entries of a journal, and turn its `header` into the header of a recording."""
+    """Merge the entries of a journal into one history, and return it.
+
+    Also change `header` in place into the header of a recording, which lists the incarnations of
+    the devices under ``lives`` and the end time under ``end``.
+    """
     _check_device_count(header)
     histories: dict[tuple[int, int], list[bytes]] = {}
     kills = []
@@ -135,8 +147,9 @@ def _replace_journal(path: Path, header: RecordingHeader, history: GlobalHistory
     """Replace the journal at `path` with a recording, or raise `UsageError`."""
     try:
         # The journal is the only copy of the run, so it must be replaced atomically or not at all.
+        # In a read-only folder, `AtomicWriter` would overwrite it directly.
         if not os.access(path.parent, os.W_OK):
-            raise PermissionError(0, "its folder cannot be written")
+            raise PermissionError(errno.EACCES, "its folder cannot be written")
         with AtomicWriter(path) as writer:
             write_recording(writer.file, header, history.recording_lines("interrupted"))
             writer.commit()
@@ -168,7 +181,7 @@ class HistoryPart(msgspec.Struct):
 
 
 def write_history_part(file: BinaryIO, part: HistoryPart) -> None:
-    """Write the history of the device on this machine to a file."""
+    """Stamp `part` with the current format and version, and write it to a file."""
     part.format = _PART_FORMAT
     part.version = _PART_VERSION
     file.write(msgspec.msgpack.encode(part))

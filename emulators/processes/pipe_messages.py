@@ -225,13 +225,13 @@ class PipeWriter:
         self._lock = threading.Lock()
 
     def write(self, one: SupervisorOrder | ChildReport) -> bool:
-        """Write one order or report. Return False if the pipe has been closed."""
+        """Write the message `one`, preceded by its length. Return False if the pipe is closed."""
         data = msgspec.msgpack.encode(one)
         try:
             with self._lock:
                 self._pipe.write(len(data).to_bytes(_LENGTH_BYTES, "big") + data)
                 self._pipe.flush()
-        except (OSError, ValueError):
+        except (OSError, ValueError):  # ValueError means that our own end is closed
             return False
         return True
 

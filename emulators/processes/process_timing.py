@@ -37,6 +37,7 @@ class ProcessTiming(EventTiming):
     """
 
     def __init__(self, simulation: Simulation, devices: IsolatedDeviceFactory) -> None:
+        """Set up `simulation` to use the devices' topology, and this object as its serializer."""
         super().__init__(simulation)
         self.codecs = devices.codecs
         self.outgoing_bytes = b""
@@ -94,14 +95,14 @@ class ProcessTiming(EventTiming):
             return
         duplicate = self.simulation.duplicate_message(target.index, envelope)
         self._send_unless_lost(target, envelope)
-        # The duplicate gets a latency of its own.
+        # The duplicate gets a latency of its own, so rebuild it with a new arrival time.
         _, serial, sender, destination, cls, fields, is_plain, sent = duplicate
         arrives = sent + self.simulation.timing.latency()
         duplicate = (arrives, serial, sender, destination, cls, fields, is_plain, sent)
         self._send_unless_lost(target, duplicate)
 
     def _send_unless_lost(self, target: Port, envelope: RawEnvelope) -> None:
-        """Send the packed message, or record its loss if its latency marks it as lost."""
+        """Send the packed message, or record its loss if its latency is `LOST_LATENCY`."""
         arrives, _, _, _, _, _, _, sent = envelope  # hot path: a plain tuple
         if arrives - sent == LOST_LATENCY:
             self.simulation.record_loss(target.index, envelope, "loss")

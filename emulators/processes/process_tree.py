@@ -31,6 +31,7 @@ class ProcessTree:
     """A process and its descendants. A descendant stays known even after its parent has ended."""
 
     def __init__(self, pid: int) -> None:
+        """Find process `pid` and its descendants. Without psutil, the tree stays empty."""
         self._members: list[Process] = []  # the root comes first
         # Any call of psutil can fail, because a process can end at any time.
         self._psutil_errors: tuple[type[Exception], ...] = ()
@@ -66,7 +67,8 @@ class ProcessTree:
         deadline = time.monotonic() + patience
         for member in self._members:
             with contextlib.suppress(*self._psutil_errors):
-                if member is not self._members[0]:
+                is_root = member is self._members[0]
+                if not is_root:
                     _wait_for_exit(member, deadline)
                 member.kill()
 

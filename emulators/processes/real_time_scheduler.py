@@ -64,6 +64,7 @@ class RealTimeScheduler(Scheduler):
         number_of_devices: int,
         log: DecisionLog | None = None,
     ) -> None:
+        """Create the scheduler of device `index`. `log` receives its random draws and waits."""
         super().__init__(choices)
         self.start_time = time.perf_counter()
         self.clock_offset = 0
@@ -71,8 +72,11 @@ class RealTimeScheduler(Scheduler):
         self.waiting = False
         self.waits_forever = False
         self.wait: Callable[[float | None], object] = lambda seconds: None
-        """Blocks until a message arrives or some seconds have passed. None means no limit."""
-        self.actual_duration = self._measure_duration
+        """Blocks until a message arrives or some seconds have passed. None means no limit.
+
+        The owner of the scheduler replaces this placeholder once it can receive messages.
+        """
+        self.actual_duration = self._measure_duration  # a hook of the base class
         self._log = log
         if log is not None:
             self.choices = InterceptedDecisions(choices, self._draw_and_log)
@@ -112,7 +116,11 @@ class RealTimeScheduler(Scheduler):
         return now
 
     def unique_time(self, time: int) -> int:
-        """Reserve and return the first future tick from `time` on that no other event uses."""
+        """Reserve and return the first future tick from `time` on that no other event uses.
+
+        A device uses only the ticks that equal its index modulo the number of devices, so devices
+        never compete for a tick.
+        """
         if time <= self.now:
             time = self.now + 1
         # Round up to a tick that belongs to this device.
@@ -143,7 +151,10 @@ class RealTimeScheduler(Scheduler):
         return self._last_arrival
 
     def advance_to(self, time: int) -> bool:
-        """Move the present time to `time` if that is safe. Return whether it was moved."""
+        """Move `now` to `time`, the arrival of a message, and return whether it was moved.
+
+        It is not moved if something else must run first, or if that time has not come yet.
+        """
         if self.current_task() is not None:
             # The task is sending to its own device, and the clock stands still while it runs.
             return False
@@ -153,7 +164,8 @@ class RealTimeScheduler(Scheduler):
             due_time, _, _ = self.timers[0]
             if due_time < time:
                 return False
-        if time > self.clock() + self._number_of_devices:  # still in the future, by the real clock
+        max_rounding = self._number_of_devices  # the ticks that `unique_time` rounds up by
+        if time > self.clock() + max_rounding:
             return False
         self.now = time
         return True
@@ -176,7 +188,10 @@ class RealTimeScheduler(Scheduler):
 
         If `until` is not None, the pause ends at that time at the latest.
         """
-        decision_number = 0 if self._log is None else self._log.log_open_decision(self.now)
+        decision_number = 0  # unused without a log
+        if self._log is not None:
+            # A replay needs the length of the pause, which is logged when the pause ends.
+            decision_number = self._log.log_open_decision(self.now)
         task = self.current
         assert isinstance(task, Task)
         pause = _Pause(task, self.now, decision_number)
@@ -185,7 +200,7 @@ class RealTimeScheduler(Scheduler):
         if until is not None:
             end_time = min(end_time, until)
         self._schedule_end(pause, end_time)
-        self.park("the next round")
+        self.park("the next round")  # what the task is reported to be waiting for
 
     def end_pauses(self, time: int) -> None:
         """Cut all pauses short for a message that arrives at `time`."""
@@ -233,8 +248,9 @@ class RealTimeScheduler(Scheduler):
         while not self._halt:
             due_time = min(self._next_timer_time(), self.deadline)
             ticks_left = due_time - self.clock()
-            # `unique_time` rounds times up by as much as one tick per device.
-            if has_polled and ticks_left <= self._number_of_devices:
+            # `unique_time` rounds times up by as much as one tick per device, so allow for that.
+            is_due = ticks_left <= self._number_of_devices
+            if has_polled and is_due:
                 if due_time >= self.deadline:
                     self.stop("time")
                     return None
@@ -251,7 +267,8 @@ class RealTimeScheduler(Scheduler):
         """Return when the next timer is due, or `NEVER`. Discard canceled timers on the way."""
         while self.timers:
             due_time, _, item = self.timers[0]
-            if item.resume is not _do_nothing:
+            is_canceled = item.resume is _do_nothing  # canceling a timer replaces its callback
+            if not is_canceled:
                 return due_time
             heappop(self.timers)
         return NEVER

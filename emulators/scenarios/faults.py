@@ -235,7 +235,8 @@ class Corruption(ConfigTable):
     def corrupt(self, envelope: RawEnvelope, choices: DecisionSource) -> RawEnvelope | None:
         """Return a copy of an envelope with one field changed, or None if the message is spared."""
         arrives, serial, sender, destination, cls, fields, has_immutable_fields, sent = envelope
-        if self.message and all(base.__name__ != self.message for base in cls.__mro__):
+        required_class = self.message  # a class name, or "" for all messages
+        if required_class and all(base.__name__ != required_class for base in cls.__mro__):
             return None
         if choices.random() >= self.probability:
             return None
@@ -245,6 +246,7 @@ class Corruption(ConfigTable):
 
         old_value = fields[name]
         new_value = self._choose_value(old_value, choices)
+        # Spare the message if nothing would change. Types are compared too, because 1 == True.
         if new_value is old_value:
             return None
         if type(new_value) is type(old_value) and new_value == old_value:
@@ -256,8 +258,12 @@ class Corruption(ConfigTable):
         return (arrives, serial, sender, destination, cls, fields, has_immutable_fields, sent)
 
     def _choose_field(self, fields: dict[str, Any], choices: DecisionSource) -> str | None:
-        """Return the name of the field to corrupt, or None if the message has no such field."""
+        """Return the name of the configured `field`, or of a random one if none is configured.
+
+        Return None if the message has no suitable field.
+        """
         if self.field:
+            # The message may store the field as a private attribute.
             for name in (self.field, f"_{self.field}"):
                 if name in fields:
                     return name
@@ -284,15 +290,19 @@ def corrupt_value(value: Any, choices: DecisionSource) -> Any:
     if cls is bool:
         return not value
     if cls is int:
-        distance = 1 + choices.below(3)
-        return value + distance if choices.below(2) else value - distance
+        max_distance = 3
+        distance = 1 + choices.below(max_distance)
+        should_increase = choices.below(2)
+        return value + distance if should_increase else value - distance
     if cls is float:
-        return value + (choices.random() - 0.5) * max(1.0, abs(value))
+        scale = max(1.0, abs(value))  # at least 1, so that 0.0 changes too
+        return value + (choices.random() - 0.5) * scale
     if cls is str:
         suffixes = "?!#"
         return value + suffixes[choices.below(len(suffixes))]
     if cls is bytes:
         return value + bytes([choices.below(256)])
     if cls is list or cls is tuple:
+        # Drop the last item, or add one if there is none to drop.
         return value[:-1] if value else cls([None])
     return value

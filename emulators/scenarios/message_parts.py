@@ -65,6 +65,8 @@ def replace_part(whole: Any, path: PartPath, change: Callable[[Any], Any]) -> An
         container = copy.copy(whole)
         container[key] = new_child  # type: ignore[index]
         return container
+    # Any other object is rebuilt from its attributes. `object.__new__` runs none of the student's
+    # code, but cannot create objects of a class that is written in C.
     copied = object.__new__(cls) if is_written_in_python(cls) else copy.copy(whole)
     set_attributes(copied, {**attributes_of(whole), str(key): new_child})
     return copied

@@ -75,15 +75,16 @@ class Network(ConfigTable):
         if input_limits.is_nested_deeper_than(mapping, input_limits.MAX_NESTING):
             raise UsageError(f"{where} is nested too deeply")
         network = cls.read(mapping, where)
-        if isinstance(mapping, cls):  # it already knows its explicit keys
+        # Remember which keys the user has set, even to a default. A `Network` knows that already.
+        if isinstance(mapping, cls):
             return network
         return replace(network, explicit_keys=frozenset(mapping))
 
     def as_overrides(self, other: Collection[str]) -> dict[str, Any]:
-        """Return this network as a table that can be merged over a table with the `other` keys.
+        """Return this network as a table to merge over another one, whose keys are `other`.
 
-        `plain` omits default values. But if the user has explicitly set one, such as ``loss = 0``,
-        it has to override the other table's value, so it is included here.
+        `plain` returns the table without default values. But a default that the user has set
+        explicitly, such as ``loss = 0``, must override the other table, so it is added here.
         """
         explicit_defaults = {
             key: default
@@ -143,7 +144,7 @@ class Network(ConfigTable):
 
     def __bool__(self) -> bool:
         """Return whether this differs from a reliable, fully connected network."""
-        return replace(self, title="") != _RELIABLE
+        return replace(self, title="") != _RELIABLE  # the title has no effect on a run
 
 
 _RELIABLE = Network()
@@ -211,7 +212,8 @@ def _find_scenario_file(name_or_path: str) -> Path:
 
 def scenario_files() -> dict[str, Path]:
     """Return the files of the built-in scenarios and of the lectures' scenarios, sorted by name."""
-    # Of two files with the same name, the later one in this list wins.
+    # Of two files with the same name, the later one in this list wins. So the first of the
+    # courses' `lectures` folders has the highest priority, and the built-in folder the lowest.
     files = list(SCENARIO_FOLDER.glob("*.toml"))
     for folder in reversed(declaration_folders()):
         files += sorted(Path(folder).glob("*/networks/*.toml"))

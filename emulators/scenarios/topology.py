@@ -79,10 +79,12 @@ class TopologyGraph:
 
 
 def circle(count: int) -> Iterator[tuple[float, float]]:
-    """Yield `count` positions on a circle, starting at the top."""
+    """Yield `count` positions on the circle that fills the unit square, clockwise from the top."""
+    center = 0.5
+    radius = 0.5
     for index in range(count):
         angle = 2 * math.pi * index / count
-        yield 0.5 + 0.5 * math.sin(angle), 0.5 - 0.5 * math.cos(angle)
+        yield center + radius * math.sin(angle), center - radius * math.cos(angle)
 
 
 def _line_layout(graph: TopologyGraph) -> Iterator[_Position]:

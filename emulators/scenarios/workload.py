@@ -60,7 +60,9 @@ class ClientRequest(NamedTuple):
     @property
     def must_precede_run(self) -> bool:
         """Whether the request is accepted only while the run is still waiting to start."""
-        return self.begins_run if self.before_run is None else self.before_run
+        if self.before_run is not None:
+            return self.before_run
+        return self.begins_run  # by default, a request that starts the run cannot come later
 
 
 class StartedRequest(NamedTuple):
@@ -119,14 +121,18 @@ class Workload(NamedTuple):
     @property
     def waived_properties(self) -> tuple[str, ...]:
         """The properties that a live run does not check."""
-        switches_work_off = self.clients or self.stop or self.constants
-        if switches_work_off:
+        # In a live run, all work comes from the user. Each of these three settings switches off
+        # automatic work, without which the devices need not terminate.
+        disables_automatic_work = bool(self.clients or self.stop or self.constants)
+        if disables_automatic_work:
             return ("termination", *self.waives)
         return self.waives
 
     @property
     def needs_restart(self) -> bool:
         """Whether a run has to start over to become live."""
+        # In a live run, all work comes from the user. The `constants` that switch off the
+        # program's own work must be set before it starts.
         return self.from_start or bool(self.constants)
 
 
