@@ -20,6 +20,7 @@ from emulators.properties.guarded_calls import interrupt_endless_loop
 from emulators.properties.linearizability.linearizable import Linearizable
 from emulators.properties.linearizability.sequential_objects import SPECIFICATIONS, is_specification
 from emulators.properties.mistakes import (
+    UNKNOWN_LINE,
     PropertyMistake,
     errors_as_mistakes,
     is_user_defined,
@@ -72,12 +73,18 @@ def configured(
 ) -> PropertyFactory:
     """Return an entry of `properties` for a class that takes arguments.
 
-    An example is `configured(textbook.MessageBudget, 12)`. Each run gets a new instance. With
-    `numbered`, `--check name=N` passes N as an additional argument, and with `needed` that number
-    is required.
+    An example is `configured(textbook.MessageBudget, 12)`. Each run gets a new instance.
+
+    - `kind` is the class, and `given` are the arguments for its constructor.
+    - With `numbered`, the user may write `--check name=N`, which passes N as one more argument.
+    - With `needed` as well, the user has to give that number.
     """
     _fill_in_name_and_sentence(kind)
-    return PropertyFactory(kind, lambda constants, *number: kind(*given, *number), numbered, needed)
+
+    def make_property(constants: Constants, *command_line_arguments: int) -> Property:
+        return kind(*given, *command_line_arguments)
+
+    return PropertyFactory(kind, make_property, numbered=numbered, needed=needed)
 
 
 Declared = PropertyFactory | type[Property] | Callable[[list[Any]], object]
@@ -166,6 +173,8 @@ def choose_property(
 
     `unknown` returns the error message for a name that is not in `known`. A file, as in
     ``safety.py:one_leader``, is not executed until the property is created.
+
+    Return the factory, and the arguments for it: the number after the ``=``, if there is one.
     """
     name, equals_sign, argument = text.partition("=")
     if name not in known:
@@ -206,7 +215,7 @@ def _linearizable_factory(argument: str) -> PropertyFactory:
         specification = reference.load(constants.maps)
         if not is_specification(specification):
             problem = f"{reference.name} does not extend SequentialSpecification"
-            raise PropertyMistake(str(reference.path), 0, problem)
+            raise PropertyMistake(str(reference.path), UNKNOWN_LINE, problem)
         return Linearizable(specification)
 
     return PropertyFactory(Linearizable, load_property)
@@ -236,7 +245,8 @@ def _load_from_file(reference: PropertyReference, constants: ChainMap[str, Any])
             definition.sentence = type(definition).sentence
         return definition
     if not _can_be_property(definition):
-        raise PropertyMistake(str(reference.path), 0, f"{reference.name} is {_NOT_A_PROPERTY}")
+        problem = f"{reference.name} is {_NOT_A_PROPERTY}"
+        raise PropertyMistake(str(reference.path), UNKNOWN_LINE, problem)
     with interrupt_endless_loop():
         return _instantiate(factory_of(definition), constants)
 
@@ -254,7 +264,7 @@ def _require_handlers(checker: Property, reference: PropertyReference) -> None:
                 raise mistake_at_definition(problem, getattr(checker, name))
     if not any(_defines_method(checker, name) for name in (*_HANDLER_NAMES, "end")):
         problem = f"{reference.name} checks nothing: give it on_change, on_quiet, on_send or end"
-        raise PropertyMistake(str(reference.path), 0, problem)
+        raise PropertyMistake(str(reference.path), UNKNOWN_LINE, problem)
 
 
 def _defines_method(checker: Property, name: str) -> bool:
@@ -281,6 +291,6 @@ def make_properties(
 def exempt_byzantine(properties: Iterable[Property], faulty: Iterable[int]) -> None:
     """Add the Byzantine devices `faulty` to the `faulty` set of each property that has one."""
     for checker in properties:
-        exempt = getattr(checker, "faulty", None)
-        if isinstance(exempt, set):
-            exempt |= set(faulty)
+        exempt_devices = getattr(checker, "faulty", None)
+        if isinstance(exempt_devices, set):
+            exempt_devices.update(faulty)

@@ -11,7 +11,6 @@ An event reaches the property along one of two paths:
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property, partial
@@ -95,8 +94,10 @@ class _GuardedListener:
         self._checker = guard.checker
         self._callback = callback
         self._method = method
+        """The property's method to blame for an exception, or None for a watcher's callback."""
         self.call_count = 0
         self._next_timed_call = _NEVER if guard.budget is None else 1
+        """The number of the next call to time. Only some calls are timed, to keep it cheap."""
 
     def handle(self, event: object) -> None:
         """Pass an event to the callback, unless the property has failed or is finally violated."""
@@ -110,6 +111,7 @@ class _GuardedListener:
             if self.call_count != self._next_timed_call:
                 callback(event)
             elif budget := self._guard.budget:
+                # This charges the budget for a batch of calls, and returns the batch's size.
                 self._next_timed_call += budget.run_timed(callback, event)
         except (Exception, BudgetExhausted, Unresponsive) as error:
             self._guard.record_error(error, self._method)
@@ -165,16 +167,14 @@ class PropertyGuard(Observer):
         self._copies: DeviceCopies | None = None
 
         self._is_user_defined = is_user_defined(judge)
+        self._describes_what_was_shown = self._is_user_defined
+        """Whether the verdict counts the events if the property does not say what it examined."""
         self._takes_raw_events = takes_raw_events(judge)
         # Only direct calls need named events from the run: `_isolate` adds the names itself.
         self.wants_names = self._takes_raw_events and self._is_user_defined
         needs_watcher = watches_devices(judge)
-        self._copies_events = judge.sealed or needs_watcher
-        self._handlers = {
-            kind: methods
-            for kind, methods in handlers_by_kind(judge).items()
-            if not (self._takes_raw_events and judge.ignores(kind))
-        }
+        self._needs_copies = judge.sealed or needs_watcher
+        self._handlers = self._find_active_handlers()
         if QUIET in self._handlers:
             judge.awaits_quiet = True
         # The dispatcher's shared watcher does not serve two cases: its time cannot be charged to
@@ -186,19 +186,34 @@ class PropertyGuard(Observer):
         self._dispatched_kinds = [kind for kind in self._handlers if self._can_dispatch(kind)]
         self._guarded_listeners: dict[str, list[_GuardedListener]] = {}
         self._listeners: dict[str, EventListener] = {}
+        self._install_listeners()
+
+    # -- connecting the property to a run
+
+    def _find_active_handlers(self) -> dict[str, list[EventListener]]:
+        """Return the property's handlers by kind of event, without those that it `ignores`."""
+        handlers = handlers_by_kind(self.checker)
+        if not self._takes_raw_events:
+            return handlers
+        return {kind: handlers[kind] for kind in handlers if not self.checker.ignores(kind)}
+
+    def _install_listeners(self) -> None:
+        """Give the guard ``on_<kind>`` methods for the events that the dispatcher will not deliver.
+
+        If the guard has its own `RunWatcher`, events of every kind go through that first.
+        """
         self._listen_to([kind for kind in self._handlers if kind not in self._dispatched_kinds])
         if self._has_private_watcher:
             listener = _GuardedListener(self, self._pass_through_watcher).handle
             for kind in HANDLER_NAMES:
                 setattr(self, f"on_{kind}", listener)
 
-    # -- connecting the property to a run
-
     def _can_dispatch(self, kind: str) -> bool:
         """Return whether the dispatcher can call the handler for a kind of event directly."""
-        if not self._takes_raw_events or self._has_private_watcher or self.budget is not None:
+        guard_must_see_events = self._has_private_watcher or self.budget is not None
+        if guard_must_see_events or not self._takes_raw_events:
             return False
-        if len(self._handlers[kind]) != 1:
+        if len(self._handlers[kind]) != 1:  # It has both `on_event` and ``on_<kind>``.
             return False
         if kind == CHANGE:
             # The dispatcher passes changes only as named events, with untranslated device copies.
@@ -214,31 +229,40 @@ class PropertyGuard(Observer):
             setattr(self, f"on_{kind}", self._listeners[kind])
 
     def _guard_handler(self, kind: str, method: EventListener) -> _GuardedListener:
-        """Wrap an event handler of the property, and isolate it unless it takes raw events."""
+        """Wrap an event handler of the property, so that the guard catches its exceptions.
+
+        The handler is also isolated from the run, unless the property takes raw events. A
+        user-defined `on_change` or `on_quiet` is always isolated, which gives it the devices.
+        """
         needs_devices = self._is_user_defined and kind in (CHANGE, QUIET)
         if self._takes_raw_events and not needs_devices:
-            return _GuardedListener(self, method, method)
-        return _GuardedListener(self, self._isolate(kind, method), method)
+            return _GuardedListener(self, callback=method, method=method)
+        return _GuardedListener(self, callback=self._isolate(kind, method), method=method)
 
     def _isolate(self, kind: str, method: EventListener) -> EventListener:
-        """Return a function that calls a handler through `call_guarded`, with a named event."""
+        """Return a function that calls a handler through `call_guarded`, isolated from the run.
+
+        The handler gets an `Event` instead of the raw tuple, if necessary with a copy of its
+        subject. The function also records that the network has been quiet, and which device's
+        change has caused a violation.
+        """
         checker = self.checker
-        copies_events = self._copies_events
+        needs_copies = self._needs_copies
         # Without an envelope to convert, the tuple's constructor is a faster `as_event`.
         add_names = as_event if kind in MESSAGE_KINDS else partial(tuple.__new__, Event)
-        if copies_events:
+        if needs_copies:
             from emulators.properties.snapshots.value_snapshot import copy_event_subject
 
         def call_handler(event: RawEvent) -> None:
             event_kind, time, device, subject = event  # hot path
             if kind == QUIET:
                 checker.awaits_quiet = False
-            if copies_events and subject is not None:
+            if needs_copies and subject is not None:
                 event = (event_kind, time, device, copy_event_subject(subject, self._translate))
             previous_violation = checker.violation
             call_guarded(checker, method, self._device_copies(), add_names(event))
             if kind == CHANGE and checker.violation is not previous_violation:
-                self.note_violation(device)
+                self.note_violation(changed=device)
 
         return call_handler
 
@@ -249,14 +273,15 @@ class PropertyGuard(Observer):
         FaultLog.for_run(run)  # The report will need the faults from the start of the run.
         if self._has_private_watcher:
             run.scheduler.after_step.append(_GuardedListener(self, self._watcher.after_step).handle)
-        elif self.budget is None:
+        elif self.budget is None:  # With a budget, the guard has to time the handlers itself.
             self._subscribe_to_dispatcher(run)
         return self
 
     def _subscribe_to_dispatcher(self, run: Simulation) -> None:
         """Let the run's dispatcher call the handlers that need no wrapper, and report changes.
 
-        A property with a sharing key gets the `SHARED_KINDS` together with others like it.
+        Properties with equal sharing keys keep the same records. For the `SHARED_KINDS` of events,
+        the dispatcher updates those records once for all of them.
         """
         from emulators.properties.dispatcher import SHARED_KINDS, Dispatcher
 
@@ -299,15 +324,15 @@ class PropertyGuard(Observer):
         if self._run is None:
             return {}
         if self._copies is None or self._copies.was_used:
-            self._copies = DeviceCopies(self._live_indices, self._snapshot, self._translate)
+            self._copies = DeviceCopies(self._get_indices, self._get_snapshot, self._translate)
         return self._copies
 
-    def _live_indices(self) -> Collection[int]:
-        """Forward to the watcher, so that it is not created until a device is requested."""
+    def _get_indices(self) -> Collection[int]:
+        """Return the indices of the visible devices. Only now is the lazy `_watcher` needed."""
         return self._watcher.indices()
 
-    def _snapshot(self, index: int) -> Any:
-        """Forward to the watcher, so that it is not created until a device is requested."""
+    def _get_snapshot(self, index: int) -> Any:
+        """Return the latest snapshot of a device. Only now is the lazy `_watcher` needed."""
         return self._watcher.snapshot(index)
 
     # -- violations and errors
@@ -324,6 +349,7 @@ class PropertyGuard(Observer):
 
     @error.setter
     def error(self, error: Exception | None) -> None:
+        """Store the error. A property that has failed must not get any more events."""
         self._error = error
         if error is not None:
             self._unsubscribe()
@@ -348,8 +374,9 @@ class PropertyGuard(Observer):
             self.on_decided()
 
     def record_error(self, error: BaseException, method: object) -> None:
-        """Store an exception from a method of the property, or from the watcher if it is None.
+        """Store an exception that was raised while an event was being handled.
 
+        `method` is the property's method to blame, or None if the exception is the watcher's.
         An interruption that is not the property's mistake, such as `SystemExit`, is raised again.
         """
         if isinstance(error, BudgetExhausted):
@@ -367,23 +394,30 @@ class PropertyGuard(Observer):
     def mark_inconclusive(self, reason: str, hint: str) -> None:
         """Make the verdict *cannot tell*, because the devices in this run were not the real ones.
 
-        This affects only a property that is sealed or watches the devices.
+        This affects only a property that is given copies, because it is `sealed` or watches the
+        devices. An earlier error is kept.
         """
-        if self._copies_events and self.error is None:
+        if self._needs_copies and self.error is None:
             self.error = CannotTell(reason, hint)
 
     # -- the start and the end of the run
 
     def begin(self, number_of_devices: int) -> None:
-        """Prepare the property for a run. Raises `PropertyMistake`, except in a default check."""
+        """Prepare the property for a run. Raises `PropertyMistake`.
+
+        A default check, which the user has not asked for, must not keep the run from starting. So
+        its error is stored instead of raised, as is a `CannotTell` from any property.
+        """
         self.checker.number_of_devices = number_of_devices
         if self._dispatcher is None:  # The guard is not attached, so it must pass on all events.
             self._listen_to(self._dispatched_kinds)
         try:
-            with interrupt_endless_loop(self.checker.sealed and overrides(self.checker, "begin")):
+            is_watched = self.checker.sealed and overrides(self.checker, "begin")
+            with interrupt_endless_loop(is_watched):
                 call_guarded(self.checker, self.checker.begin, {}, number_of_devices)
         except Exception as error:
-            if self.budget is None and not isinstance(error, CannotTell):
+            is_default_check = self.budget is not None
+            if not is_default_check and not isinstance(error, CannotTell):
                 raise
             self.error = error
         self.note_violation()
@@ -421,9 +455,10 @@ class PropertyGuard(Observer):
         if not overrides_end(checker):
             return
         run_view = run_view_for(checker, run)
-        devices = _NotedDevices(self._device_copies())
+        devices = _ReadTrackingDevices(self._device_copies())
         if self.budget is None:
-            with interrupt_endless_loop(checker.sealed and checker.is_checked_only_at_end()):
+            is_watched = checker.sealed and checker.is_checked_only_at_end()
+            with interrupt_endless_loop(is_watched):
                 call_guarded(checker, checker.end, devices, run_view)
         else:
             try:
@@ -441,6 +476,7 @@ class PropertyGuard(Observer):
             return
         has_failed = any(failure.fatal and failure.device is not None for failure in run.failures)
         hint = "see the failure report" if has_failed else violation.hint
+        # A prefix-closed property would stay violated in a longer run, so the end is not to blame.
         at_end = not self.checker.prefix_closed
         self.checker.violation = replace(violation, at_end=at_end, hint=hint)
 
@@ -454,7 +490,7 @@ class PropertyGuard(Observer):
         judge.awaits_quiet = awaits_quiet  # The constructor has reset it for a new run.
         guard.is_over = True
         # The guard has counted no events, so it must not conclude that the property saw none.
-        guard._is_user_defined = False
+        guard._describes_what_was_shown = False
         return guard
 
     def verdict(self) -> PropertyVerdict:
@@ -466,14 +502,14 @@ class PropertyGuard(Observer):
         exempt: dict[int, str] = {}
         outcome = NOT_JUDGED
         detail = RUN_NOT_OVER
-        try:
-            if self.error is None and self.is_over:
+        if self.error is None and self.is_over:
+            try:
                 reasons = call_guarded(checker, checker.exempt, self._device_copies())
                 exempt = dict(sorted(reasons.items()))
                 if violation is None:
                     outcome, detail = self._outcome_without_violation()
-        except Exception as error:
-            self.error = error
+            except Exception as error:
+                self.error = error
 
         make_verdict = partial(PropertyVerdict, checker.name, checker.sentence, exempt=exempt)
         if violation is not None:
@@ -488,11 +524,15 @@ class PropertyGuard(Observer):
 
     def has_checked_anything(self) -> bool:
         """Return whether the run so far has given the property something to check."""
-        with contextlib.suppress(Exception):
-            if self.error is None and (self.is_over or not overrides_end(self.checker)):
-                outcome, _ = self._outcome_without_violation()
-                return outcome != NOTHING_TO_JUDGE
-        return False
+        if self.error is not None:
+            return False
+        if not self.is_over and overrides_end(self.checker):
+            return False  # Its `end` has yet to do the checking.
+        try:
+            outcome, _ = self._outcome_without_violation()
+        except Exception:  # A property that fails has not checked anything.
+            return False
+        return outcome != NOTHING_TO_JUDGE
 
     def _outcome_without_violation(self) -> tuple[str, str]:
         """Return the outcome and the detail of the verdict, given that nothing was violated.
@@ -506,7 +546,7 @@ class PropertyGuard(Observer):
         if reason := call_guarded(checker, checker.not_judged, devices):
             return NOTHING_TO_JUDGE, str(reason)
         examined = str(call_guarded(checker, checker.looked_at, devices) or "")
-        if examined or not self._is_user_defined:
+        if examined or not self._describes_what_was_shown:
             return HOLDS, examined
         # The property does not say what it has examined, so count what it was shown.
         if shown := self._describe_what_was_shown():
@@ -551,7 +591,7 @@ def _format_event_count(kind: str, count: int) -> str:
     return f"{count:,} {noun}"
 
 
-class _NotedDevices(Mapping[int, Any]):
+class _ReadTrackingDevices(Mapping[int, Any]):
     """Wraps a mapping of devices, and sets `was_read` as soon as a property uses it."""
 
     def __init__(self, devices: Mapping[int, Any]) -> None:
@@ -574,5 +614,6 @@ class _NotedDevices(Mapping[int, Any]):
 def raise_first_mistake(guards: Iterable[PropertyGuard]) -> None:
     """Raise the first `PropertyMistake` that a guard has stored. Default checks are skipped."""
     for guard in guards:
-        if isinstance(guard.error, PropertyMistake) and guard.budget is None:
+        is_default_check = guard.budget is not None  # The user has not asked for it.
+        if isinstance(guard.error, PropertyMistake) and not is_default_check:
             raise guard.error

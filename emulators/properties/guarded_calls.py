@@ -86,8 +86,9 @@ def describe_missing_events(judge: PropertyInterface) -> str:
 def takes_raw_events(judge: PropertyInterface) -> bool:
     """Return whether a property's event handlers may be called directly, without `call_guarded`.
 
-    That is true of the framework's properties, and of others that set `events_only` and are not
-    `sealed`. The flag counts only if it is set in the same file as the property's class.
+    That is always true of the framework's properties. A user-defined property opts in with
+    `events_only`, set by its own class or by a base class in the same file. A `sealed` property
+    cannot opt in, because it has to get copies of the events.
     """
     if not is_user_defined(judge):
         return True
@@ -135,7 +136,10 @@ class _RunWithCopies:
 
 
 def run_view_for(judge: PropertyInterface, run: object) -> object:
-    """Return the argument for a property's `end`. A sealed property gets no real devices."""
+    """Return the argument for a property's `end`: the run, or a proxy for it.
+
+    A `sealed` property may see only copies, so it gets a proxy that hides the real devices.
+    """
     return _RunWithCopies(run) if judge.sealed else run
 
 
@@ -148,10 +152,11 @@ def call_guarded(
     """Call a method of the property `judge`, isolated from the run, and return its result.
 
     During the call, the property sees `devices`, and no scheduler or emulator is active. An
-    exception in user-defined code is raised as a `PropertyMistake`.
+    exception in user-defined code is raised as a `PropertyMistake`. For a `sealed` property, such
+    as one from the user's file, it is also a mistake to return False or to yield.
     """
     previous_state = thread_state.active
-    thread_state.active = (None, None, devices)
+    thread_state.active = (None, None, devices)  # The Nones hide the scheduler and the emulator.
     try:
         result = method(*arguments)
     except PROPERTY_ERRORS as error:
@@ -161,8 +166,10 @@ def call_guarded(
         raise blamed from error
     finally:
         thread_state.active = previous_state
+    if result is None or not judge.sealed:
+        return result
     # An author who returns False or yields probably means to report a violation.
-    if result is not None and judge.sealed and (result is False or hasattr(result, "__next__")):
+    if result is False or hasattr(result, "__next__"):
         problem = "what this method returns or yields is ignored: call self.violated(reason)"
         raise mistake_at_definition(problem, method, type(judge))
     return result

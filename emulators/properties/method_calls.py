@@ -106,7 +106,11 @@ def _wrap_getter(name: str, read: Callable[[Any], Any]) -> Callable[[Any], Any]:
 
 
 def _wrap_method(name: str, member: Any, active_calls: _ActiveCalls) -> Any:
-    """Wrap a method, so that each call is reported with its first argument, or else its result."""
+    """Wrap a method, so that each call is reported with its first argument, or else its result.
+
+    Calls outside a run are not reported. Nor are the calls that a device makes to its own inner
+    layers or base classes, because they do not pass between the device and its application.
+    """
 
     @functools.wraps(member)
     def method(self: Any, *arguments: Any, **keywords: Any) -> Any:

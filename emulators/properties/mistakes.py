@@ -17,6 +17,8 @@ from emulators.events.model import is_framework_class
 
 PROPERTY_ERRORS = (Exception, SystemExit, Unresponsive)
 """The exceptions to catch around a call of a property."""
+UNKNOWN_LINE = 0
+"""The `line` of a `PropertyMistake` that can name only a file."""
 _MIN_TYPO_SIMILARITY = 0.75
 
 
@@ -82,7 +84,7 @@ def mistake_at_definition(problem: str, *authored: object) -> PropertyMistake:
         code = code_objects[0]
         return PropertyMistake(code.co_filename, code.co_firstlineno, problem)
     module = getattr(authored[-1], "__module__", "")
-    return PropertyMistake(str(module), 0, problem)
+    return PropertyMistake(str(module), UNKNOWN_LINE, problem)
 
 
 def mistake_from_error(error: BaseException, files: set[str], *authored: object) -> PropertyMistake:
@@ -92,7 +94,7 @@ def mistake_from_error(error: BaseException, files: set[str], *authored: object)
     """
     locations = [(frame.f_code.co_filename, line) for frame, line in walk_tb(error.__traceback__)]
     if isinstance(error, SyntaxError) and error.filename:
-        locations.append((error.filename, error.lineno or 0))
+        locations.append((error.filename, error.lineno or UNKNOWN_LINE))
     user_locations = [(file, line) for file, line in locations if file in files]
     problem = _describe_error(error)
     if user_locations:

@@ -30,7 +30,11 @@ class PollingDetector:
         self._polling.clear()
 
     def note_wait(self, task: Task, is_blocked: bool) -> None:
-        """Record that a task has run and now waits, or has ended. A repeated wait means polling."""
+        """Record that a task has run and now waits, or has ended. A repeated wait means polling.
+
+        `is_blocked` says that the task cannot continue by itself, so its wait is no sign of
+        polling.
+        """
         self._polling.discard(task)
         if not task.alive:
             self._recent_waits.pop(task, None)

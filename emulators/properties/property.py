@@ -152,9 +152,12 @@ class Property(PropertyInterface):
         `needs_pace` needs the whole run, unless this method returns True, for example once the
         servers agree.
         """
-        if self.needs_clock or self.needs_pace or hasattr(self, "on_quiet") or not self.final:
+        if self.needs_clock or self.needs_pace or hasattr(self, "on_quiet"):
             return False
-        return type(self).end is PropertyInterface.end or self.prefix_closed
+        if not self.final:  # Later events may still change its verdict.
+            return False
+        overrides_end = type(self).end is not PropertyInterface.end
+        return not overrides_end or self.prefix_closed
 
     def on_round(self, event: AnyEvent) -> None:
         """Store the number of the round, to name it in a report."""
@@ -303,9 +306,11 @@ def frozen(value: Any, depth: int = 3) -> Hashable:
     cls = type(value)
     variables = variables_of(value)
     has_attributes = bool(variables) or cls.__dictoffset__ != 0  # The latter: it has a `__dict__`.
-    if cls.__hash__ in _NO_VALUE_HASH and has_attributes and not callable(value):
-        followed = variables if depth else {}
-        attributes = [(name, frozen(item, depth - 1)) for name, item in followed.items()]
+    lacks_value_hash = cls.__hash__ in _NO_VALUE_HASH
+    if lacks_value_hash and has_attributes and not callable(value):
+        if depth == 0:
+            return Held((cls.__name__,))
+        attributes = [(name, frozen(item, depth - 1)) for name, item in variables.items()]
         return Held((cls.__name__, *attributes))
     try:
         hash(value)

@@ -17,7 +17,12 @@ from typing import Any, NamedTuple
 from emulators.base import input_limits
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.properties.guarded_calls import interrupt_endless_loop
-from emulators.properties.mistakes import PROPERTY_ERRORS, PropertyMistake, mistake_from_error
+from emulators.properties.mistakes import (
+    PROPERTY_ERRORS,
+    UNKNOWN_LINE,
+    PropertyMistake,
+    mistake_from_error,
+)
 from emulators.stand_ins.loader import compile_file
 
 Namespace = Mapping[str, Any]
@@ -41,9 +46,10 @@ class PropertyReference(NamedTuple):
                 module = loader.load(self.path)
         except PROPERTY_ERRORS as error:
             loaded_files = {str(path) for path in loader.modules}
+            # None means that there is no function or class to blame instead of these files.
             mistake = mistake_from_error(error, loaded_files, None)
             if not mistake.line:  # The traceback names none of these files.
-                mistake = PropertyMistake(str(self.path), 0, mistake.problem)
+                mistake = PropertyMistake(str(self.path), UNKNOWN_LINE, mistake.problem)
             raise mistake from error
         if not hasattr(module, self.name):
             raise self._missing_name_error(module)
@@ -61,7 +67,7 @@ class PropertyReference(NamedTuple):
             problem += f"; did you mean {suggestion}?"
         elif defined_names:
             problem += f"; it has {', '.join(defined_names)}"
-        return PropertyMistake(str(self.path), 0, problem)
+        return PropertyMistake(str(self.path), UNKNOWN_LINE, problem)
 
 
 def parse_reference(text: str) -> PropertyReference | None:
@@ -85,7 +91,7 @@ def parse_reference(text: str) -> PropertyReference | None:
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
         # Only a `SyntaxError` has a message and a line.
         message = getattr(error, "msg", "it is nested too deeply, or is not text")
-        line = getattr(error, "lineno", None) or 0
+        line = getattr(error, "lineno", None) or UNKNOWN_LINE
         raise PropertyMistake(str(path), line, f"SyntaxError: {message}") from error
     return PropertyReference(path, name)
 
@@ -136,5 +142,6 @@ class _PropertyFileLoader:
         sibling = self._folder / f"{name}.py"
         if sibling.is_file():
             return self.load(sibling)
+        # All modules of the program have the run's builtins, so the first one will do.
         run_builtins = self._program[0]["__builtins__"] if self._program else vars(builtins)
         return run_builtins["__import__"](name, *arguments, **keywords)

@@ -85,7 +85,8 @@ class PropertyInterface(Observer):
     def ignores(self, kind: str) -> bool:
         """Return whether the handler for a kind of event does nothing in this run.
 
-        The guard then skips the handler. It asks only properties that take raw events.
+        The guard then skips the handler. It asks only the framework's properties, and those that
+        set `events_only`.
         """
         return False
 
@@ -133,6 +134,7 @@ class PropertyInterface(Observer):
         """
         if self.awaits_quiet:
             return "the network was never quiet"
+        # `vacuous` may name an attribute that stays empty if there is nothing to check.
         attribute, reason = self.vacuous
         if attribute and not getattr(self, attribute):
             return reason
@@ -155,4 +157,5 @@ class PropertyInterface(Observer):
     @classmethod
     def is_checked_only_at_end(cls) -> bool:
         """Return whether only the end of a run can violate the property."""
-        return cls.end is not PropertyInterface.end and not cls.safety
+        overrides_end = cls.end is not PropertyInterface.end
+        return overrides_end and not cls.safety  # With `safety`, an event can violate it too.

@@ -45,7 +45,9 @@ class RunWatcher:
         self._on_change = on_change
         self._on_quiet = on_quiet
         self._detects_quiet = on_quiet is not None
-        self._cache = _shared_snapshot_cache(run, () if self._detects_quiet else watches)
+        # To detect quiet, all attributes must be watched. An empty tuple stands for all of them.
+        watched_names = () if self._detects_quiet else watches
+        self._cache = _shared_snapshot_cache(run, watched_names)
         self._snapshots: dict[int, ValueSnapshot | PlainSnapshot] = {}
         self._polling_detectors: dict[int, PollingDetector] = defaultdict(PollingDetector)
         self._has_begun = False
@@ -77,7 +79,7 @@ class RunWatcher:
             if kind == "crash":
                 self._snapshots.pop(index, None)
             elif kind not in _KINDS_WITHOUT_INSPECTION and (
-                index in self._snapshots or kind == "restart"
+                index in self._snapshots or kind == "restart"  # A crashed device has no snapshot.
             ):
                 self._inspect(index)
                 if self._detects_quiet:
@@ -85,37 +87,38 @@ class RunWatcher:
         if tell is not None:
             tell(event)
         # A loss or a crash can make the network quiet. If a task is running, `after_step` checks.
-        if (
-            kind in ("lose", "crash")
-            and self._has_begun
-            and self._run.scheduler.current_task() is None
-        ):
+        may_cause_quiet = kind in ("lose", "crash") and self._has_begun
+        if may_cause_quiet and self._run.scheduler.current_task() is None:
             self._report_if_quiet()
 
     def after_step(self, item: Resumable | None) -> None:
-        """Inspect the device whose task `item` has just run, and check for quiet."""
+        """Inspect the device whose task has just run, and check whether the network is quiet.
+
+        `item` is what the scheduler has just run. If it is not a task, no device is inspected.
+        """
         if not self._has_begun:
             self._begin()
         scheduler = self._run.scheduler
         if scheduler.stop_reason not in ("", "ended"):
             return  # The run is being stopped before its devices have ended.
         if not isinstance(item, Task):
-            if self._detects_quiet and item is not None and self._run.attack_injector is not None:
+            if item is None or not self._detects_quiet:
+                return
+            if self._run.attack_injector is not None:
                 self._report_if_quiet()  # The time for recovering from the faults may have passed.
             return
         index = item.owner.index
+        if index not in self._snapshots:  # The device has crashed.
+            return
         # A task that was interrupted or preempted is not waiting: it may be in mid-change.
         was_interrupted = scheduler.interrupted and item in scheduler.ready
-        if (
-            index in self._snapshots
-            and not was_interrupted
-            and item.owner not in scheduler.preempted_owners
-        ):
-            self._inspect(index)
-            if self._detects_quiet:
-                is_blocked = self._is_blocked(item) or self._is_paused_or_slowed(index)
-                self._polling_detectors[index].note_wait(item, is_blocked)
-                self._report_if_quiet()
+        if was_interrupted or item.owner in scheduler.preempted_owners:
+            return
+        self._inspect(index)
+        if self._detects_quiet:
+            is_blocked = self._is_blocked(item) or self._is_paused_or_slowed(index)
+            self._polling_detectors[index].note_wait(item, is_blocked)
+            self._report_if_quiet()
 
     def _begin(self) -> None:
         """Take the first snapshot of every device, and report each as a change."""
@@ -128,11 +131,14 @@ class RunWatcher:
         """Bring the snapshot of a device up to date, and report a change if it differs."""
         previous = self._snapshots.get(index)
         device = self._run.ports[index].device
-        if previous is None or not previous.is_up_to_date(device):
-            current = self._cache.snapshot(index, device)
-            self._snapshots[index] = current
-            if previous is None or (previous is not current and previous.key != current.key):
-                self._report_change(index)
+        if previous is not None and previous.is_up_to_date(device):
+            return
+        current = self._cache.snapshot(index, device)
+        self._snapshots[index] = current
+        if current is previous:
+            return
+        if previous is None or previous.key != current.key:
+            self._report_change(index)
 
     def _report_change(self, index: int) -> None:
         """Note that a device has been active, and call `on_change` for it."""
@@ -146,6 +152,7 @@ class RunWatcher:
         """Call `on_quiet` if the network is quiet, but only once for each period of quiet."""
         if self._on_quiet is None or not self._was_active_since_quiet:
             return
+        # A run is not settled while faults may still happen, or if devices have their own clocks.
         if self._run.is_settled and self._is_quiet():
             self._was_active_since_quiet = False
             self._on_quiet((QUIET, self._run.scheduler.now, None, None))

@@ -37,7 +37,7 @@ class SharingProperty(Property):
         raise NotImplementedError
 
     def on_change(self, event: Event) -> None:
-        """Follow an event, and make the resulting calls on this property alone."""
+        """Update the records with `follow`, and call the methods of this property that it names."""
         for name, arguments in self.follow(event):
             if method := getattr(self, name, None):
                 method(*arguments)
@@ -45,9 +45,10 @@ class SharingProperty(Property):
     on_send = on_receive = on_change
 
     def sharing_key(self) -> object:
-        """Return the class's `follow`, or None if the property cannot share its records.
+        """Return the class's `follow`: properties with the same one keep the same records.
 
-        It cannot if it overrides one of the three handlers, or if its violations are not final.
+        Return None if the property cannot share its records. That is the case if it overrides
+        `on_change`, `on_send` or `on_receive`, or if its violations are not final.
         """
         cls = type(self)
         default = SharingProperty.on_change

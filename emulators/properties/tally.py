@@ -51,7 +51,10 @@ class PropertyTally:
 
     @property
     def is_bad(self) -> bool:
-        """Whether any of the runs would have had exit status 1."""
+        """Whether the property was violated, failed or could not tell in any of the runs.
+
+        Such a run would have had exit status 1.
+        """
         return bool(self.violated or self.undecided)
 
     def add(self, vote: TallyEntry, run: str) -> None:

@@ -7,7 +7,7 @@ searched separately. They take turns, so that one hard key cannot hide a conflic
 from __future__ import annotations
 
 import time
-from bisect import bisect
+from bisect import bisect_left
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import TypeVar
@@ -64,7 +64,7 @@ def linearize(
     few operations as possible for which no valid order exists.
 
     Raises `ValueError` for an operation that the specification does not know, and `CannotTell` if
-    `patience` seconds are not enough.
+    `patience` seconds are not enough. Shrinking a conflict may take half as long again.
     """
     specification = specification or Register()
     histories = _group_by_key(operations)
@@ -72,18 +72,21 @@ def linearize(
     orders: dict[Hashable, tuple[Operation, ...]] = {}
     deadline = time.monotonic() + patience
     while searches:
-        for key in list(searches):
+        keys = list(searches)
+        for key in keys:  # The keys take turns, so a hard one cannot hide a conflict.
             has_order = searches[key].advance(STEPS_PER_TURN)
             if has_order is None:
                 continue
             search = searches.pop(key)
             if not has_order:
                 undecided = [histories[other_key] for other_key in searches]
-                conflict = _find_conflict(histories[key], undecided, specification, patience / 2)
+                conflict = _find_conflict(
+                    histories[key], undecided, specification, timeout=patience / 2
+                )
                 return Linearization(conflict=conflict)
             orders[key] = search.order()
         if searches and time.monotonic() > deadline:
-            count = len(histories[key])
+            count = len(histories[keys[-1]])
             raise CannotTell(
                 f"{patience:.2g} s was not enough to try the orders of {count} operations",
                 "use fewer concurrent clients, or never write the same value twice",
@@ -136,12 +139,13 @@ def _find_conflict(
 def _first_failing_response(history: list[Operation], fails: _FailureTest) -> int:
     """Return the position of the earliest response after which a history has no valid order."""
     ends = sorted(operation.end for operation in history if operation.end is not None)
+
+    def fails_at(end: int) -> bool:
+        return fails(history_until(history, end))
+
     # Once a prefix fails, all longer ones do. The whole history is known to fail, and is not tried.
-    # The keys are False up to some point and then True, and `bisect` finds the first True.
-    index = bisect(
-        ends, False, hi=len(ends) - 1, key=lambda end: fails(history_until(history, end))
-    )
-    return ends[index]
+    first_failing = bisect_left(ends, True, hi=len(ends) - 1, key=fails_at)
+    return ends[first_failing]
 
 
 def history_until(operations: Iterable[Operation], end: int) -> list[Operation]:

@@ -125,7 +125,7 @@ class Linearizable(Property):
         answered = self._history.respond(client, result, ticks)
         if answered is not None:
             self._events.append(event)
-            self._check_early(lambda: self._extend_known_order(answered))
+            self._check_during_run(lambda: self._extend_known_order(answered))
 
     def on_refuse(self, event: AnyEvent) -> None:
         """Remove an operation from the history, and check that no response has depended on it."""
@@ -133,10 +133,11 @@ class Linearizable(Property):
         refused = self._history.refuse(client, ticks)
         if refused is not None:
             self._events.append(event)
-            _, used_pending = self._known_orders.get(refused.key, (None, frozenset()))
-            self._check_early(lambda: refused.start not in used_pending)
+            # The known order stays valid, unless it relies on the refused operation's effect.
+            _, pending_starts = self._known_orders.get(refused.key, (None, frozenset()))
+            self._check_during_run(lambda: refused.start not in pending_starts)
 
-    def _check_early(self, is_known_order_valid: Callable[[], bool]) -> None:
+    def _check_during_run(self, is_known_order_valid: Callable[[], bool]) -> None:
         """Check the history during the run, as long as it is short and there is time left.
 
         The search is skipped if `is_known_order_valid()` returns True.
@@ -156,14 +157,15 @@ class Linearizable(Property):
     def _extend_known_order(self, answered: Operation) -> bool:
         """Append an operation to the known order of its key, and return whether its result fits.
 
+        Of that order, only the final state and the `start` of each pending operation are stored.
         After False, the known order is invalid, and the caller has to search for a new one.
         """
         empty_order: tuple[Any, frozenset[int]] = (self._specification.initial, frozenset())
-        state, used_pending = self._known_orders.get(answered.key, empty_order)
-        if answered.start in used_pending:
+        state, pending_starts = self._known_orders.get(answered.key, empty_order)
+        if answered.start in pending_starts:
             return False  # It is in the order already, where its result was not checked.
         state, result = self._specification.apply(state, answered.name, answered.argument)
-        self._known_orders[answered.key] = (state, used_pending)
+        self._known_orders[answered.key] = (state, pending_starts)
         return bool(result == answered.result)
 
     def _remember_orders(self, linearization: Linearization) -> None:
@@ -179,7 +181,8 @@ class Linearizable(Property):
         """Check the whole history, unless the checks during the run have covered it."""
         if self.violation is not None:
             return
-        if len(self._history) > _MAX_EARLY_OPERATIONS or self._early_seconds_left <= 0:
+        is_too_long = len(self._history) > _MAX_EARLY_OPERATIONS
+        if is_too_long or self._early_seconds_left <= 0:  # The checks during the run have stopped.
             self._check_history(SEARCH_TIMEOUT)
 
     def _check_history(self, timeout: float) -> Linearization:
@@ -190,12 +193,17 @@ class Linearizable(Property):
         return linearization
 
     def _report_conflict(self, conflict: Sequence[Operation]) -> None:
-        """Report a violation, with the invocations and responses of a conflict as its evidence."""
+        """Report a violation, with the invocations and responses of a conflict as its evidence.
+
+        The last response gets the note that it fits no order. If a refused operation would explain
+        the conflict, it is shown too. The latest responses are traced back to the program.
+        """
         last_to_return = max(conflict, key=lambda operation: operation.end or 0)
         reported = [*conflict[-_MAX_REPORTED_OPERATIONS:], last_to_return]
         starts = {operation.start for operation in reported}
         ends = {operation.end for operation in reported if operation.end is not None}
-        notes = dict.fromkeys(starts | ends, "")  # by position in the history
+        # The positions in the history of the events to show, each with its note or "".
+        notes = dict.fromkeys(starts | ends, "")
         notes[max(notes)] = "fits no order"
         responses = sorted(ends, reverse=True)
 
@@ -221,9 +229,12 @@ class Linearizable(Property):
         return self._events[position - 1]
 
     def _find_refused_cause(self, conflict: Sequence[Operation]) -> Operation | None:
-        """Return a refused operation that would resolve a conflict if it had taken effect."""
+        """Return a refused operation that would resolve a conflict if it had taken effect.
+
+        Return None if none of the most recent refusals on the conflict's key would.
+        """
         key = conflict[0].key
-        end = max(operation.end or 0 for operation in conflict)
+        end = max(operation.end or 0 for operation in conflict)  # A pending one has no end.
         on_key = [operation for operation in self._history.operations if operation.key == key]
         history = history_until(on_key, end)
         suspects = [
@@ -233,9 +244,11 @@ class Linearizable(Property):
         ]
         suspects.reverse()  # The most recent refusals are tried first.
         for suspect in suspects[:_MAX_SUSPECTS]:
+            # A pending operation may have taken effect at any time after its invocation.
             as_pending = suspect._replace(end=None, returned=None)
             operations = sorted([*history, as_pending], key=lambda operation: operation.start)
-            if make_search(operations, self._specification).advance(STEPS_PER_TURN):
+            has_order = make_search(operations, self._specification).advance(STEPS_PER_TURN)
+            if has_order:
                 return suspect
         return None
 

@@ -27,6 +27,13 @@ from emulators.properties.linearizability.sequential_objects import (
     SequentialSpecification,
 )
 
+# Events have whole numbers as positions, so these fractions place a cluster between two events.
+# Within one such gap, an instantaneous cluster comes before the start of a span.
+_INSTANT_DELAY = 0.5
+_SPAN_LEAD = 0.25
+_HEAD = 0
+"""The node at which the linked list of a `_BacktrackingSearch` starts and ends."""
+
 
 def make_search(
     operations: Sequence[Operation], specification: SequentialSpecification
@@ -102,8 +109,9 @@ class _RegisterCheck:
     def _schedule_clusters(self, clusters: list[_Cluster]) -> bool:
         """Choose an instant for each cluster, and return whether that was possible for all.
 
-        Positions are whole numbers, so the fractions place a cluster between two events. Within one
-        such gap, an instantaneous cluster comes before the start of a span.
+        A cluster is a write with the reads of its value. If one of them returns before another
+        begins, the register must hold the value for that whole *span*, and spans must not overlap.
+        Any other cluster takes effect at a single instant, outside every span.
         """
         instantaneous = []
         spans: list[tuple[int, int]] = []
@@ -116,7 +124,7 @@ class _RegisterCheck:
                 return False
             previous_span_end = cluster.last_start
             spans.append((cluster.first_end, cluster.last_start))
-            self._schedule.append((cluster.first_end - 0.25, cluster.operations))
+            self._schedule.append((cluster.first_end - _SPAN_LEAD, cluster.operations))
         for cluster in instantaneous:
             # It takes effect after its last invocation, and after any span that covers that.
             earliest = cluster.last_start
@@ -126,7 +134,7 @@ class _RegisterCheck:
                 earliest = max(earliest, span_end)
             if earliest >= cluster.first_end:
                 return False
-            self._schedule.append((earliest + 0.5, cluster.operations))
+            self._schedule.append((earliest + _INSTANT_DELAY, cluster.operations))
         return True
 
     def advance(self, steps: int) -> bool:
@@ -154,7 +162,7 @@ def _find_clusters(operations: Sequence[Operation], initial: Hashable) -> list[_
     for operation in sorted(operations, key=attrgetter("start")):
         if operation.name == "read" and operation.end is not None:
             group = groups.get(value_key(operation.result))
-            if group is None or operation.end < group[0].start:
+            if group is None or operation.end < group[0].start:  # A group starts with its write.
                 return None
             group.append(operation)
     clusters = []
@@ -227,7 +235,11 @@ class _BacktrackingSearch:
         self._choices = self._find_choices(self._state)
 
     def _build_linked_list(self) -> None:
-        """Link the nodes of all invocations and responses into a ring, in the order of time."""
+        """Link the nodes of all invocations and responses into a ring, in the order of time.
+
+        Operation i has the invocation node 2i + 1 and, unless it is pending, the response node
+        2i + 2.
+        """
         positioned_nodes = []
         for number, operation in enumerate(self._operations):
             positioned_nodes.append((operation.start, 2 * number + 1))
@@ -235,9 +247,9 @@ class _BacktrackingSearch:
                 positioned_nodes.append((operation.end, 2 * number + 2))
         nodes = [node for _, node in sorted(positioned_nodes)]
         node_count = 2 * len(self._operations) + 1
-        self._next = [0] * node_count
-        self._previous = [0] * node_count
-        for left, right in pairwise([0, *nodes, 0]):  # Node 0 is the head.
+        self._next = [_HEAD] * node_count
+        self._previous = [_HEAD] * node_count
+        for left, right in pairwise([_HEAD, *nodes, _HEAD]):
             self._next[left] = right
             self._previous[right] = left
 
@@ -281,7 +293,7 @@ class _BacktrackingSearch:
         """Return the operations that can come next in `state`, with the most promising one last."""
         completed: list[int] = []
         pending: list[int] = []
-        node = self._next[0]
+        node = self._next[_HEAD]
         while node % 2 == 1:  # Odd nodes are invocations, so this stops at the first response.
             number = node // 2
             if number < self._completed_count:
@@ -297,7 +309,9 @@ class _BacktrackingSearch:
         for choice in completed_choices:
             if self._operations[choice.number].name in self._specification.reads:
                 return [choice]  # A read changes nothing, so taking it now rules out no order.
-        if self._reads_left and self._reads_left[state] and not self._writes_left[state]:
+        # The counts are kept only for a register that is read.
+        is_still_to_be_read = self._reads_left and self._reads_left[state]
+        if is_still_to_be_read and not self._writes_left[state]:
             return []  # Any write would destroy a value that still has to be read.
         pending_choices = [
             choice for number in pending if (choice := self._try_pending(number, state))
@@ -320,7 +334,8 @@ class _BacktrackingSearch:
         apply = self._specification.apply
         next_state, _ = apply(state, operation.name, operation.argument)
         # If the previous step was pending and makes no difference, this one could have replaced it.
-        if self._steps and self._steps[-1].number >= self._completed_count:
+        follows_pending = self._steps and self._steps[-1].number >= self._completed_count
+        if follows_pending:
             state_without_it, _ = apply(self._steps[-1].state, operation.name, operation.argument)
             if state_without_it == next_state:
                 return None
@@ -332,7 +347,7 @@ class _BacktrackingSearch:
         """Record the configuration that results from taking an operation and reaching `state`.
 
         Return False if it need not be searched, because it was reached before with the same pending
-        operations or a subset of them.
+        operations or a subset of them. Sets of operations are integers with one bit per number.
         """
         completed = self._taken_completed
         pending = self._taken_pending
@@ -362,10 +377,11 @@ class _BacktrackingSearch:
         """Mark an operation as placed, and unlink its invocation node and its response node."""
         if self._reads_left:  # The counts are kept only for a register that is read.
             self._adjust_counts(number, -1)
-        self._unlink(2 * number + 1)
+        invocation_node = 2 * number + 1
+        self._unlink(invocation_node)
         if number < self._completed_count:
             self._taken_completed |= 1 << number
-            self._unlink(2 * number + 2)
+            self._unlink(invocation_node + 1)  # Its response is the next node by number.
         else:
             self._taken_pending |= 1 << number
 
@@ -373,12 +389,13 @@ class _BacktrackingSearch:
         """Undo `_take`. The response node and the invocation node are relinked in reverse order."""
         if self._reads_left:  # The counts are kept only for a register that is read.
             self._adjust_counts(number, 1)
+        invocation_node = 2 * number + 1
         if number < self._completed_count:
             self._taken_completed ^= 1 << number
-            self._relink(2 * number + 2)
+            self._relink(invocation_node + 1)  # Its response is the next node by number.
         else:
             self._taken_pending ^= 1 << number
-        self._relink(2 * number + 1)
+        self._relink(invocation_node)
 
     def _unlink(self, node: int) -> None:
         """Remove a node from the list. It keeps its own links, so that `_relink` can restore it."""
@@ -407,7 +424,7 @@ def relevant_operations(
 
     These are pending reads, and pending operations on a value that no completed operation has.
     """
-    values = values_of_operations(operations, specification)
+    values = values_of_operations(operations, specification)  # Empty if the values are unknown.
     observed_values = set()
     if values:
         observed_values = {

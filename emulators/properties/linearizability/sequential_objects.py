@@ -66,7 +66,7 @@ class Register(SequentialSpecification):
         raise _unknown_operation_error(self, name)
 
     def about(self, operation: Operation) -> Hashable | None:
-        """Return the value that is written or read, or None for ``cas``."""
+        """Return a key for the value that the operation writes or reads, or None for ``cas``."""
         if operation.name == "write":
             return value_key(operation.argument)
         if operation.name == "read":
@@ -123,7 +123,10 @@ class Queue(SequentialSpecification):
         raise _unknown_operation_error(self, name)
 
     def about(self, operation: Operation) -> Hashable | None:
-        """Return the item that is added or removed."""
+        """Return a key for the item that the operation is about: the one it adds or removes.
+
+        Return None for a ``dequeue`` that has no response yet, because its item is unknown.
+        """
         return _item_key(operation, add_name="enqueue")
 
 
@@ -141,7 +144,10 @@ class Stack(SequentialSpecification):
         raise _unknown_operation_error(self, name)
 
     def about(self, operation: Operation) -> Hashable | None:
-        """Return the item that is added or removed."""
+        """Return a key for the item that the operation is about: the one it adds or removes.
+
+        Return None for a ``pop`` that has no response yet, because its item is unknown.
+        """
         return _item_key(operation, add_name="push")
 
 
@@ -240,7 +246,8 @@ class _CheckedSpecification(SequentialSpecification):
 def _item_key(operation: Operation, add_name: str) -> Hashable | None:
     """Return a key for the item that an operation adds to a collection or removes from it.
 
-    `add_name` is the name of the adding operation. A pending removal has no known item: None.
+    `add_name` is the name of the adding operation. Return None for a removal without a response,
+    because its item is unknown.
     """
     if operation.name == add_name:
         return value_key(operation.argument)

@@ -52,6 +52,7 @@ class DeviceCopies(Mapping[int, Any]):
     def __getitem__(self, index: int) -> Any:
         copied = self.copies.get(index)
         if copied is None:
+            # `__iter__` enters each existing device as None, which saves asking for the indices.
             if index not in self.copies and index not in self._indices():
                 raise KeyError(f"device {index!r} has crashed, or does not exist")
             copied = self._snapshot(index).copy(self._translate)

@@ -113,13 +113,14 @@ class _AttributeSnapshot:
             self.recipe = self._make_recipe(value, set(), 0)
 
     def is_extended_by(self, value: Any) -> bool:
-        """Return whether this was a list of immutable items, and `value` only appends more of them.
+        """Return whether `value` differs from the list in this snapshot at most at its end.
 
-        This shortcut keeps a growing log from being examined in depth again after each entry. A
-        list that has only lost items at its end qualifies too.
+        Items may have been appended or removed there, but all items must be immutable. This
+        shortcut keeps a growing log from being examined in depth again after each entry.
         """
         if type(value) is not list or type(self.recipe) is not list:
             return False
+        # The recipe for a list of immutable items is `[list.copy, items]`.
         function, old_items = self.recipe
         if function is not list.copy or not all(map(is_, old_items, value)):
             return False
@@ -134,6 +135,9 @@ class _AttributeSnapshot:
 
     def _make_recipe(self, value: Any, seen: set[int], depth: int) -> Any:
         """Return the recipe for a value, and track the collections in it. Raises `_NotPlain`.
+
+        A recipe is the value itself if that is immutable, and otherwise a list
+        ``[function, argument]``, where ``function(argument)`` builds a copy.
 
         `seen` has the ids of the mutable objects so far. One that occurs twice is not plain,
         because its copies would no longer be the same object.
@@ -176,6 +180,7 @@ class _AttributeSnapshot:
         has_only_dict = pure_python_slots(cls) == () and cls.__dictoffset__ != 0
         if not has_only_dict or callable(value):
             raise _NotPlain
+        # These need the special treatment that only a `ValueSnapshot` gives them.
         if is_framework_class(cls) or cls.__module__ == "logging":
             raise _NotPlain
         return [_build_object, (cls, self._make_dict_recipe(vars(value), seen, depth))]
@@ -224,7 +229,7 @@ class PlainSnapshot:
         """The last function and result of `DeviceCopies.summary`."""
         self._finished = device._finished
         self._values: list[Any] | dict[str, Any]
-        if names:
+        if names:  # Only these attributes matter. Without names, all of them do.
             self._values = list(map(variables.get, names, _MISSING))
             recipes = {name: variables[name] for name in names if name in variables}
         else:
@@ -239,6 +244,7 @@ class PlainSnapshot:
         for name, value in recipes.items():
             if type(value) not in IMMUTABLE_TYPES:
                 attribute = previous_attributes.get(name)
+                # Reuse it only if this is the same object, and no collection in it has changed.
                 if (
                     attribute is None
                     or attribute.value is not value
@@ -261,6 +267,7 @@ class PlainSnapshot:
         names = self.names
         try:
             values = list(map(variables.get, names, _MISSING)) if names else variables
+            # The second test finds changes within collections, by comparing them with copies.
             return values == self._values and self._originals == self._copies
         except Exception:  # The `__eq__` of a student's class may raise anything.
             return False
@@ -294,6 +301,7 @@ class SnapshotCache:
 
     def __init__(self, names: tuple[str, ...] = ()) -> None:
         self.names = names
+        """The attributes that the properties need, or an empty tuple for all of them."""
         self._latest: dict[int, PlainSnapshot] = {}
         self._failures: dict[type, int] = defaultdict(int)
         """For each class, how many attempts in a row have found a device that was not plain."""
@@ -324,8 +332,9 @@ class SnapshotCache:
         slots = pure_python_slots(cls)
         if slots is None or set(slots) != _DEVICE_SLOTS:  # A copy would lack the additional state.
             raise _NotPlain
+        # Without names, the snapshot has all attributes.
         names = self.names if _are_stored_attributes(cls, self.names) else ()
-        return PlainSnapshot(device, None, names)
+        return PlainSnapshot(device, before=None, names=names)
 
 
 @lru_cache(maxsize=16)

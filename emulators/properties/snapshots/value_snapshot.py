@@ -56,6 +56,7 @@ class ValueSnapshot:
         pickler.dump(value)
         self._pickled = file.getvalue()
         self._shared = pickler.shared
+        """The classes, functions and the like that the pickle refers to by their position."""
         self.key = (self._pickled, *map(_identity_key, pickler.shared))
         self.summary: tuple[object, Any] | None = None
         """The last function and result of `DeviceCopies.summary`."""
@@ -184,7 +185,7 @@ def _identity_key(shared: Any) -> Hashable:
     Objects that are created anew each time, such as local classes and functions, get equal keys.
     """
     if isinstance(shared, _ReadOnlyEmulator):
-        return 0
+        return 0  # Any constant will do: each snapshot has new ones, and they are all alike.
     if isinstance(shared, type) and "<locals>" in shared.__qualname__:
         return shared.__qualname__
     if isinstance(shared, FunctionType):
@@ -205,6 +206,7 @@ class _SnapshotPickler(pickle.Pickler):
         super().__init__(file, _PICKLE_PROTOCOL)
         self.shared: list[object] = []
         self._with_closures = with_closures
+        """Whether functions with closures are shared too. Otherwise they become `Unseen`."""
 
     def _share(self, value: object) -> tuple[Any, ...]:
         """Add a value to the shared objects, and return a reduce tuple that looks it up."""
@@ -215,6 +217,8 @@ class _SnapshotPickler(pickle.Pickler):
         """Return the reduce tuple for a value, which says how to rebuild it.
 
         `pickle` calls this for everything but numbers, strings and the built-in collections.
+        Classes, functions and the like are *shared*: the copy refers to the same object. Anything
+        through which a copy could affect the run is replaced with an `Unseen` placeholder.
         """
         cls = type(value)
         if value is _load_shared:

@@ -77,7 +77,11 @@ class Consensus(Property):
         return super().hears(kind)
 
     def ignores(self, kind: str) -> bool:
-        """Return whether events of this kind are useless, as sends are if no device is faulty."""
+        """Return whether the handler for this kind of event can be skipped in this run.
+
+        That is true of sends if they cannot change the verdict (see `hears`), and there is no
+        faulty device whose messages a report would show.
+        """
         return kind == "send" and not self.hears(kind) and not self.faulty
 
     def on_send(self, event: AnyEvent) -> None:
@@ -162,7 +166,8 @@ class Consensus(Property):
     def note_decision(self, device: int, value: Hashable, *event: RawEvent) -> None:
         """Record that a device decides a value, and check all decisions again.
 
-        Pass the event of the decision if there is one, so that a report can show it.
+        `event` is optional. Pass the event of the decision if there is one, so that a report can
+        show it. Decisions of faulty devices, and repetitions of a decision, are ignored.
         """
         earlier_values = self.decisions.get(device, [])
         if device in self.faulty or value in earlier_values:
@@ -300,7 +305,7 @@ class Agreement(Consensus):
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Report a device that changes its decision, or two devices that decide differently."""
         for device, (original, *later_values) in self.decisions.items():
-            for value in later_values:
+            for value in later_values:  # Of several violations, only the first one counts.
                 self.violated(
                     f"device {device} decides {value!r}, but it already decided {original!r}",
                     *self.told((device, original), (device, value)),
@@ -349,7 +354,9 @@ class Validity(Consensus):
     ) -> None:
         super().__init__(decided, faulty)
         self._of_correct = of_correct
+        """Whether validity is promised only if all devices are correct."""
         self._or_default = or_default
+        """Whether a default value may be decided, so that validity is not promised at all."""
 
     def not_judged(self) -> str:
         """Return why validity is not required or cannot be checked, or else an empty string."""
@@ -379,8 +386,9 @@ class Validity(Consensus):
     @property
     def _is_required(self) -> bool:
         """Whether the algorithm promises validity in this run."""
-        if self._or_default:
+        if self._or_default:  # It may decide a default value that nobody has proposed.
             return False
+        # With `of_correct`, it promises validity only if all devices are correct.
         return not (self._of_correct and self.faulty)
 
     def end(self, run: RunView) -> None:
@@ -414,6 +422,7 @@ class ByzantineIntegrity(Consensus):
     ) -> None:
         super().__init__(decided, faulty)
         self._proposers = proposers
+        """The devices whose proposals count, or None for all correct devices."""
 
     def judge(self, decided: list[tuple[int, Hashable]]) -> None:
         """Report a decision that differs from the value that all correct devices propose."""
@@ -439,13 +448,17 @@ class ByzantineIntegrity(Consensus):
         super().end(run)
         proposers = set(self._proposers or self.correct)
         readers = proposers & self.proposals.keys()
-        if readers == proposers or self.faulty & proposers or not self.decisions:
+        if readers == proposers:
+            return  # `judge` has dealt with this case.
+        has_faulty_proposer = bool(self.faulty & proposers)
+        if has_faulty_proposer or not self.decisions:
             return
         if not self._sees_all_proposals(run):
             return
         proposed = {self.proposals[reader] for reader in readers}
         # If only faulty devices have read a proposal, they may be the only ones that propose.
-        if not proposed and (self._proposers or not self.proposals):
+        expects_correct_reader = bool(self._proposers) or not self.proposals
+        if not proposed and expects_correct_reader:
             expected_reader = "proposing device" if self._proposers else "correct device"
             self._report_unread_proposals(expected_reader)
         elif len(proposed) == 1:
@@ -504,6 +517,7 @@ class Decision(Consensus):
         if not location:
             hint = f"device {device} returned without a decision"
         elif run.stopped_by in Limits._fields and not run.standstill:
+            # A limit has stopped the run while devices could still make progress.
             hint = f"device {device} was at {location}. Does it need longer?"
         else:
             hint = f"device {device} was at {location}. Which message was it waiting for?"
