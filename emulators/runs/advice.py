@@ -14,10 +14,10 @@ class FirstTodoObserver(Observer):
     location: SourceLocation | None = None
 
     def on_todo(self, event: RawEvent) -> None:
-        """Store the location of this part, unless there was an earlier one."""
+        """Store the location of an unfinished part of the exercise, if it is the first."""
         if self.location is None:
             _text, file, line = as_event(event).subject
-            self.location = SourceLocation(file, line, "")
+            self.location = SourceLocation(file, line, function="")
 
 
 def find_hint_and_location(run: Simulation) -> tuple[str, SourceLocation | None]:
@@ -56,7 +56,8 @@ def _first_todo_location(run: Simulation) -> SourceLocation | None:
 def _first_waiting_location(run: object) -> SourceLocation | None:
     """Return a line at which a device is waiting. Only a simulated run knows one."""
     if isinstance(run, Simulation):
-        for location in run.standing.values():
+        waiting_locations = run.standing  # by device
+        for location in waiting_locations.values():
             if location is not None:
                 return location
     return None

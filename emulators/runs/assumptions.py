@@ -23,6 +23,9 @@ from emulators.runs.failure_model import FailureModel, build_failure_model
 from emulators.scenarios.actions import LINK_BASE, Action, partition_sides
 from emulators.simulation.simulation import Simulation
 
+_DELAYING_ACTIONS = ("pick", "hold", "pause")
+"""The kinds of actions with which the user can make a message arrive late."""
+
 
 class SteppedRunObserver(Observer):
     """Observer that keeps the `trace` and the `device_class` of a stepped run, for its verdict."""
@@ -45,7 +48,9 @@ def describe_broken_assumptions(config: RunConfig, run: Simulation, has_failed: 
     faults = frozenset(declared.survives or ())
     assumptions = declared.assumes or Assumptions()
     try:
-        model = build_failure_model(config, observer.device_class, faults, None, assumptions)
+        model = build_failure_model(
+            config, observer.device_class, faults, named=None, assumes=assumptions
+        )
     except UsageError:  # the program has other roles, so it is unknown which devices may fail
         return ""
 
@@ -53,6 +58,7 @@ def describe_broken_assumptions(config: RunConfig, run: Simulation, has_failed: 
     if has_failed:
         broken += _broken_message_assumptions(model, run, observer.trace)
     injected_faults = {action.fault_name for action in config.actions}
+    # Delays belong to the assumptions about messages, which are handled above.
     tolerated_faults = (injected_faults & model.faults) - {"delay"}
     if tolerated_faults:
         broken += _broken_fault_bounds(model, tolerated_faults, run, observer.trace)
@@ -73,17 +79,21 @@ def _find_stepped_run_observer(run: Simulation) -> SteppedRunObserver | None:
 def _broken_message_assumptions(
     model: FailureModel, run: Simulation, trace: Trace
 ) -> Iterator[str]:
-    """Yield the assumptions about the order and the delay of messages that a run broke."""
+    """Yield the assumptions about message order, delays and timeouts that a run broke.
+
+    Each is a phrase that continues "the algorithm may assume that".
+    """
     config = model.config
-    max_delay = model.longest_delay
+    max_delay = model.longest_delay  # None if there is no bound
 
     reordered_channel = _find_reordered_channel(run, trace)
     if reordered_channel is not None:
         sender, destination = reordered_channel
         yield f"messages from device {sender} to device {destination} keep their order"
 
-    has_delaying_action = any(action.kind in ("pick", "hold", "pause") for action in config.actions)
-    if has_delaying_action or config.plan is not None:
+    has_delaying_action = any(action.kind in _DELAYING_ACTIONS for action in config.actions)
+    is_untimed = config.plan is not None  # the schedule of a search may delay any message
+    if has_delaying_action or is_untimed:
         if config.declared_algorithm.in_rounds or max_delay == 0:
             yield "no message is held back for another"
         elif max_delay is not None and _longest_delay(trace) > ticks(max_delay):
@@ -141,6 +151,7 @@ def _broken_fault_bounds(
     """Yield the bounds on faults that the user's actions exceeded.
 
     `fault_names` are the kinds of faults that the user injected and that the algorithm survives.
+    Each bound is a phrase that continues "the algorithm may assume that".
     """
     actions = [action for action in model.config.actions if action.fault_name in fault_names]
 
@@ -157,9 +168,10 @@ def _broken_fault_bounds(
         yield f"at most {model.most_losses} of the messages can be lost"
 
     longest_outage = max(_outage_durations(trace, run.scheduler.now), default=0)
+    is_still_partitioned = "partition" in fault_names and _ends_partitioned(trace)
     if model.longest_outage is not None and longest_outage > ticks(model.longest_outage):
         yield f"a cut link, or a device that restarts, is back within {model.longest_outage:g} s"
-    elif "partition" in fault_names and _ends_partitioned(trace) and not run.is_live:
+    elif is_still_partitioned and not run.is_live:  # a live run goes on, so the user may heal it
         yield "a cut link is eventually restored"
 
     last_fault_time = _time_of_last_action(actions, trace)
@@ -168,13 +180,19 @@ def _broken_fault_bounds(
 
 
 def _affects_non_victim(action: Action, victims: set[int], device_count: int) -> bool:
-    """Return whether an action crashes or cuts off a device that is not among the `victims`."""
+    """Return whether an action crashes or cuts off a device that is assumed never to fail.
+
+    `victims` are the devices that may fail.
+    """
     if action.fault_name in ("crash", "restart"):
         return action.subject not in victims
-    if action.fault_name != "partition" or action.kind == "move":
+    if action.fault_name != "partition":
+        return False
+    if action.kind == "move":  # only moves a device to another side of an existing partition
         return False
     # An action without groups cuts a single link, whose two ends are encoded in its subject.
-    link_ends = [[device] for device in divmod(action.subject, LINK_BASE)]
+    one_end, other_end = divmod(action.subject, LINK_BASE)
+    link_ends = [[one_end], [other_end]]
     sides = partition_sides(action.groups or link_ends, range(device_count))
     # Separating victims from the rest is allowed, but separating two other devices is not.
     sides_with_non_victims = [side for side in sides if not victims.issuperset(side)]
@@ -209,9 +227,13 @@ def _ends_partitioned(trace: Trace) -> bool:
 
 
 def _time_of_last_action(actions: list[Action], trace: Trace) -> int:
-    """Return the time, in ticks, of the step after which the user took the last of the actions."""
+    """Return the time, in ticks, at which the user took the last of the actions.
+
+    An action stores only how many steps came before it, so this is the time of the latest of those.
+    """
     step_count = max(action.step for action in actions)
-    earlier_steps = islice((event for event in trace if is_step_event(event)), step_count)
+    all_steps = (event for event in trace if is_step_event(event))
+    earlier_steps = islice(all_steps, step_count)
     return max((event.time for event in earlier_steps), default=0)
 
 

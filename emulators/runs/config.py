@@ -147,15 +147,17 @@ class RunConfig(ConfigOptions):
 
     @property
     def is_live(self) -> bool:
-        """Whether the user has switched off the automatic clients."""
+        """Whether the user has taken the action "live", to make requests in place of clients."""
         return any(action.kind == "live" for action in self.actions)
 
     @property
     def counts_operations(self) -> bool:
-        """Whether a client's operation counts as a step: `operation_steps`, or its default."""
-        if self.operation_steps is None:
-            return not self.actions and self.steps is None
-        return self.operation_steps
+        """Whether a client's operation counts as a step of the run, as a message does."""
+        if self.operation_steps is not None:
+            return self.operation_steps
+        # By default, the step numbers in `actions` and `steps` count only messages.
+        has_step_numbers = bool(self.actions) or self.steps is not None
+        return not has_step_numbers
 
     @property
     def uses_default_checks(self) -> bool:
@@ -172,6 +174,7 @@ class RunConfig(ConfigOptions):
         An argument may hold several names, separated by commas. Raises `UsageError` for an unknown
         name, and for `NO_CHECKS` together with anything else.
         """
+        # `DEFAULT_CHECKS` names no property. It only says that the user has chosen none.
         arguments = [name for name in names if name != DEFAULT_CHECKS]
         single_names = [name.strip() for argument in arguments for name in argument.split(",")]
         if NO_CHECKS not in single_names:
@@ -182,9 +185,14 @@ class RunConfig(ConfigOptions):
 
     @property
     def _registry_key(self) -> tuple[int, str, Callable[[], Path]]:
-        """The arguments that identify the algorithm to the functions of the property registry."""
+        """The first arguments of the property registry's functions, which identify the algorithm.
+
+        They are the lecture, the name of the class, and a function that finds the exercise file.
+        """
+        # A class that stands for a published one has the promises and properties of that one.
+        class_name = self.stands_for or self.algorithm
         find_file = _exercise_file_finder(self.lecture, self.exercises)
-        return self.lecture, self.stands_for or self.algorithm, find_file
+        return self.lecture, class_name, find_file
 
     @property
     def heading(self) -> str:
@@ -239,8 +247,9 @@ class RunConfig(ConfigOptions):
             options["latency"] = self.latency
         if self.type == "stepping":
             options |= {"synchronous": self.synchronous, "steps": self.steps}
+        # These flags restore the rules of an earlier release, to replay one of its recordings.
         options |= {name: True for name in RELEASE_OPTIONS if getattr(self, name)}
-        if self.real_run is not None:
+        if self.real_run is not None:  # the replay of a run in real processes
             options |= {"lives": self.real_run.incarnations, "end": self.real_run.end}
         return options
 
@@ -273,7 +282,7 @@ class RunConfig(ConfigOptions):
         return self.schedule.create_scheduler(choices)
 
     def decision_source(self, drawn: DecisionSource) -> DecisionSource:
-        """Return a source that yields the prescribed `decisions` first, then those of `drawn`."""
+        """Return a source that yields `self.decisions` first, and then falls back on `drawn`."""
         return PrescribedThenRandom(self.decisions, drawn) if self.decisions else drawn
 
 

@@ -65,7 +65,7 @@ def _convert_value(name: str, value: Any, old_value: Any) -> Any:
 
     if isinstance(old_value, bool):
         flag = _BOOLEAN_WORDS.get(entered.lower()) if isinstance(entered, str) else value
-        if flag not in (True, False):
+        if flag not in (True, False):  # 1 and 0 are accepted too, since they equal these
             raise UsageError(f"--set {name}={entered}: {name} is True or False")
         return bool(flag)
 

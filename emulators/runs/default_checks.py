@@ -41,7 +41,10 @@ def promised_properties(config: RunConfig, modules: list[ModuleType]) -> Iterato
         chosen_by_name = {}
     for name in names:
         try:
-            chosen = [chosen_by_name[name]] if chosen_by_name else config.chosen_properties([name])
+            if name in chosen_by_name:
+                chosen = [chosen_by_name[name]]
+            else:
+                chosen = config.chosen_properties([name])
             yield from make_properties(chosen, modules)
         except Exception as error:
             yield _UnavailableProperty(name, error)
@@ -50,6 +53,7 @@ def promised_properties(config: RunConfig, modules: list[ModuleType]) -> Iterato
 def uncheckable_property(name: str, reason: str, hint: str) -> PropertyGuard:
     """Return a placeholder for a promise that cannot be checked. Its verdict is "cannot tell"."""
     error = CannotTell(reason, hint)
+    # Having a timeout (`patience`) marks the guard as that of a default check.
     guard = PropertyGuard(_UnavailableProperty(name, error), patience=DEFAULT_CHECK_TIMEOUT)
     guard.error = error
     return guard
@@ -75,7 +79,10 @@ class FirstSourceLocations(EventLocator):
     """An `EventLocator` for default checks: it locates only the first events, and never raises."""
 
     def _make_listener(self) -> Callable[[RawEvent], None]:
-        """Return a listener for one kind of event, which stops recording at the limit."""
+        """Return a listener that records the call stacks of the first events of one kind.
+
+        When it reaches the limit, it sets `is_complete` to False and ignores all later events.
+        """
         remaining = _MAX_LOCATED_EVENTS
 
         def record_location(event: RawEvent) -> None:

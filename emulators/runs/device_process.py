@@ -81,7 +81,8 @@ class DeviceProcess:
     def run(self) -> None:
         """Carry out the supervisor's job: connect the device, run it, and report how it ended.
 
-        After each stage the process sends a report and waits for the order to begin the next.
+        After each stage the process sends a report and waits for the order to begin the next. If
+        the run is stopped in the meantime, that order is None.
         """
         job = self._read_order(pipes.DeviceJob)
         self._index = job.index
@@ -106,12 +107,13 @@ class DeviceProcess:
         timing = self._build_device(job, network, factory, transport)
         self._timing = timing
         device = timing.simulation.device_at(job.index)
+        # A server need not end by itself. It lingers for a while once only servers are left.
         linger_seconds = float(lingers(device)) if serves(device) else None
         self._reports.write(pipes.BuiltReport(linger_seconds))
 
         begin_order = self._wait_for_order(pipes.BeginOrder)
         if begin_order is not None:
-            if job.start_time is None:
+            if job.start_time is None:  # a restarted device knows already when the run started
                 timing.scheduler.start_time = begin_order.start_time
             timing.wait_for_others(_RENDEZVOUS_SECONDS)
             self._reports.write(pipes.RendezvousReport())
@@ -122,7 +124,7 @@ class DeviceProcess:
 
     def _open_transport(self, job: pipes.DeviceJob) -> FrameTransport:
         """Open the transport that the job names. Raises `UsageError` if that fails."""
-        if job.transport == "process":
+        if job.transport == "process":  # the alternative is "zeromq"
             from emulators.processes.unix_sockets import SocketTransport
 
             folder = None if job.socket_folder is None else Path(job.socket_folder)
@@ -134,6 +136,8 @@ class DeviceProcess:
         options = job.rendezvous
         if options is None:  # all devices run on this machine
             return ZeroMQTransport(job.index, "tcp://127.0.0.1:*")
+
+        # The devices run on several machines, whose addresses are known in advance.
         rendezvous = Rendezvous(
             job.index, job.devices, options.program_digest, self._current_time, self._report_note
         )
@@ -197,7 +201,7 @@ class DeviceProcess:
             job.devices,
             factory,
             observers=[SupervisorReporter(self._reports)],
-            console=QuietConsole(not job.quiet, reports=False, logs=not job.quiet),
+            console=QuietConsole(messages=not job.quiet, reports=False, logs=not job.quiet),
             limits=Limits(messages=job.max_messages),
             is_given=UnchangedCode(job.config["lecture"]).is_provided,
         )
@@ -222,11 +226,11 @@ class DeviceProcess:
         transport.flush(_FLUSH_SECONDS)
         self._reports.write(
             pipes.StoppedReport(
-                timing.scheduler.now,
-                timing.simulation.lifecycle.all_ended(),
-                timing.simulation.stopped_by,
-                timing.collect_statistics(),
-                transport.dropped,
+                time=timing.scheduler.now,
+                ended=timing.simulation.lifecycle.all_ended(),
+                reason=timing.simulation.stopped_by,
+                statistics=timing.collect_statistics(),
+                dropped=transport.dropped,
             )
         )
         if self._wait_for_order(pipes.PrintResultOrder) is not None:
@@ -264,8 +268,8 @@ class DeviceProcess:
 
     def _answer_ping(self, number: int) -> pipes.Pong:
         """Return the answer to a ping: the statistics so far, and whether the device is idle."""
-        empty_answer = pipes.Pong(number, {}, False, "")
-        if self._timing is None:
+        empty_answer = pipes.Pong(number, statistics={}, idle=False, status="")
+        if self._timing is None:  # the device has not been built yet
             return empty_answer
         try:
             is_idle, waiting_for = self._timing.wait_status()
@@ -294,7 +298,7 @@ class DeviceProcess:
             self._order_arrived.notify()
         timing = self._timing
         transport = self._transport
-        if timing is None or transport is None:
+        if timing is None or transport is None:  # the device has not been built yet
             return
         timing.scheduler.stop(reason)
         transport.wake()
@@ -414,7 +418,7 @@ class ForwardedOutput(TextCapture):
         if self.other_stream is not None and self.other_stream._parts:
             self.other_stream.flush()  # keeps the output of the two streams in order
         self._parts.append(text)
-        ForwardedOutput.has_pending_text = True
+        ForwardedOutput.has_pending_text = True  # one flag for both streams, checked at every wait
         self._length += len(text)
         if self._length >= _MAX_BUFFERED_CHARACTERS:
             self.flush()

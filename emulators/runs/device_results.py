@@ -19,9 +19,9 @@ def capture_results(emulator: Simulation) -> Iterator[tuple[str, bool]]:
         for line in _capture_lines(emulator.print_result):
             yield line, False
         return
-    for is_byzantine, group in groupby(
-        emulator.devices, lambda device: device._id in byzantine_ids
-    ):
+    # Capture each stretch of correct or of Byzantine devices separately, to tell their lines apart.
+    groups = groupby(emulator.devices, key=lambda device: device._id in byzantine_ids)
+    for is_byzantine, group in groups:
         for line in _capture_lines(partial(emulator.print_result, group)):
             yield line, is_byzantine
 

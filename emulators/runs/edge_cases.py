@@ -78,7 +78,8 @@ def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner
 def without_edge_case(config: RunConfig, name: str) -> RunConfig:
     """Return a configuration without one edge case and the constants that it has set.
 
-    An edge case that changes the network is not removed.
+    The configuration is returned unchanged if the edge case changes the network, or if `name` is
+    `NO_MIX`, the marker for a run without any edge cases.
     """
     corner = _declared_assumptions(config).corners.get(name, Corner())
     if name == NO_MIX or corner.network:
@@ -89,7 +90,7 @@ def without_edge_case(config: RunConfig, name: str) -> RunConfig:
         if (constant, value) not in corner.constants.items()
     }
     remaining = tuple(other for other in config.mix if other != name)
-    # With an empty mix, the run would draw a new one.
+    # With an empty `mix`, the run would draw new edge cases at random.
     return replace(config, settings=settings, mix=remaining or (NO_MIX,))
 
 
@@ -103,11 +104,12 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
     if not names or names == [NO_MIX]:
         return config
 
+    # A standard edge case is valid in any run. Unless the lecture declares it, it sets nothing.
     corners = dict.fromkeys(STANDARD_CORNERS, Corner()) | declared_edge_cases(config)
     for name in names:
         if name not in corners:
             raise _unknown_edge_case_error(name, corners)
-    if _has_explicit_limits(config):
+    if _has_explicit_limits(config):  # the user's limits take precedence
         corners = {name: corner._replace(limits=None) for name, corner in corners.items()}
     if may_resize:
         needed_devices = max(corners[name].devices or 0 for name in names)

@@ -45,13 +45,17 @@ class FailureModel:
     capped_back_off: bool = False
 
     def with_drawn_mix(self, seed: int) -> FailureModel:
-        """Return the model for the run with this seed, with that run's edge cases applied."""
+        """Draw a mix of edge cases with this seed, and return the model with them applied.
+
+        An edge case may need another number of devices, which changes the bounds on faults too.
+        """
         mix = draw_mix(self.corners, seed)
         if not mix:
             return self
         needed_devices = max(self.corners[name].devices or 0 for name in mix)
         resized = self.by_device_count.get(needed_devices, self)
         device_count = resized.config.devices
+        # `rank` orders models by size. With edge cases, a model counts as larger than without.
         _, workload_rank = self.rank
         return replace(
             self,
@@ -60,7 +64,7 @@ class FailureModel:
             most_crashes=resized.most_crashes,
             most_liars=resized.most_liars,
             rank=(device_count, workload_rank + 1),
-            corners={},
+            corners={},  # so that no second mix is drawn
         )
 
     @property
@@ -79,17 +83,19 @@ def build_failure_model(
 ) -> FailureModel:
     """Work out what an algorithm's assumptions mean for one configuration.
 
-    `kind` is the class of the devices. `named` are the victims, as indices or as names of roles.
-    With None, the assumptions choose them. Raises `UsageError` if no device has such a role.
+    `kind` is the class of the devices. `named` are the victims, the devices that may fail, as
+    indices or as names of roles. With None, the assumptions choose them. Raises `UsageError` if no
+    device has such a role.
     """
     victims = _choose_victims(config, kind, named, assumes)
 
     longest_delay = assumes.longest_delay
-    if callable(longest_delay):
+    if callable(longest_delay):  # it depends on constants of the exercise
         longest_delay = longest_delay(partial(_read_constant, config))
     if longest_delay == 0:
         faults = faults - {"delay"}
 
+    # By default a minority may crash, and fewer than a third may be Byzantine ("liars").
     fewer_than_half = (len(victims) - 1) // 2
     fewer_than_a_third = (len(victims) - 1) // 3
     return FailureModel(
@@ -114,7 +120,8 @@ def _choose_victims(
 ) -> tuple[int, ...]:
     """Return the sorted indices of the devices that may fail.
 
-    These are the `requested` indices or roles, or else those of the assumptions, or else all.
+    `requested` holds either indices or names of roles. If it is None, the assumptions decide, by a
+    function or by a list of roles. If they have neither, all devices may fail.
     """
     candidates: Iterable[int]
     if requested is not None:
@@ -138,7 +145,10 @@ def _read_constant(config: RunConfig, name: str, default: Any) -> Any:
 
 
 def _resolve_count(count: FaultCount | None, victim_count: int, default: int) -> int:
-    """Return a bound that was declared as a number, as a function of the victims, or not at all."""
+    """Return the value of a declared bound on faults, or `default` if none was declared.
+
+    A bound is either a number, or a function of the number of devices that may fail.
+    """
     if count is None:
         return default
     if isinstance(count, int):

@@ -32,6 +32,7 @@ class Misfit(UsageError):
     """
 
     def __init__(self, need: str, devices: int) -> None:
+        """`need` is a sentence that says how many devices the algorithm requires."""
         super().__init__(f"{need}; this run has {devices}")
         self.requirement = need
 

@@ -56,6 +56,7 @@ class LoadedRun:
         program: ProgramCode | None = None,
         properties: Iterable[Property] = (),
     ) -> None:
+        """Load the run. `program` caches compiled files, and `properties` are extra checks."""
         self._config = config
         self._scheduler = scheduler
         scheduler.attach()
@@ -66,13 +67,14 @@ class LoadedRun:
                 config, self._loader, self._device_class, properties
             )
 
+        # `build_emulator` calls these hooks with the emulator, once its devices exist.
         self._attach_hooks: list[AttachHook] = []
         load_hook = on_load.get()
         if load_hook is not None:
             attach_hook = load_hook(self._loader, config)
             if attach_hook is not None:
                 self._attach_hooks.append(attach_hook)
-        if config.separate:
+        if config.separate:  # the shared variables of which each device gets its own copy
             from emulators.runs.shared_memory.separation import SeparateMemory
 
             memory = SeparateMemory(config.separate, self._loader, self._device_class, scheduler)
@@ -96,7 +98,7 @@ class LoadedRun:
         all_observers = [*observers, FirstTodoObserver()]
         if source_lines and self._locator is not None:
             all_observers.append(self._locator)
-        if config.type == "stepping":
+        if config.type == "stepping":  # the user may break assumptions of the algorithm
             from emulators.runs.assumptions import SteppedRunObserver
 
             all_observers.append(SteppedRunObserver(self._device_class))
@@ -122,6 +124,7 @@ class LoadedRun:
             run_options=config,
             **options,
         )
+        # If the devices must end, it is always a deadlock when all of them wait.
         emulator.deadlock_detector.must_end = config.must_end or "termination" in config.promises
         emulator.operation_steps = config.counts_operations
         emulator.declared_workload = config.workload
@@ -131,7 +134,7 @@ class LoadedRun:
 
 
 def ensure_seed(config: RunConfig) -> tuple[RunConfig, int]:
-    """Return the configuration with a seed, and that seed. Draw a random one if it has none."""
+    """Give a configuration a random seed if it has none. Return the configuration and its seed."""
     seed = draw_seed() if config.seed is None else config.seed
     return replace(config, seed=seed), seed
 
@@ -141,7 +144,9 @@ def _create_checks(
 ) -> tuple[list[PropertyGuard], EventLocator | None]:
     """Return a guard for each property to check, and an observer that finds their lines of code.
 
-    The observer is None unless the configuration itself has something to check.
+    The properties are `extra_properties`, those that the configuration selects, and the violation
+    that a recording has stored (`config.finding`). If there are only `extra_properties`, the
+    observer is None.
     """
     is_default = config.uses_default_checks
     if is_default:
@@ -159,7 +164,9 @@ def _create_checks(
     exempt_byzantine(properties, fixed_byzantine_devices(config.network, config.devices))
     report_method_calls(loader.modules(), properties)
     guard_modules = []
-    if config.real_run is not None:  # each device loads its own copy of the modules
+    if config.real_run is not None:
+        # In the replay of a run in real processes, `device_class` is a factory that loads a copy of
+        # the modules for each device. The guards translate their classes to those loaded here.
         device_class.set_prepare_hook(lambda modules: report_method_calls(modules, properties))
         guard_modules = loader.modules()
 

@@ -196,10 +196,14 @@ class Run:
 
 
 def report_recording_error(emulator: Simulation, fault: str) -> None:
-    """Add a failure to a run whose recording is incomplete. `fault` is the write error, if any."""
+    """Add a failure to a run if writing its recording has failed.
+
+    `fault` is the text of the write error. If it is empty, nothing is added.
+    """
     if fault:
         problem = f"it could not be recorded to its end: {fault}"
-        emulator.diagnostics.report(Failure(None, emulator.describe_time(), problem))
+        failure = Failure(device=None, when=emulator.describe_time(), problem=problem)
+        emulator.diagnostics.report(failure)
 
 
 @contextlib.contextmanager
@@ -234,7 +238,7 @@ def prepared(
 
     Raises `UsageError` for anything that is wrong with the configuration or the exercise file.
     """
-    if not program:
+    if not program:  # no cache, or an empty one: this is the first run of the program
         validate_config(config)
     if config.type in REAL_PROCESS_TYPES and replay is None:
         raise UsageError(f"--type {config.type} is for single runs: choose sync or async here")
@@ -249,6 +253,7 @@ def prepared(
     if replay is not None:
         config, replayer = _prepare_replay(config, replay)
         decisions = replayer.decision_source()
+    # A `Recording` passes the decisions on to the scheduler, and keeps them for the recorder.
     recording = Recording(decisions) if record is not None else None
     scheduler = config.create_scheduler(recording or decisions)
 
@@ -294,10 +299,15 @@ def _rehearse_attack(
 
 
 def _prepare_replay(config: RunConfig, recorded: Recorded) -> tuple[RunConfig, Replay]:
-    """Return the configuration with the rules of the recording's release, and its replayer."""
+    """Return the configuration for replaying a recording, and the `Replay` that drives it.
+
+    The configuration gets the compatibility options that the recording needs, in case an earlier
+    release with other rules has made it.
+    """
     from emulators.runs.release_rules import COMPATIBILITY_OPTIONS, detect_release_rules
     from emulators.runs.replay import Replay
 
+    # This stores the options in the recording's header.
     detect_release_rules(recorded, partial(replay_silently, recorded, config.exercises))
     rules = {name: recorded.header.options[name] for name in COMPATIBILITY_OPTIONS}
     return replace(config, **rules), Replay(recorded)

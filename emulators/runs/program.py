@@ -41,6 +41,8 @@ if TYPE_CHECKING:
 
 _LOAD_FAILURES = (Exception, SystemExit, Unresponsive)
 """What the top-level code of a file may raise: it may also call `exit`, or loop forever."""
+_MIN_DEVICE_COUNT = 2
+"""The search for a number of devices that suits an algorithm does not go down further."""
 _DEVICE_COUNT_LIMIT = 200
 """The search for a number of devices that suits an algorithm stays below this."""
 
@@ -63,7 +65,7 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
         raise execution_error(path, error) from None
 
     apply_settings(config.settings, loader.modules())
-    if config.is_live:
+    if config.is_live:  # the user makes the requests, so switch off the automatic clients
         apply_known_settings(config.workload().constants, loader.modules())
 
     device_class = getattr(module, config.algorithm, None)
@@ -156,13 +158,15 @@ def default_network_type(config: RunConfig) -> str:
 def default_device_count(config: RunConfig, at_least: int = 0) -> int:
     """Return the default number of devices: 3, or the nearest number that suits the algorithm.
 
-    What suits it may depend on constants of the exercise file. In that case the file is executed.
+    `at_least` raises the number from which the search starts. What suits the algorithm may depend
+    on constants of the exercise file. In that case the file is executed.
     """
     fewest, most = config.declared_algorithm.devices or (DEFAULT_DEVICES, DEFAULT_DEVICES)
     default_in_range = min(max(DEFAULT_DEVICES, fewest), most)
     preferred = max(at_least, default_in_range)
     try:
         path = exercise_file(config)
+        # Only a requirement of the lecture, or the roles in the file, can rule out a number.
         if _declared_requirement(config) is None and not role_tables(path):
             return preferred
         with _silent_loading(config):
@@ -180,7 +184,7 @@ def _find_suitable_device_count(config: RunConfig, module: ModuleType, preferred
     If none does, return `preferred`.
     """
     larger = range(preferred, _DEVICE_COUNT_LIMIT)
-    smaller = range(2, min(preferred, _DEVICE_COUNT_LIMIT))
+    smaller = range(_MIN_DEVICE_COUNT, min(preferred, _DEVICE_COUNT_LIMIT))
     candidates: list[int] = [preferred, *larger, *smaller]
     for count in candidates:
         if not _describe_unmet_requirement(config, count, module):

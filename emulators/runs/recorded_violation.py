@@ -100,6 +100,7 @@ class RecordedViolation(Property):
     """
 
     def __init__(self, finding: StoredViolation, program: str) -> None:
+        """`program` is the digest of the exercise file that is being replayed."""
         super().__init__()
         self.name = replace_unprintable(finding.name)
         self.sentence = replace_unprintable(finding.sentence)
@@ -115,6 +116,8 @@ class RecordedViolation(Property):
             call = next(stored_calls, None) if kind == CALL else None
             self._evidence[key, call] = None
 
+        # `_stale_reason` says why the violation no longer applies, and is empty while it does.
+        # `calls` names the methods whose calls this property needs to see as events.
         if program == finding.program:
             self._stale_reason = ""
             self.calls = tuple(dict.fromkeys(method for method, _value in finding.calls))
@@ -145,7 +148,7 @@ class RecordedViolation(Property):
         ]
         reason = replace_unprintable(stored.reason)
         self.violated(reason, *events, hint=replace_unprintable(stored.hint), about=subjects)
-        assert self.violation is not None
+        assert self.violation is not None  # `violated` has just set it
         self.violation = replace(self.violation, changed=stored.changed)
 
     def not_judged(self) -> str:

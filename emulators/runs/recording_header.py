@@ -63,7 +63,7 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
     """Return the `options` of a recording's header, in the order in which they are written."""
     options = config.emulator_options()
     if config.fifo and config.type == "stepping":
-        options["fifo"] = _FIFO_KEPT
+        options["fifo"] = _FIFO_KEPT  # old recordings say `true` although they ignored the order
     options.update(_origin_options(config))
     limits = config.limits
     options.update(rounds=limits.rounds, time=limits.time, messages=limits.messages)
@@ -78,8 +78,9 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
     if refers_to_steps and config.counts_operations:
         options["operation_steps"] = True
     if config.decisions or config.real_run is not None:
-        options["follow"] = True  # the seed alone would not repeat this run
-    if config.finding is not None:
+        # The seed alone would not repeat this run, so a replay must follow the recorded decisions.
+        options["follow"] = True
+    if config.finding is not None:  # a violation that a replay might not find by itself
         options["finding"] = config.finding
     return options
 
@@ -100,7 +101,8 @@ def _network_options(config: RunConfig) -> dict[str, object]:
     network = config.network
     if network is None:
         return {}
-    # A key that is explicitly set to its default matters only if it overrides the lecture's value.
+    # Keys with default values are normally left out. But if the lecture has a network of its own,
+    # a key that the user has set to its default may override the lecture's value, so it is kept.
     lecture = current_course().get(config.lecture, Lecture())
     overriding_keys = network.explicit_keys if lecture.network is not None else ()
     table = network.as_overrides(overriding_keys)
@@ -130,10 +132,11 @@ def require_recorded_program(header: RecordingHeader, exercises: Path, recording
     course_name = replace_unprintable(header.options.get("course", ""))
     if exercises.is_file() or _has_program(header, exercises):
         return
-    if header.lecture == NO_LECTURE or (file_name and exercises == course.exercises_folder):
+    needs_unnamed_file = bool(file_name) and exercises == course.exercises_folder
+    if header.lecture == NO_LECTURE or needs_unnamed_file:
         raise UnnamedFile(f"{recording} is a run of the file {file_name}")
     try:
-        course.lecture(header.lecture, exercises)
+        course.lecture(header.lecture, exercises)  # raises if the lecture cannot be found
     except UsageError:
         if header.lecture in course:  # the lecture exists, so the error is about something else
             raise
@@ -183,7 +186,10 @@ def with_recorded_violation(config: RunConfig, header: RecordingHeader) -> RunCo
 
 
 def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConfig:
-    """Return the configuration of the run that a recording contains."""
+    """Return the configuration of the run that a recording contains.
+
+    `exercises` is the folder or file with the program. By default, it is looked for in the course.
+    """
     from emulators.events.header_schema import recorded_options
     from emulators.scenarios.actions import Action
     from emulators.scenarios.attack import Attack
@@ -193,6 +199,7 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
     network = options.get("network")
     declared_options = recorded_options(options)
     if header.type == "stepping":
+        # Old stepped recordings say `true` although they ignored the order, so only this counts.
         declared_options["fifo"] = options.get("fifo") == _FIFO_KEPT
     return RunConfig(
         lecture=header.lecture,
@@ -205,6 +212,7 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         actions=tuple(Action.parse(action) for action in header.actions),
         synchronous=options.get("synchronous", True),
         steps=options.get("steps"),
+        # These three restore the rules of the earlier release that has made the recording.
         first_release=options.get("first_release", False),
         second_release=options.get("second_release", False),
         third_release=options.get("third_release", False),
@@ -213,6 +221,7 @@ def config_of(header: RecordingHeader, exercises: Path | None = None) -> RunConf
         network=Network.parse(network, "the recording") if network is not None else None,
         plan=ScheduleOptions.parse(options["plan"]) if "plan" in options else None,
         attack=Attack.parse(options["attack"]) if "attack" in options else None,
+        # Only a run in real processes has "lives", the incarnations of its devices.
         real_run=RealRunSchedule(options["lives"], options["end"]) if "lives" in options else None,
         **declared_options,
     )

@@ -103,8 +103,8 @@ def with_recorded_decisions(config: RunConfig, recorded: Recorded) -> RunConfig:
         return config
     decisions: list[Decision] = []
     for line in recorded.lines():
-        if line.c:  # the decisions that were made before this line's event
-            decisions.extend(line.c)
+        decisions_before_event = line.c or ()
+        decisions.extend(decisions_before_event)
     return replace(config, decisions=tuple(decisions))
 
 
@@ -115,16 +115,17 @@ def raise_if_damaged(config: RunConfig, recorded: Recorded) -> None:
     that has changed, or that is not deterministic, seldom differs in so few lines.
     """
     is_same_program = program_digest(config) == recorded.header.program
-    is_seeded = not recorded.header.has_explicit_schedule and config.plan is None
-    if not is_same_program or not is_seeded:
+    follows_from_seed = not recorded.header.has_explicit_schedule and config.plan is None
+    if not is_same_program or not follows_from_seed:
         return
     rerun_config = _limit_to_recording(replace(config, checks=()), recorded)
     with temporary_folder() as folder:
         new_path = folder / "again"
         with capture_output(), prepared(rerun_config, quiet=True, record=new_path) as run:
             run.run_and_record()
+        # One line more than the maximum is enough to know that there are too many.
         differing_lines = _find_differing_lines(recorded.path, new_path, _MAX_DAMAGED_LINES + 1)
-    if differing_lines and len(differing_lines) <= _MAX_DAMAGED_LINES:
+    if 0 < len(differing_lines) <= _MAX_DAMAGED_LINES:
         raise recorded.damaged_line_error(differing_lines[0])
 
 

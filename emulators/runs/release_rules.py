@@ -29,7 +29,8 @@ def detect_release_rules(recorded: Recorded, repeat: Callable[[], tuple[int | No
     events (None if the program cannot run), and the first difference (empty if there is none).
     """
     options = recorded.header.options
-    # This also ends the recursion: each trial replay calls this function again.
+    # A header that has one of the options needs no detection. Each trial replay calls this function
+    # again, so filling in the defaults first also prevents an endless recursion.
     is_decided = any(name in options for name in COMPATIBILITY_OPTIONS)
     for name in COMPATIBILITY_OPTIONS:
         options.setdefault(name, False)
@@ -39,15 +40,18 @@ def detect_release_rules(recorded: Recorded, repeat: Callable[[], tuple[int | No
     if not candidates:
         return
 
-    best_option = None
+    best_option = None  # the current rules
     best_matched, best_divergence = repeat()
     for name in candidates:
-        if not best_divergence:
+        if not best_divergence:  # the whole recording replays
             break
         options[name] = True
         matched, divergence = repeat()
         options[name] = False
-        if matched is not None and (not divergence or matched > (best_matched or 0)):
+        if matched is None:
+            continue
+        gets_further = matched > (best_matched or 0)
+        if not divergence or gets_further:
             best_option = name
             best_matched = matched
             best_divergence = divergence
@@ -58,26 +62,33 @@ def detect_release_rules(recorded: Recorded, repeat: Callable[[], tuple[int | No
 def _candidate_options(recorded: Recorded) -> list[str]:
     """Return the compatibility options that could affect the replay of a recording.
 
-    The newest release comes first, because older rules change more.
+    Each option restores a behavior of an earlier release. It is a candidate if the recording shows
+    a sign of that behavior. The newest release comes first, because older rules change more.
     """
     header = recorded.header
     has_steps = header.type == "stepping"
     candidates = []
 
-    # The servers were stopped while messages were in transit.
+    # Up to the third release, a device that the user crashed lost no messages, and servers did not
+    # wait longer on a slow network, so that a run could end with messages in transit.
     was_cut_off = recorded.ended in ("done", "failed") and recorded.in_transit > 0
     if has_steps or was_cut_off:
         candidates.append("third_release")
 
+    # The second release had a bug that raised a `KeyError` around the critical section.
     if recorded.has_key_error:
         candidates.append("second_release")
 
+    # In the first release, stepped runs had other timeouts, a long sleep held up the round,
+    # Byzantine devices changed only the field `value`, and the text of a message had no fields.
     has_long_round = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
     has_byzantine_class = _OLD_BYZANTINE_MODULE in str(header.options.get("network"))
-    if has_steps or has_long_round or has_byzantine_class or recorded.has_bare_message:
+    has_text_without_fields = recorded.has_bare_message
+    if has_steps or has_long_round or has_byzantine_class or has_text_without_fields:
         candidates.append("first_release")
 
-    # A deadlock may rest on a promise that the second release inferred from the class's name.
+    # The second release inferred from the name of a class that its devices must end, and then
+    # reported a deadlock if they all waited.
     if recorded.has_deadlock:
         candidates.append("must_end")
     return candidates

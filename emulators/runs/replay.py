@@ -50,6 +50,7 @@ class Replay(Observer):
     def __init__(self, recorded: Recorded) -> None:
         self.matched_events = 0
         self.stop_run: Callable[[], object] = lambda: None
+        """Called at a divergence. The caller sets it once the run's scheduler exists."""
         # Lines are read on demand. Each adds to both queues, which the run drains independently.
         self._lines: Iterator[RecordingLine] = recorded.lines()
         self._decisions: deque[Decision] = deque()
@@ -76,11 +77,12 @@ class Replay(Observer):
         line = next(self._lines, None)
         if line is None:
             return False
+        # In the file format, `c` holds the decisions and `e` the kind of event.
         self._decisions.extend(line.c or ())
         if line.e == "finish":
             self._finish_line = line
         else:
-            line.c = None  # the line of a live event has no decisions to compare with
+            line.c = None  # it will be compared with a line of this run, which has no decisions
             self._expected_events.append(line)
         return True
 
@@ -103,7 +105,7 @@ class Replay(Observer):
     def expects(self, kind: str) -> bool:
         """Return whether the next recorded event is of this kind."""
         expected = self._peek_event()
-        return expected is not None and expected.e == kind
+        return expected is not None and expected.e == kind  # `e` is the file's key for the kind
 
     def on_event(self, event: RawEvent) -> None:
         """Compare an event with the next recorded one, and stop the replay if they differ."""
@@ -144,8 +146,7 @@ class Replay(Observer):
         self._is_over = True
         self._skip_to_last_line()
         has_unmatched_events = bool(self._expected_events)
-        # The subject of the last line starts with how the recorded run ended.
-        was_interrupted = self._finish_line is not None and self._finish_line.s[0] == "interrupted"
+        was_interrupted = self._recorded_outcome() == "interrupted"
 
         # An interrupted recording ends at an arbitrary point, so the replay may stop short of it or
         # go beyond it. Only a difference in the middle counts.
@@ -158,6 +159,13 @@ class Replay(Observer):
             return self._format_divergence(recorded, "the program has ended")
         return ""
 
+    def _recorded_outcome(self) -> str | None:
+        """Return how the recorded run ended, or None if no ``finish`` line has been read."""
+        if self._finish_line is None:
+            return None
+        outcome: str = self._finish_line.s[0]  # the first item of the line's subject
+        return outcome
+
     def _skip_to_last_line(self) -> None:
         """Read on to learn how the recording ends, without piling up its events in memory."""
         while self._read_line():
@@ -167,9 +175,12 @@ class Replay(Observer):
 
 
 def _are_equivalent(recorded: RecordingLine, actual: RecordingLine) -> bool:
-    """Return whether two lines describe the same event, although their JSON differs."""
+    """Return whether two lines describe the same event, although their JSON differs.
+
+    In a line, `e` is the kind of event, `t` its time and `s` its subject.
+    """
     if recorded.e == actual.e == "todo" and isinstance(recorded.s, list):
-        # The subject is text, file and line. Ignore the line, because the part may have moved.
+        # The subject is [text, file, line]. Ignore the line, because the code may have moved.
         return recorded.t == actual.t and recorded.s[:2] == list(actual.s[:2])
     if recorded.e == actual.e == "fail":
         return _are_equivalent_failures(recorded, actual)
@@ -181,7 +192,8 @@ def _are_equivalent(recorded: RecordingLine, actual: RecordingLine) -> bool:
 def _are_equivalent_failures(recorded: RecordingLine, actual: RecordingLine) -> bool:
     """Return whether two failures agree in time, device and, if both name one, exception class.
 
-    The rest of their text depends on the release and on the version of Python.
+    In a line, `t` is the time, `d` the device and `s` the text of the failure. The rest of the text
+    is ignored, because it depends on the release and on the version of Python.
     """
     if recorded.t != actual.t or recorded.d != actual.d:
         return False
@@ -208,13 +220,16 @@ def _json_matches(recorded: Any, actual: Any) -> bool:
 def describe_recorded_event(line: RecordingLine) -> str:
     """Describe a line of a recording, as in ``device 1 receive message 3 at 0.2 s``."""
     kind = line.e
+    subject = line.s
+    serial = line.m
+    fields = line.f
     when = f"at {seconds(line.t):.6g} s"
     device = "" if line.d is None else f"device {line.d} "
     if kind == "round":
-        return f"round {line.s} {when}"
+        return f"round {subject} {when}"
     if kind in ("send", "undeliverable"):
-        return f"{device}{kind} message {line.m}, {line.type} {line.f}, {when}"
+        return f"{device}{kind} message {serial}, {line.type} {fields}, {when}"
     if kind == "receive":
-        return f"{device}receive message {line.m} {when}"
-    subject = "" if line.s is None else f" {line.s!r}"
-    return f"{device}{kind}{subject} {when}"
+        return f"{device}receive message {serial} {when}"
+    details = "" if subject is None else f" {subject!r}"
+    return f"{device}{kind}{details} {when}"

@@ -68,6 +68,7 @@ class RealRunStatistics(Statistics):
     clock_label = "Real time"
 
     def __init__(self, number_of_devices: int, alone: bool = False) -> None:
+        """`alone` means that this machine runs only one of the devices, and counts only that."""
         super().__init__(number_of_devices)
         self._alone = alone
         if alone:
@@ -135,6 +136,7 @@ class RealRun:
         record: AtomicWriter | None,
         logs: LogFileWriter | None,
     ) -> None:
+        """`here` is this machine's device in a run on several machines, and otherwise None."""
         self.config = config
         self.replay_config: RunConfig | None = None
         self._has_checks = _has_checks(config, here)
@@ -168,6 +170,7 @@ class RealRun:
             self._create_job,
             local_indices,
             planned=[crash for crash in crashes if crash.index in local_indices],
+            # The callbacks for each logged line, and for each new piece of a device's history.
             logged=_ignore if logs is None else logs.on_log,
             noted=_ignore if journal is None else journal.add,
             most_time=self.limits.time,
@@ -207,8 +210,8 @@ class RealRun:
 
     @property
     def all_terminated(self) -> bool:
-        """Whether `run` has returned on every device except the servers, and none has failed."""
-        # Only a server reports how long it `lingers`.
+        """Whether every device except the servers has ended, and none has failed."""
+        # `lingers` is how long a server keeps running after the clients. For a client it is None.
         clients = (child for child in self.supervisor.children.values() if child.lingers is None)
         return all(child.ended for child in clients) and not self.failures
 
@@ -266,12 +269,13 @@ class RealRun:
         if write_error:
             problem = f"it could not be recorded to its end: {write_error}"
             when = f"after {self.supervisor.elapsed:.1f} seconds"
-            self.failures.append(Failure(None, when, problem))
+            self.failures.append(Failure(device=None, when=when, problem=problem))
         elif self._has_checks and not interrupted:
             self._check_properties(outcome)
 
         emulator: Any = self  # a `RealRun` has what a result needs of a `Simulation`
-        return Result(self.config, emulator, ModuleType("exercise"), ended)
+        empty_module = ModuleType("exercise")  # the real modules were in the devices' processes
+        return Result(self.config, emulator, empty_module, ended)
 
     def _run_processes(self) -> bool:
         """Let the devices run, then stop them. Return whether Ctrl-C interrupted the run."""
@@ -318,7 +322,7 @@ class RealRun:
             return ""
         file = self._recording.file
         try:
-            if Path(file.name).is_file():  # the recording replaces the journal
+            if Path(file.name).is_file():  # discard the journal that was kept there during the run
                 file.seek(0)
                 file.truncate()
             self._write_histories(file, outcome)
@@ -372,7 +376,11 @@ class RealRun:
             self._mark_promises_uncheckable(f"{_NOT_REPEATED}: {error}")
 
     def _check_by_replay(self, path: Path) -> None:
-        """Replay a recording of this run in the simulator, and adopt the replay's properties."""
+        """Replay a recording of this run in the simulator, and adopt the replay's properties.
+
+        If the run went wrong and the replay reproduces that, also set `replay_config`. If the
+        replay diverges from the recording, the verdicts become "cannot tell".
+        """
         with contextlib.closing(Recorded(path)) as recorded, suppress_output():
             recorded_config = config_of(recorded.header, self.config.exercises)
             config = replace(recorded_config, checks=self.config.checks)
@@ -385,13 +393,14 @@ class RealRun:
         self.properties = replay.emulator.properties
         self.observers = list(replay.emulator.observers)
 
-        if not replay.departure:
+        has_diverged = bool(replay.departure)
+        if not has_diverged:
             return
         if self.config.uses_default_checks:
             self._mark_promises_uncheckable(_NOT_REPEATED)
             return
         for guard in self.properties:
-            guard.mark_inconclusive(_NOT_REPEATED, "--type async")
+            guard.mark_inconclusive(_NOT_REPEATED, hint="--type async")
         self.supervisor.notes.append(
             f"The run that was checked differs from the real one: {replay.departure}"
         )
@@ -415,7 +424,7 @@ class RealRun:
     def _mark_promises_uncheckable(self, reason: str) -> None:
         """Replace the properties by placeholders that say why no promise could be checked."""
         self.properties = [
-            uncheckable_property(name, reason, "--type async") for name in self.config.promises
+            uncheckable_property(name, reason, hint="--type async") for name in self.config.promises
         ]
 
     # -- after the run
@@ -504,10 +513,15 @@ def _ignore_sigpipe() -> Iterator[None]:
 
 
 def _choose_seed(local_device: LocalDevice | None) -> int:
-    """Return a random seed. Several machines must agree, so they derive it from their addresses."""
+    """Return a seed for a run that has none. It is random if all devices run on this machine.
+
+    A run on several machines has a `local_device`. They all need the same seed, so each derives it
+    from the list of their addresses.
+    """
     if local_device is None:
         return draw_seed()
-    return derive_seed(0, ",".join(local_device.hosts.addresses)) & _SEED_MASK
+    addresses = ",".join(local_device.hosts.addresses)
+    return derive_seed(0, addresses) & _SEED_MASK
 
 
 def _require_zeromq() -> None:

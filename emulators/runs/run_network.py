@@ -27,7 +27,7 @@ def build_network(config: RunConfig, loader: Loader) -> Network | None:
     network = _merge_with_lecture_network(config, loader)
     if network is None:
         return None
-    if config.has_own_clocks:
+    if config.has_own_clocks:  # the steps of an attack decide the timing, instead of the network
         untimed = without_timing(network) or Network()
         network = replace(untimed, delay_self=network.delay_self)
     return _load_byzantine_classes(network, loader)
@@ -54,11 +54,12 @@ def _merge_with_lecture_network(config: RunConfig, loader: Loader) -> Network | 
 
 def _load_byzantine_classes(network: Network, loader: Loader) -> Network:
     """Return a network whose Byzantine entries hold classes in place of the names of classes."""
+    # An entry's `kind` is the name of a class, a class that is loaded already, or empty for a
+    # built-in behavior.
     if not any(isinstance(entry.kind, str) for entry in network.byzantine):
         return network
     entries = []
     for entry in network.byzantine:
-        # `kind` is empty for a built-in behavior, and may be a class already.
         if entry.kind and not isinstance(entry.kind, type):
             entries.append(replace(entry, kind=_load_class(entry.kind, loader)))
         else:

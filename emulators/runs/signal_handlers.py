@@ -18,13 +18,18 @@ TERMINATION_SIGNALS = ("SIGINT", "SIGTERM", "SIGHUP")
 
 @contextlib.contextmanager
 def interruptible(made: ActiveRun) -> Iterator[None]:
-    """Within the block, Ctrl-C ends the run `made`, even if student code catches all exceptions."""
+    """Within the block, Ctrl-C ends a run, even if student code catches all exceptions.
+
+    `made` is that run. The other signals that ask for termination end it too, and Ctrl-Z suspends
+    the process.
+    """
 
     def interrupt(number: int, frame: FrameType | None) -> None:
         made.emulator.scheduler.stop("interrupted")
         recorder = getattr(made, "recorder", None)  # a stepped run has none
         # A recorder that is in the middle of writing postpones the interrupt until it is done.
-        if recorder is None or recorder.interrupt():
+        may_raise_now = recorder is None or recorder.interrupt()
+        if may_raise_now:
             raise KeyboardInterrupt
 
     handlers = dict.fromkeys(TERMINATION_SIGNALS, interrupt) | {"SIGTSTP": suspend_process}
@@ -55,6 +60,6 @@ def handle_signals(handlers: Mapping[str, Callable[[int, Any], Any]]) -> Iterato
 
 
 def suspend_process(number: int, frame: FrameType | None) -> None:
-    """Handle Ctrl-Z: stop this process, without the watchdog taking the pause for a hang."""
-    watchdog.suspend_alarm()
+    """Signal handler for Ctrl-Z, which suspends this process."""
+    watchdog.suspend_alarm()  # or else the watchdog would mistake the pause for a hang
     os.kill(os.getpid(), signal.SIGSTOP)

@@ -46,6 +46,7 @@ class _Worker(WorkerProcess):
     """A worker process for the jobs of one `group`: a `fork`, or else a new interpreter."""
 
     def __init__(self, fork: ForkedProcess | None, group: Hashable) -> None:
+        # Given the name of a module, the base class starts a new interpreter that runs it.
         super().__init__(worker_module.__name__ if fork is None else fork)
         self.group = group
         self.has_started = fork is not None
@@ -112,8 +113,10 @@ class WorkerSupervisor:
             self._stopped_jobs.update(numbers)
             affected = [(worker, worker.job) for worker in self._workers if worker.job in numbers]
         for worker, number in affected:
-            if not worker.needs_initializer:  # otherwise `_send_job` sends the number after it
-                worker.send(number)
+            # The initializer must be a worker's first order. If it has not been sent yet,
+            # `_send_job` will send the order to stop along with the job.
+            if not worker.needs_initializer:
+                worker.send(number)  # a bare number tells a worker to stop that job
 
     def resume_all(self) -> None:
         """Wake all workers, in case one reacted to Ctrl-Z only after the command was resumed."""
@@ -174,10 +177,11 @@ class WorkerSupervisor:
         try:
             self._send_job(worker, request, initializer)
             reply = self._receive_reply(worker)
-            return reply
         finally:
+            # After its last reply, a worker exits.
             is_reusable = reply is not None and not reply.is_last
             self._release_worker(worker, is_reusable)
+        return reply
 
     def _send_job(self, worker: _Worker, request: JobRequest, initializer: Initializer) -> None:
         """Send a job to a worker, preceded by the initializer if the worker still needs it."""
@@ -185,7 +189,8 @@ class WorkerSupervisor:
             worker.send(initializer)
             worker.needs_initializer = False
         if request.number in self._stopped_jobs:  # it was stopped while the worker was starting
-            worker.send(request, request.number)
+            stop_order = request.number  # a bare number tells a worker to stop that job
+            worker.send(request, stop_order)
         else:
             worker.send(request)
 
@@ -225,7 +230,7 @@ def _dismiss_workers(workers: list[_Worker]) -> None:
     ]
     deadline = time.monotonic() + SHUTDOWN_GRACE_SECONDS
     for worker in listening:
-        worker.send(None)
+        worker.send(None)  # the order to exit
     while time.monotonic() < deadline:
         if all(worker.process.poll() is not None for worker in listening):
             return
@@ -245,6 +250,7 @@ class LocalPool(ThreadPool):
         self._initializer = initializer
         super().__init__(size, abort=self._supervisor.close)
         # Writing to the pipe of a dead worker raises SIGPIPE, which must not end this process.
+        # The handler that ignores it stays installed until `shutdown`.
         self._signal_handlers = contextlib.ExitStack()
         self._signal_handlers.enter_context(handle_signals({"SIGPIPE": lambda number, frame: None}))
 
@@ -270,7 +276,11 @@ class LocalPool(ThreadPool):
         self._supervisor.stop(running_numbers)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Wait for all jobs, or end them if `cancel_futures` is set. Then end the workers."""
+        """Wait for all jobs, or end them if `cancel_futures` is set. Then end the workers.
+
+        `wait` is ignored, because the jobs cannot go on without the workers.
+        """
+        # Leaving this block ends the workers, and then restores the previous signal handlers.
         with self._signal_handlers, contextlib.closing(self._supervisor):
             super().shutdown(cancel_futures=cancel_futures)
 
@@ -301,17 +311,21 @@ class ElasticPool(LocalPool):
     ) -> None:
         super().__init__(size, initializer)
         self._start_time = time.monotonic()
+        # The seconds for which the caller works alone. Forks are cheap enough to start at once.
         self._head_start = 0 if CAN_FORK else head_start
         self._uses_workers = size > 1
 
     def capacity(self) -> int:
-        """Return how many jobs may run now. This doubles over time, up to the size of the pool."""
+        """Return how many jobs may run now. With 0, the caller must do the work itself.
+
+        The number doubles each time a worker could have started, up to the size of the pool.
+        """
         elapsed = time.monotonic() - self._start_time
         if not self._uses_workers or elapsed < self._head_start:
             return 0
         startup_seconds = _COST_OF_FORK if CAN_FORK else _COST_OF_START
         doublings = min(int(elapsed / startup_seconds), self._size)  # keeps the power small
-        return min(self._size, 1 << doublings)
+        return min(self._size, 1 << doublings)  # 2 to the power of `doublings`
 
     def fall_back(self, error: BaseException) -> None:
         """Stop using workers after a job has failed only on one. The caller does the rest."""

@@ -30,6 +30,7 @@ class WorkerLost(Exception):
     """
 
     def __init__(self, how: str, place: SourceLocation | None = None) -> None:
+        """`how` says how the process ended. `place` is the line at which it was stuck, if known."""
         super().__init__(how)
         self.location = place
 

@@ -23,6 +23,7 @@ class WorkerProcess:
     """
 
     def __init__(self, module: str | ForkedProcess) -> None:
+        """Run the module with this name in a new interpreter, or adopt a forked process."""
         self.process: ForkedProcess | subprocess.Popen[bytes]
         if isinstance(module, str):
             self.process = child_process.start_process(module)
@@ -36,7 +37,10 @@ class WorkerProcess:
             write_pickled(self.process.stdin, *orders)
 
     def receive(self) -> object:
-        """Wait for the next report and return it. If the process ends, return a text saying so."""
+        """Wait for the next report and return it.
+
+        If the process ends first, return a string with its exit status in place of a report.
+        """
         assert self.process.stdout is not None
         try:
             return pickle.load(self.process.stdout)
@@ -55,7 +59,7 @@ class WorkerProcess:
 
 def write_pickled(pipe: IO[bytes] | None, *things: object) -> None:
     """Pickle each object, and send them all through a pipe in a single write."""
-    assert pipe is not None  # the type allows None only because that of `Popen.stdin` does
+    assert pipe is not None  # callers pass `Popen.stdin`, which is typed as optional
     pipe.write(b"".join(map(pickle.dumps, things)))
     pipe.flush()
 

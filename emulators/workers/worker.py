@@ -159,7 +159,8 @@ class PoolWorker:
             except Exception as error:
                 self.exit_with_error(error)
 
-            # After the timeout, `get` raises `queue.Empty`, which ends the process.
+            # A worker with a bundle of files is on a cluster. Its client may be gone, so it waits
+            # for a limited time. Then `get` raises `queue.Empty`, which ends the process.
             timeout = _CLUSTER_IDLE_SECONDS if self._has_bundle else None
             while (request := self._requests.get(timeout=timeout)) is not None:
                 self._send_reply(self._run_job(request))
@@ -185,7 +186,7 @@ class PoolWorker:
         signal.set_wakeup_fd(-1)
 
     def _read_orders(self) -> None:
-        """Handle the parent's orders until it dismisses the worker or is gone, and then exit."""
+        """Handle the parent's orders until it is gone or sends None to dismiss us. Then exit."""
         with contextlib.suppress(Exception):  # reading fails if the parent is gone
             while (order := pickle.load(self._orders)) is not None:
                 if isinstance(order, JobRequest):
@@ -197,7 +198,7 @@ class PoolWorker:
     def _shut_down(self) -> NoReturn:
         """Interrupt the main thread, give it a moment to clean up, and end the process."""
         self._is_dismissed = True
-        self._requests.put(None)
+        self._requests.put(None)  # ends the loop in `serve`
         if sys.platform == "win32":
             _thread.interrupt_main()
         else:  # unlike `interrupt_main`, a real signal also ends a sleep
@@ -257,13 +258,19 @@ def install_bundle(bundle: FileBundle) -> None:
 
 def main() -> NoReturn:
     """Run a worker in a new interpreter, which talks to its parent over the standard streams."""
-    _serve(child_process.take_standard_input(), child_process.take_standard_output(), None)
+    orders = child_process.take_standard_input()
+    replies = child_process.take_standard_output()
+    _serve(orders, replies, initializer=None)  # the parent sends one as its first order
 
 
 def forked_main(initializer: Callable[[], object], orders: IO[bytes], replies: IO[bytes]) -> None:
-    """Run a worker in a fork, with the standard streams that a new interpreter would have."""
+    """Run a worker in a fork, which talks to its parent over the pipes `orders` and `replies`.
+
+    As in a new interpreter, jobs see an empty standard input, and print to standard error.
+    """
     gc.freeze()  # a collection would copy the parent's memory pages, and finalize its objects
     with (
+        # These two calls redirect the inherited streams. The files that they return are not needed.
         child_process.take_standard_input(),
         child_process.take_standard_output(),
         open(_STDERR_FD, "w", encoding="utf-8", errors="replace", closefd=False) as errors,
@@ -276,7 +283,10 @@ def forked_main(initializer: Callable[[], object], orders: IO[bytes], replies: I
 def _serve(
     orders: IO[bytes], replies: IO[bytes], initializer: Callable[[], object] | None
 ) -> NoReturn:
-    """Make this process a worker, and exit when its work ends for any reason."""
+    """Make this process a worker, and exit when its work ends for any reason.
+
+    If `initializer` is None, the parent sends one as its first order.
+    """
     global _worker
     _worker = PoolWorker(orders, replies)
     try:
