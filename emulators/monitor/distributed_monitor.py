@@ -46,6 +46,15 @@ log = logging.getLogger("emulators.monitor")
 
 _TICK = 0.1
 """The longest that the background thread sleeps, in seconds, and so how late a timeout can be."""
+_HEARTBEATS_PER_DETECTION = 4
+"""How many heartbeats in a row must be missing before a process counts as silent."""
+
+_MAX_RETRANSMIT_INTERVAL = 0.25
+"""The most seconds that pass before an unanswered frame is sent again."""
+
+_INCARNATION_BITS = 31
+"""The size of the random number by which the others notice that a process has restarted."""
+
 _ABSENCE_WARNING_DELAY = 2.0
 """The seconds after which the monitor logs which processes it is still waiting for."""
 
@@ -117,17 +126,18 @@ class DistributedMonitor(Generic[S]):
         self._finished = threading.Event()  # `die` need not wait any longer
         self._thread_state = threading.local()
         self._sockets = MonitorSockets(index, addresses, keys)
+        heartbeat_interval = detection / _HEARTBEATS_PER_DETECTION
         self._algorithm = Algorithm(
             index,
             len(addresses),
             initial_bytes,
             monotonic(),
-            incarnation=secrets.randbits(31),
+            incarnation=secrets.randbits(_INCARNATION_BITS),
             timing=Timing(
                 start=start_delay,
-                heartbeat=detection / 4,
+                heartbeat=heartbeat_interval,
                 detection=detection,
-                retransmit=min(0.25, detection / 4),
+                retransmit=min(_MAX_RETRANSMIT_INTERVAL, heartbeat_interval),
                 presume=presume_dead,
             ),
             deaf=True,  # a frame that is published before a process has subscribed is lost to it
@@ -206,6 +216,7 @@ class DistributedMonitor(Generic[S]):
         error: BaseException | None,
         traceback: TracebackType | None,
     ) -> None:
+        """Leave the group and close the sockets, as `die` does."""
         self.die()
 
     # -- in the calling thread
@@ -333,7 +344,7 @@ def _serialize(state: SerializableState) -> bytes:
     data: object = state.serialize()
     if not isinstance(data, bytes):
         raise MonitorError(f"serialize() has to return bytes, not {type(data).__name__}")
-    max_bytes = MAX_FRAME_BYTES // 2
+    max_bytes = MAX_FRAME_BYTES // 2  # leaves ample space for the other fields of a frame
     if len(data) > max_bytes:
         raise MonitorError(f"a state of {len(data)} bytes; the limit is {max_bytes}")
     return data

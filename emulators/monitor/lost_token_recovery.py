@@ -45,7 +45,10 @@ _EPOCH_SHIFT = 20
 
 
 def epoch_of(body_or_age: TokenState | int) -> int:
-    """Return the epoch of a token state or age. It grows each time the token is recovered."""
+    """Return the epoch of a token state or age. It grows each time the token is recovered.
+
+    The age is the sum of the token's served request numbers (LN). Its high bits are the epoch.
+    """
     age = body_or_age if isinstance(body_or_age, int) else body_or_age.age
     return age >> _EPOCH_SHIFT
 
@@ -53,10 +56,12 @@ def epoch_of(body_or_age: TokenState | int) -> int:
 def enter_epoch(body: TokenState, number: int, index: int) -> TokenState:
     """Return the token state `body` moved to epoch `number`, which process `index` begins.
 
-    The epoch is derived from the sum of LN, so this raises that process's entry in LN.
+    The epoch is stored in the high bits of the sum of LN, the token's list of served request
+    numbers. So this raises the entry of process `index` by the number of epochs to advance.
     """
     ln = list(body.ln)
-    ln[index] += (number - epoch_of(body)) << _EPOCH_SHIFT
+    epochs_to_advance = number - epoch_of(body)
+    ln[index] += epochs_to_advance << _EPOCH_SHIFT
     if ln[index] > MAX_FIELD_VALUE:
         raise OverflowError("the epochs are used up: restart all processes")
     return replace(body, ln=tuple(ln))
@@ -103,7 +108,7 @@ class TokenRecovery:
         self.promised_ballot = 0
         """The largest ballot that this process has backed. It rejects tokens of lower epochs."""
         self._holder_has_left = False  # the process that should have the token said goodbye
-        self._suspect_at = inf  # when the token counts as missing
+        self._token_missing_at = inf  # when the token counts as missing
         # The state of our own poll. `_replies` is None unless one is running.
         self._replies: dict[int, RecoveryReply] | None = None
         self._majority_suffices_at = inf
@@ -112,21 +117,31 @@ class TokenRecovery:
     @property
     def knows_token(self) -> bool:
         """Whether this process knows that a token exists or has existed."""
-        return self._suspect_at != inf
+        return self._token_missing_at != inf  # the first sign of a token starts this timer
 
     @property
     def is_pending(self) -> bool:
-        """Whether this process has taken part in a poll, and does not know the result yet."""
+        """Whether this process has taken part in a poll, and does not know the result yet.
+
+        A poll ends with a token whose epoch is the poll's ballot. Until then, the ballot is ahead.
+        """
         return self.promised_ballot > epoch_of(self._protocol.newest)
 
     def accepts(self, body: TokenState) -> bool:
-        """Return whether a token state is from an epoch that we have not promised to reject."""
+        """Return whether a token state is recent enough for the polls that we have backed.
+
+        A poll begins the epoch that has the number of its ballot. By backing the poll, a process
+        promises to reject all earlier epochs.
+        """
         return epoch_of(body) >= self.promised_ballot
 
     # -- signs of the token
 
     def record_holder(self, holder: int, now: float) -> None:
-        """Record that a process has the token, or was sent it after leaving. This ends our poll."""
+        """Record that a process has the token or has been sent it, and end our poll for it.
+
+        If that process has already left the group, nobody counts as the holder.
+        """
         peers = self._protocol.peers
         self._holder_has_left = holder in peers and peers[holder].has_left
         self.holder = None if self._holder_has_left else holder
@@ -153,16 +168,17 @@ class TokenRecovery:
         """Record that a process has ended. If it had the token, the token is lost."""
         if index == self.holder:
             self.holder = None
-            self._suspect_at = now
+            self._token_missing_at = now
         self.tick(now)
 
     @property
     def _detection_time(self) -> float:
+        """The seconds without a sign of the token after which it counts as missing."""
         return self._protocol.timing.detection
 
     def _restart_loss_timer(self, now: float) -> None:
         """Wait another detection time before the token counts as missing."""
-        self._suspect_at = now + self._detection_time
+        self._token_missing_at = now + self._detection_time
 
     def _poll_start_time(self, now: float) -> float:
         """Return when this process should start a poll for the token.
@@ -172,20 +188,20 @@ class TokenRecovery:
         """
         peers = self._protocol.peers
         holder_timeout = peers.silent_since(self.holder) + self._detection_time
-        missing_at = min(self._suspect_at, holder_timeout)
+        missing_at = min(self._token_missing_at, holder_timeout)
         predecessors = [index for index in peers.alive(now) if index < self._protocol.index]
         return missing_at + len(predecessors) * self._detection_time
 
     def deadline(self) -> float:
         """Return the time at which `tick` has to be called next."""
-        if self._replies is None:
+        if self._replies is None:  # no poll is running, so there is no request to repeat
             return inf
         return self._request_sent_at + self._protocol.timing.retransmit
 
     def tick(self, now: float) -> None:
         """Continue the poll that is running, or start one if the token seems to be lost."""
         protocol = self._protocol
-        if self._replies is not None:
+        if self._replies is not None:  # our poll is running
             self._continue_poll(now)
             return
         has_valid_token = protocol.holds and not self.is_pending
@@ -214,6 +230,7 @@ class TokenRecovery:
         The ballots of a process equal its index modulo the number of processes.
         """
         protocol = self._protocol
+        # Ordinary use can carry the token into the next epoch, so that one counts as taken too.
         largest_known = max(self.promised_ballot, epoch_of(protocol.newest) + 1)
         next_round = largest_known // protocol.process_count + 1
         return next_round * protocol.process_count + protocol.index
@@ -229,13 +246,18 @@ class TokenRecovery:
         self._try_to_decide(now)
 
     def on_recovery_reply(self, answer: RecoveryReply, now: float) -> None:
-        """Handle another process's reply to our poll. A reply to an earlier poll is ignored."""
+        """Handle another process's reply to our poll. A reply to an earlier poll is ignored.
+
+        We give way if the sender backs a larger ballot, and poll again if our ballot is too close
+        to the epoch of its token. Otherwise the reply counts toward the decision.
+        """
         if self._replies is None or answer.ballot != self.promised_ballot:
             return
         if answer.promised_ballot > self.promised_ballot:
             self._promise(answer.promised_ballot, now)  # a poll with a higher ballot beats ours
         elif epoch_of(answer.body) >= self.promised_ballot - 1:
-            # Ordinary use can carry a token into the next epoch, so the ballot needs a larger lead.
+            # Ordinary use can carry a token into the next epoch, so the ballot must be at least two
+            # epochs ahead. The new poll chooses a ballot above the one that is set here.
             self.promised_ballot = epoch_of(answer.body) + 1
             self._start_poll(now)
         else:
@@ -245,15 +267,16 @@ class TokenRecovery:
     def _promise(self, ballot: int, now: float) -> None:
         """Back the poll of another process, and abandon our own."""
         self.promised_ballot = ballot
-        self._replies = None
+        self._replies = None  # ends our poll
         self._restart_loss_timer(now)
 
     def _try_to_decide(self, now: float) -> None:
         """If our poll has enough replies, decide which process continues with the token."""
-        if self._replies is None:
+        if self._replies is None:  # no poll is running
             return
         protocol = self._protocol
         replies = [self._make_reply(self.promised_ballot), *self._replies.values()]
+        # The highest age is the newest state. Among equals, prefer the holder of the token.
         newest = max(replies, key=lambda reply: (reply.body.age, reply.holds))
         if not self._has_enough_replies(token_is_found=newest.holds, now=now):
             return
@@ -261,13 +284,13 @@ class TokenRecovery:
             protocol.rn = list(map(max, protocol.rn, reply.rn))
         if newest.holds and newest.sender != protocol.index:
             # Another process still has the token, and may keep it.
-            self._replies = None
+            self._replies = None  # ends the poll
             self._restart_loss_timer(now)
             protocol.publish(RecoveryGrant(protocol.index, self.promised_ballot), newest.sender)
         elif newest.holder is not None and protocol.peers.is_foreign(newest.holder):
             # The token went to a third-party program, which does not answer polls.
             self.record_holder(newest.holder, now)
-        elif newest.holds:
+        elif newest.holds:  # this process has the token itself
             self._begin_epoch(newest.body, now)
         else:
             self._regenerate_token(newest.body, now)
@@ -336,7 +359,11 @@ class TokenRecovery:
         )
 
     def on_recovery_request(self, census: RecoveryRequest, now: float) -> None:
-        """Reply to another process's poll, and reject tokens from before its ballot from now on."""
+        """Reply to another process's poll for the lost token.
+
+        `census` is the request of that poll. If its ballot is the largest so far, we promise to
+        reject the tokens of all earlier epochs.
+        """
         self._protocol.give_up_initial_token()  # a poll shows that a token has been in use
         if census.ballot > self.promised_ballot:
             self._promise(census.ballot, now)
@@ -348,6 +375,10 @@ class TokenRecovery:
             self.resume(now)
 
     def resume(self, now: float) -> None:
-        """If this process holds a token that a poll has frozen, continue with it in a new epoch."""
+        """Move our token into the epoch of the poll that we have backed, to make it usable.
+
+        A process that backs a poll must not use its token in the old epoch. This does nothing
+        unless it holds such a token.
+        """
         if self._protocol.holds and self.is_pending:
             self._begin_epoch(self._protocol.newest, now)

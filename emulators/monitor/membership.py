@@ -32,15 +32,17 @@ class PeerState:
 
 
 class Membership:
-    """The state of all the other processes, by index, as process `me` of `number` sees it.
-
-    A process counts as silent after `detection` seconds without a frame, and as dead after
-    `presume` seconds, unless that is None. With `deaf`, no process counts as subscribed at first.
-    """
+    """The state of all the other processes, by index, as process `me` of `number` sees it."""
 
     def __init__(
         self, me: int, number: int, detection: float, presume: float | None, deaf: bool = False
     ) -> None:
+        """Track the peers of process `me`, in a group of `number` processes.
+
+        A process counts as silent after `detection` seconds without a frame, and as dead after
+        `presume` seconds, unless that is None. With `deaf`, our frames are not assumed to reach a
+        process until it has subscribed to them.
+        """
         self._peers = {
             index: PeerState(not_subscribed=deaf) for index in range(number) if index != me
         }
@@ -124,11 +126,12 @@ class Membership:
             return False
         if peer.uses_this_library:
             return self._was_heard_recently(index, now)
+        # A third-party program sends no heartbeats, so it is enough that our frames reach it.
         return not peer.not_subscribed
 
     def is_foreign(self, index: int) -> bool:
-        """Return whether a process is connected and uses another implementation."""
+        """Return whether a process is a living third-party program that we have heard from."""
         peer = self._peers.get(index)
-        if peer is None:
+        if peer is None or peer.is_dead:
             return False
-        return peer.last_heard is not None and not peer.uses_this_library and not peer.is_dead
+        return peer.last_heard is not None and not peer.uses_this_library

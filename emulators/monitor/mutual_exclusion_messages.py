@@ -66,7 +66,10 @@ class TokenState:
 
     @property
     def age(self) -> int:
-        """The sum of LN. It grows with every execution, so the newer token has the higher age."""
+        """The sum of the request numbers that the token has served (LN).
+
+        It grows with every use of the token, so the newer of two states has the higher age.
+        """
         return sum(self.ln)
 
 
@@ -197,25 +200,29 @@ ProtocolFrame = RequestFrame | TokenFrame | ControlFrame
 
 def encode_request(request: RequestFrame) -> bytes:
     """Convert a request to its 12 bytes."""
-    return _pack_ints(_REQUEST_MARKER, request.sender + 1, request.number)
+    return _pack_ints(_REQUEST_MARKER, _process_number(request.sender), request.number)
 
 
 def encode_token(token: TokenFrame) -> bytes:
     """Convert a token to bytes."""
-    return _pack_ints(token.recipient + 1) + _pack_token_state(token.body)
+    return _pack_ints(_process_number(token.recipient)) + _pack_token_state(token.body)
 
 
 def encode_control(control: ControlFrame, to: int | None = None) -> bytes:
     """Convert a control frame to bytes, addressed to the process `to` or by default to all."""
     address = TO_ALL if to is None else _control_address(to)
     kind, payload = _pack_control(control)
-    return _pack_ints(address, kind, control.sender + 1) + payload
+    return _pack_ints(address, kind, _process_number(control.sender)) + payload
 
 
 def _control_address(index: int) -> int:
     """Return the first number of a control frame that is addressed to one process."""
-    process_number = index + 1
-    return -(process_number + 1)  # -1 is taken by TO_ALL
+    return -(_process_number(index) + 1)  # -1 is taken by TO_ALL
+
+
+def _process_number(index: int) -> int:
+    """Return the number that stands for a process on the wire, where they are counted from 1."""
+    return index + 1
 
 
 def _pack_control(frame: ControlFrame) -> tuple[_ControlKind, bytes]:
@@ -259,7 +266,7 @@ def _pack_token_state(body: TokenState) -> bytes:
 
 def _pack_indices(indices: Sequence[int]) -> bytes:
     """Pack a list of processes as its length, followed by their numbers (index plus 1)."""
-    process_numbers = [index + 1 for index in indices]
+    process_numbers = [_process_number(index) for index in indices]
     return _pack_ints(len(process_numbers), *process_numbers)
 
 
@@ -363,7 +370,7 @@ def decode_frame(data: bytes, processes: int, me: int) -> ProtocolFrame | None:
     """
     reader = _FrameReader(data, processes)
     address = reader.read_int()
-    if address > 0:  # the number of a token's recipient
+    if address > 0:  # a token, which begins with the index of its recipient plus 1
         if address > processes:
             raise MalformedFrame(f"a token for process {address}, but there are only {processes}")
         return TokenFrame(address - 1, reader.read_token_state())
@@ -436,21 +443,25 @@ def _read_recovery_reply(reader: _FrameReader, sender: int) -> RecoveryReply:
 def subscription_topics(me: int, processes: int) -> list[bytes]:
     """Return the ZeroMQ topics, which are prefixes of frames, that process `me` subscribes to.
 
-    Requests and tokens begin with a 32-bit number from 0 to `processes`, so a prefix of three bytes
-    covers 256 of these numbers. A third-party program has no need for a topic of that length, which
-    lets `is_token_subscription` tell its subscriptions from ours.
+    Requests and tokens begin with a 32-bit number from 0 to `processes`. We subscribe to them by
+    the first three bytes of that number. No third-party program needs a topic of that length, so
+    `is_token_subscription` can tell its subscriptions from ours.
     """
-    topics = [
-        _pack_ints(first_number)[:_OWN_TOPIC_BYTES] for first_number in range(0, processes + 1, 256)
-    ]
+    numbers_per_topic = 256  # the values of the byte that the topic leaves out
+    first_numbers = range(0, processes + 1, numbers_per_topic)
+    topics = [_pack_ints(number)[:_OWN_TOPIC_BYTES] for number in first_numbers]
     topics.append(_pack_ints(TO_ALL))
     topics.append(_pack_ints(_control_address(me)))
     return topics
 
 
 def is_token_subscription(topic: bytes, index: int) -> bool:
-    """Return whether a topic is a third-party subscription to the tokens for process `index`."""
+    """Return whether a topic is a third-party subscription to the tokens for process `index`.
+
+    A ZeroMQ topic selects the frames that begin with it, and a token begins with the number of its
+    recipient.
+    """
     if len(topic) == _OWN_TOPIC_BYTES:  # only this library subscribes like that
         return False
-    token_prefix = _pack_ints(index + 1)
+    token_prefix = _pack_ints(_process_number(index))
     return token_prefix.startswith(topic)

@@ -33,7 +33,11 @@ class PendingCommits:
         return bool(self._commits)
 
     def add(self, ticket: Ticket, number: int, now: float) -> None:
-        """Add a change that waits for copies."""
+        """Add the change of a ticket, which waits until a majority has a copy of it.
+
+        `number` is the request number under which the change was made, and `now` the time at which
+        its first copy is sent.
+        """
         self._commits.append(_Commit(ticket, number, now))
 
     def record_acknowledgement(self, index: int, number: int) -> None:
@@ -52,11 +56,13 @@ class PendingCommits:
         group_size = len(members) + 1
         while self._commits:
             oldest = self._commits[0]
+            # The default of -1 is below the number of every change.
             replicas = [
                 index for index in members if self._acknowledged.get(index, -1) >= oldest.number
             ]
             copy_count = len(replicas) + 1  # this process has a copy too
-            if 2 * copy_count <= group_size:
+            has_majority = 2 * copy_count > group_size
+            if not has_majority:
                 return
             del self._commits[0]
             yield oldest.ticket

@@ -66,19 +66,12 @@ _NO_AGE = -1
 class _UnconfirmedToken:
     """A token that has been sent, and that its recipient has not acknowledged yet."""
 
-    token: TokenFrame
+    frame: TokenFrame
     sent_at: float
 
 
 class Protocol:
-    """The state machine of one process in the token protocol of the distributed monitor.
-
-    - `me`, `number`: the index of this process, counted from 0, and the number of processes.
-    - `state`: the initial shared state, which must be the same in all processes.
-    - `incarnation`: a number that differs each time the process is started.
-    - `deaf`: frames to a third-party program may be lost until `on_subscribed` is called for it, so
-      it is not sent the token before then.
-    """
+    """The state machine of one process in the token protocol of the distributed monitor."""
 
     def __init__(
         self,
@@ -91,6 +84,14 @@ class Protocol:
         timing: Timing | None = None,
         deaf: bool = False,
     ) -> None:
+        """Start the protocol at the time `now`. Process 0 begins with the token.
+
+        - `me`, `number`: the index of this process (from 0), and the number of processes.
+        - `state`: the initial shared state, which must be the same in all processes.
+        - `incarnation`: a number that differs each time the process is started.
+        - `deaf`: frames to a third-party program may be lost until `on_subscribed` is called for
+          it, so it is not sent the token before then.
+        """
         self.index = me
         self.process_count = number
         self.timing = timing or Timing()
@@ -109,7 +110,7 @@ class Protocol:
         self._waiting_tickets: list[Ticket] = []
         self._active_ticket: Ticket | None = None  # it has exclusive access
         self._request_sent_at: float | None = None  # None unless a request is open
-        self._unconfirmed: _UnconfirmedToken | None = None
+        self._unconfirmed_token: _UnconfirmedToken | None = None
         self._received_age = _NO_AGE  # of the token when it last arrived here
         self._sent_age = _NO_AGE  # of the token when it last left
         self._commits = PendingCommits()
@@ -145,13 +146,18 @@ class Protocol:
             self.release_unchanged(ticket, now)
 
     def executed(self, ticket: Ticket, state: bytes, now: float) -> None:
-        """End exclusive access with a new state. A `DoneAction` follows when it is safe or lost."""
+        """End exclusive access with a new state, and send that state to the other processes.
+
+        A `DoneAction` follows once a majority has a copy of the change, or when the change turns
+        out to be lost. It is lost at once if a newer token has appeared during the access.
+        """
         was_superseded = self._end_access(ticket)
         if was_superseded:
             self.emit(DoneAction(ticket, lost=True))
         else:
-            # Members order copies by their age, so LN must grow even if no request was needed.
-            # Third-party programs keep no copies, and need not know.
+            # The other members tell the newer of two copies by its sum of served request numbers.
+            # So each change uses up a request number, even if the token was here without a request.
+            # Third-party programs keep no copies, so this is not needed if there are only those.
             if not self._has_unserved_request() and self.peers.members():
                 self._increment_request_number()
             self._update_token(state)
@@ -197,8 +203,9 @@ class Protocol:
         has_open_request = self._request_sent_at is not None
         if has_open_request and any(self.peers.is_foreign(index) for index in others):
             return False
-        has_token = self.holds or self._unconfirmed is not None
-        return not (has_token or self._commits or self.recovery.is_pending)
+        has_token = self.holds or self._unconfirmed_token is not None
+        has_unreplicated_changes = bool(self._commits)
+        return not (has_token or has_unreplicated_changes or self.recovery.is_pending)
 
     # -- events from the network and the clock
 
@@ -288,9 +295,10 @@ class Protocol:
             deadlines.append(self._start_deadline)
         if self._request_sent_at is not None:
             deadlines.append(self._request_sent_at + retransmit)
-        if self._unconfirmed is not None:
-            deadlines.append(self._unconfirmed.sent_at + retransmit)
+        if self._unconfirmed_token is not None:
+            deadlines.append(self._unconfirmed_token.sent_at + retransmit)
         if self._can_advance():
+            # A predicate that was false is evaluated again after a while, even for the same state.
             deadlines.extend(
                 ticket.rejected_at + self.timing.predicate_retry
                 for ticket in self._waiting_tickets
@@ -319,13 +327,21 @@ class Protocol:
                 self._pass_token_to_anyone(now)
 
     def _can_advance(self) -> bool:
-        """Return whether this process is free to use, request or pass on the token."""
+        """Return whether this process is free to use, request or pass on the token.
+
+        It is not while it is starting, while a thread has access, during a poll for a lost token,
+        or while it waits for the answer to its request.
+        """
         if not self.ready or self._active_ticket is not None or self.recovery.is_pending:
             return False
         return self.holds or self._request_sent_at is None
 
     def _next_ticket(self, now: float) -> Ticket | None:
-        """Return the first waiting ticket whose predicate is worth evaluating, if there is one."""
+        """Return the first waiting ticket whose predicate is worth evaluating, if there is one.
+
+        A predicate that was false is worth another try if the state has changed since, or if
+        `predicate_retry` seconds have passed.
+        """
         for ticket in self._waiting_tickets:
             is_new_state = ticket.rejected_state != self.newest.state
             if is_new_state or now - ticket.rejected_at >= self.timing.predicate_retry:
@@ -342,11 +358,17 @@ class Protocol:
     # -- the rules of Suzuki and Kasami
 
     def _has_unserved_request(self) -> bool:
-        """Return whether the token has yet to record the last request of this process as served."""
+        """Return whether the token has yet to record the last request of this process as served.
+
+        `rn` has the last request number of each process, and `ln` the last one that was served.
+        """
         return self.rn[self.index] != self.newest.ln[self.index]
 
     def _increment_request_number(self) -> None:
-        """Give this process a request number that has been neither used nor served."""
+        """Give this process a request number that has been neither used nor served.
+
+        `rn` has the last request number of each process, and `ln` the last one that was served.
+        """
         number = max(self.rn[self.index], self.newest.ln[self.index]) + 1
         if number > MAX_FIELD_VALUE:
             raise OverflowError("the request numbers are used up: restart all processes")
@@ -363,10 +385,15 @@ class Protocol:
         self.rn[request.sender] = max(self.rn[request.sender], request.number)
 
     def _on_token(self, token: TokenFrame, now: float, sender: int | None) -> None:
-        """Keep a copy of a token unless it is stale, and take it if it is for this process."""
+        """Keep a copy of a token unless it is stale, and take it if it is for this process.
+
+        Every process sees every token. The age of a token grows with each use, so a stale one has a
+        lower age. `sender` is None if it is not known.
+        """
         age = token.body.age
         is_for_us = token.recipient == self.index
-        is_stale = age < self.newest.age or (is_for_us and age <= self._sent_age)
+        was_passed_on = is_for_us and age <= self._sent_age
+        is_stale = age < self.newest.age or was_passed_on
         if is_stale:
             # A retransmission of a token that we have already had deserves no warning.
             if is_for_us and age > self._received_age:
@@ -383,7 +410,8 @@ class Protocol:
     def _update_token(self, state: bytes) -> None:
         """Put a shared state into our token, and bring its LN and its queue up to date.
 
-        The requests of this process and of dead processes are marked as served.
+        LN lists the last served request of each process. The requests of this process and of dead
+        processes are marked as served.
         """
         ln = list(self.newest.ln)
         ln[self.index] = self.rn[self.index]
@@ -396,6 +424,7 @@ class Protocol:
 
     def _waiting_processes(self) -> list[int]:
         """Return the processes that wait for the token, in the order in which they will get it."""
+        # A process waits if its last request (RN) is later than its last served one (LN).
         waiting = [index for index in self.peers if self.rn[index] > self.newest.ln[index]]
         already_queued = [index for index in self.newest.queue if index in waiting]
         newcomers = [index for index in waiting if index not in already_queued]
@@ -415,14 +444,15 @@ class Protocol:
         """Send the token to the next living member in a ring, because this process is leaving."""
         alive = self.peers.alive(now)
         if alive:
-            successor = min(alive, key=lambda index: (index - self.index) % self.process_count)
+            higher = [index for index in alive if index > self.index]
+            successor = min(higher or alive)  # after the last index, the ring wraps around
             self._send_token(successor, now)
 
     def _send_token(self, recipient: int, now: float) -> None:
         """Give up the token, and send it to another process."""
         if self._received_age == self.newest.age:
-            # The token was not used here. Its age must still grow, or it would look like a
-            # retransmission of the token that arrived.
+            # The token was not used here. Its age, the sum of the served request numbers, must
+            # still grow, or it would look like a retransmission of the token that arrived.
             if not self._has_unserved_request():
                 self._increment_request_number()
             self._update_token(self.newest.state)
@@ -432,9 +462,9 @@ class Protocol:
         self.holds = False
         self._sent_age = self.newest.age
         if self.peers[recipient].uses_this_library:
-            self._unconfirmed = _UnconfirmedToken(token, now)
+            self._unconfirmed_token = _UnconfirmedToken(token, now)
         else:
-            self._unconfirmed = None  # a third-party program sends no acknowledgments
+            self._unconfirmed_token = None  # a third-party program sends no acknowledgments
         self.recovery.record_holder(recipient, now)
         self.emit(Send(encode_token(token)))
 
@@ -443,9 +473,12 @@ class Protocol:
     def adopt_if_newer(self, body: TokenState, of_other_make: bool = False) -> bool:
         """Adopt a token state unless it is out of date. Return whether it was adopted.
 
-        `of_other_make` says that it comes from a third-party program, which knows no epochs.
+        `of_other_make` says that it comes from a third-party program. Such a program takes no part
+        in the recovery of lost tokens, so its token is judged only by its age.
         """
-        if body.age < self.newest.age or (self.holds and body.age == self.newest.age):
+        is_older = body.age < self.newest.age
+        duplicates_our_token = self.holds and body.age == self.newest.age
+        if is_older or duplicates_our_token:
             return False
         if not of_other_make and not self.recovery.accepts(body):
             return False
@@ -453,7 +486,12 @@ class Protocol:
         return True
 
     def adopt_token_state(self, body: TokenState) -> None:
-        """Store `body` as the newest known state of the token, and drop whatever it outdates."""
+        """Store `body` as the newest known state of the token, and drop whatever it outdates.
+
+        That can be our own token, a sent token that awaits its acknowledgment, changes of ours that
+        `body` lacks, and our open request. `rn` and `ln` hold each process's last request number
+        and its last served one.
+        """
         if self.holds and body.age > self.newest.age:
             self.drop_stale_token()
         self.newest = body
@@ -462,8 +500,9 @@ class Protocol:
         for index in body.queue:
             open_request = min(body.ln[index] + 1, MAX_FIELD_VALUE)
             self.rn[index] = max(self.rn[index], open_request)
-        if self._unconfirmed is not None and body.age > self._unconfirmed.token.body.age:
-            self._unconfirmed = None
+        unconfirmed = self._unconfirmed_token
+        if unconfirmed is not None and body.age > unconfirmed.frame.body.age:
+            self._unconfirmed_token = None
         last_served = body.ln[self.index]
         for ticket in self._commits.pop_lost(last_served):
             self.emit(DoneAction(ticket, lost=True))
@@ -476,7 +515,7 @@ class Protocol:
         self.rn = list(map(max, self.rn, body.ln))  # whatever was served was also requested
         self.holds = True
         self._request_sent_at = None
-        self._unconfirmed = None
+        self._unconfirmed_token = None
 
     def drop_stale_token(self) -> None:
         """Give up the token, because another process has a newer one."""
@@ -491,20 +530,26 @@ class Protocol:
 
         That happens when process 0 is restarted. A token that it has received since then is kept.
         """
-        if not self.ready and self._received_age == _NO_AGE:
+        has_received_token = self._received_age != _NO_AGE
+        if not self.ready and not has_received_token:
             self.holds = False
 
     def _uses_this_library(self, index: int | None) -> bool:
         return index is not None and self.peers[index].uses_this_library
 
     def _acknowledge(self, sender: int | None) -> None:
-        """Tell the sender of a token or copy which of its changes are stored here."""
+        """Tell the sender of a token or copy which of its changes are stored here.
+
+        Nothing is sent if the sender is unknown (None) or a third-party program.
+        """
         if sender is not None and self._uses_this_library(sender):
-            self.publish(CopyAck(self.index, self.newest.ln[sender], self._received_age), sender)
+            last_stored_change = self.newest.ln[sender]
+            self.publish(CopyAck(self.index, last_stored_change, self._received_age), to=sender)
 
     def _on_copy(self, copy: TokenCopy, now: float) -> None:
         """Store a copy of the token unless it is out of date, and acknowledge it."""
-        # If the age is not new to us, the sender may have passed the token on since.
+        # Only a copy that is newer than ours shows who holds the token. After any other, the sender
+        # may have passed it on.
         sender_is_holder = copy.holds and copy.body.age > self.newest.age
         was_adopted = self.adopt_if_newer(copy.body)
         if was_adopted and sender_is_holder:
@@ -514,15 +559,15 @@ class Protocol:
     def _on_copy_ack(self, ack: CopyAck) -> None:
         """Record that a process has a copy of our changes, and perhaps the token that we sent."""
         self._commits.record_acknowledgement(ack.sender, ack.number)
-        if self._unconfirmed is not None:
-            token = self._unconfirmed.token
+        if self._unconfirmed_token is not None:
+            token = self._unconfirmed_token.frame
             if ack.sender == token.recipient and ack.received_token_age >= token.body.age:
-                self._unconfirmed = None
+                self._unconfirmed_token = None
         self._report_replicated_changes()
 
     def _on_copy_request(self, request: CopyRequest) -> None:
         """Send the newest known state of the token to a process that has fallen behind."""
-        holds = self.holds and self.ready
+        holds = self.holds and self.ready  # until then, the initial token may have to be given up
         self.publish(TokenCopy(self.index, holds, self.newest), request.sender)
 
     def _report_replicated_changes(self) -> None:
@@ -543,11 +588,12 @@ class Protocol:
         if heartbeat.knows_token:
             self.give_up_initial_token()
         sender_is_holder = heartbeat.holds and heartbeat.age == self.newest.age
+        accepts_other_holder = not self.holds and not self.recovery.is_pending
         if heartbeat.age > self.newest.age:  # we have missed a newer token
             if self.holds:
                 self.drop_stale_token()
-            self.publish(CopyRequest(self.index), heartbeat.sender)
-        elif sender_is_holder and not self.holds and not self.recovery.is_pending:
+            self.publish(CopyRequest(self.index), to=heartbeat.sender)
+        elif sender_is_holder and accepts_other_holder:
             self.recovery.record_holder(heartbeat.sender, now)
         if heartbeat.knows_token:
             self.recovery.heard_of_token(now)
@@ -565,15 +611,16 @@ class Protocol:
         has_restarted = self.peers.update_incarnation(index, incarnation)
         if has_restarted:
             self._process_ended(index, now)  # that is, its previous incarnation
-        if is_new and self.holds and self.ready:
+        holds = self.holds and self.ready  # until then, the initial token may have to be given up
+        if is_new and holds:
             self.publish(TokenCopy(self.index, holds=True, body=self.newest), index)
 
     def _process_ended(self, index: int, now: float) -> None:
         """Handle the end of a process. Its copies are lost, and so is the token if it had it."""
         self.emit(Note(f"process {index} is gone"))
         self._commits.forget(index)
-        if self._unconfirmed is not None and self._unconfirmed.token.recipient == index:
-            self._unconfirmed = None
+        if self._unconfirmed_token is not None and self._unconfirmed_token.frame.recipient == index:
+            self._unconfirmed_token = None
         if not self.holds:
             self.recovery.on_process_ended(index, now)
         self._report_replicated_changes()  # the majority may be smaller now
@@ -599,9 +646,9 @@ class Protocol:
         cutoff = now - self.timing.retransmit
         if self._request_sent_at is not None and self._request_sent_at <= cutoff:
             self._send_request(now)
-        if self._unconfirmed is not None and self._unconfirmed.sent_at <= cutoff:
-            self._unconfirmed.sent_at = now
-            self.emit(Send(encode_token(self._unconfirmed.token)))
+        if self._unconfirmed_token is not None and self._unconfirmed_token.sent_at <= cutoff:
+            self._unconfirmed_token.sent_at = now
+            self.emit(Send(encode_token(self._unconfirmed_token.frame)))
         if self._commits.last_sent_time <= cutoff:
             self._commits.mark_resent(now)
             self.publish(TokenCopy(self.index, self.holds, self.newest))

@@ -34,6 +34,9 @@ _PROBE_INTERVAL = 0.1
 """The seconds between two probes of the address of a disconnected process."""
 _PROBE_TIMEOUT = 2.0
 """The seconds that one probe may take."""
+_MAX_WAKEUP_BYTES = 4096
+"""How many pending wakeups, of one byte each, are discarded at once."""
+
 _MAX_PORT = 65535
 _SUBSCRIBE_MARKER = b"\1"
 """The byte before the topic when an XPUB socket reports a new subscription."""
@@ -78,7 +81,9 @@ class _Link:
     needs_probing: bool = False
     """Whether the connection is broken, and it is not known yet if the process is dead."""
     probe_deadline: float = 0.0
-    """When the running probe times out or, if there is none, when the next one is due."""
+    """When the running probe times out."""
+    next_probe_at: float = 0.0
+    """When the next probe is due, if none is running."""
     probe: socket.socket | None = field(default=None, repr=False)
 
     def close_probe(self) -> None:
@@ -236,7 +241,7 @@ class MonitorSockets:
         """Wait at most `timeout` seconds, and return the frames and deaths since the last call."""
         ready = self._wait_for_sockets(timeout)
         if self._wakeup_receiver.fileno() in ready:
-            self._wakeup_receiver.recv(4096)  # discard what `wake` has sent
+            self._wakeup_receiver.recv(_MAX_WAKEUP_BYTES)  # discard what `wake` has sent
         if self._zap_socket in ready:
             self._authenticate_peers(self._zap_socket)
         events: list[FrameArrived | ProcessDied] = []
@@ -271,11 +276,15 @@ class MonitorSockets:
     # -- detecting dead processes
 
     def _handle_connection_events(self, link: _Link) -> None:
-        """Start to probe a link that has disconnected, and stop when it has reconnected."""
+        """Start to probe a link that has disconnected, and stop when it has reconnected.
+
+        A probe is an attempt to connect, which shows whether the other process is dead.
+        """
         for header, *_ in self._drain(link.event_socket):
             event = int.from_bytes(header[:2], "little")  # the type of event, in 16 bits
             link.needs_probing = event == self._zmq.EVENT_DISCONNECTED
-            link.probe_deadline = 0.0  # the first probe is due at once
+            link.probe_deadline = 0.0  # a running probe is out of date
+            link.next_probe_at = 0.0  # the next one is due at once
             if not link.needs_probing:
                 link.close_probe()
 
@@ -286,21 +295,21 @@ class MonitorSockets:
         calls. Only a refusal proves that the process is dead. After any other result, we try again.
         """
         now = monotonic()
-        error_code = 0
+        error_code = 0  # no error so far
         if link.probe is None:
-            if now < link.probe_deadline:  # the next probe is not due yet
+            if now < link.next_probe_at:
                 return False
             family = socket.AF_INET6 if _is_ipv6(link.host) else socket.AF_INET
             link.probe = socket.socket(family, socket.SOCK_STREAM)
             link.probe.setblocking(False)
             link.probe_deadline = now + _PROBE_TIMEOUT
             error_code = link.probe.connect_ex((link.host, link.port))
-        if error_code not in _CONNECTION_REFUSED:
+        if error_code not in _CONNECTION_REFUSED:  # a refusal can come at once, or later
             if self._is_still_connecting(link.probe) and now < link.probe_deadline:
                 return False
             error_code = link.probe.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
         link.close_probe()
-        link.probe_deadline = now + _PROBE_INTERVAL
+        link.next_probe_at = now + _PROBE_INTERVAL
         is_dead = error_code in _CONNECTION_REFUSED
         link.needs_probing = not is_dead
         return is_dead
@@ -321,7 +330,10 @@ class MonitorSockets:
         return zap_socket
 
     def _authenticate_peers(self, zap_socket: Any) -> None:
-        """Answer the waiting ZAP requests: accept the keys of the group, and refuse all others."""
+        """Answer the waiting ZAP requests: accept the keys of the group, and refuse all others.
+
+        ZAP is ZeroMQ's authentication protocol (RFC 27).
+        """
         from zmq.utils import z85
 
         assert self._keys is not None

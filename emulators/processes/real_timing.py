@@ -40,7 +40,10 @@ _decode_frame = msgspec.msgpack.Decoder(MessageFrame).decode
 
 
 def first_message_number(life: int) -> int:
-    """Return the number from which a device counts its messages after `life` restarts."""
+    """Return the number from which a device counts its messages after `life` restarts.
+
+    The restarts go into the high bits, so that a restarted device never reuses a number.
+    """
     return life << _MESSAGE_NUMBER_BITS
 
 
@@ -89,10 +92,10 @@ class ProcessSetup:
         simulation = Simulation(
             number_of_devices,
             kind,
-            timing=lambda run: RealTiming(run, kind, self),
+            timing=lambda simulation: RealTiming(simulation, kind, setup=self),
             seed=self.seed,
             fifo=self.faults.fifo,
-            network=only_clocks(self.faults),
+            network=only_clocks(self.faults),  # `RealTiming` adds the faults of messages itself
             scheduler=scheduler,
             **options,
         )
@@ -108,6 +111,7 @@ class RealTiming(ProcessTiming):
     def __init__(
         self, simulation: Simulation, kind: IsolatedDeviceFactory, setup: ProcessSetup
     ) -> None:
+        """Set up the device that `setup` describes. `kind` is the factory that constructs it."""
         super().__init__(simulation, kind)
         self._setup = setup
         self.index = setup.index
@@ -117,8 +121,9 @@ class RealTiming(ProcessTiming):
         self.was_interrupted = False
         """Whether code that kept running after the end of the run had to be interrupted."""
         self._storage: StableStorage | None = None
-        self._first_number = first_message_number(setup.incarnation)
+        self._message_number_base = first_message_number(setup.incarnation)
         self.faults = SenderFaults(setup.faults, setup.index, setup.seed)
+        # The simulation asks for a latency for each message, which is where its loss is decided.
         self.latency = self._draw_and_log_loss
 
         scheduler = self.scheduler
@@ -166,7 +171,10 @@ class RealTiming(ProcessTiming):
         self._setup.on_end()
 
     def _on_task_end(self, task: Task, error: BaseException | None) -> None:
-        """Report the end of a task to the simulation, unless we interrupted it ourselves."""
+        """Report the end of a task to the simulation, unless we interrupted it ourselves.
+
+        The process may be idle from now on, so this also calls the hook that precedes each wait.
+        """
         if not self.was_interrupted:
             self._report_task_end(task, error)
             self._setup.before_waiting()
@@ -176,9 +184,10 @@ class RealTiming(ProcessTiming):
         return f"at {seconds(self.scheduler.now):.4f} seconds"
 
     def wait_status(self) -> tuple[bool, str]:
-        """Return whether only a message can wake the device, and what it waits for and where.
+        """Return (is_idle, status), from which the supervisor detects and describes a deadlock.
 
-        The text is empty if the device is busy or has ended. Any thread may call this.
+        `is_idle` is true if only a message can wake the device. `status` says what it waits for and
+        where, and is empty if the device is busy or has ended. Any thread may call this.
         """
         port = self.simulation.ports[self.index]
         is_idle = self.scheduler.waits_forever
@@ -203,15 +212,16 @@ class RealTiming(ProcessTiming):
     def _draw_and_log_loss(self) -> int:
         """Draw whether the next message is lost, log that, and return a latency for its envelope.
 
-        The latency is `LOST_LATENCY` or 0. Only the receiver learns the real one, and logs it as
-        the time of arrival.
+        The result is `LOST_LATENCY` for a lost message. Otherwise it is 0, because only the
+        receiver learns the real latency, and logs it as the time of arrival.
         """
         if self.faults.draw_loss():
             if self.history is not None:
                 self.history.log_decision(self.scheduler.now, LOST_LATENCY)
             return LOST_LATENCY
         if self.history is not None:
-            self.history.log_flight(self.scheduler.now, self._first_number + self.simulation.sent)
+            message_number = self._message_number_base + self.simulation.sent
+            self.history.log_flight(self.scheduler.now, message_number)
         return 0
 
     def should_duplicate(self) -> bool:
@@ -224,7 +234,10 @@ class RealTiming(ProcessTiming):
         return is_duplicated
 
     def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
-        """Hand the packed message to the transport, or deliver it if it is for this device."""
+        """Hand the packed message to the transport, or deliver it if it is for this device.
+
+        The message itself is in `outgoing_bytes`, where `pack` has left it.
+        """
         _, serial, _, _, _, _, _, sent = envelope  # hot path: a plain tuple
         delay = self.faults.draw_delay(target.index)
         # This process may be killed at any time, so its storage and its history must be safe
@@ -234,11 +247,11 @@ class RealTiming(ProcessTiming):
         if self.history is not None:
             clock = self.history.clock
             self.history.publish()
-        number = self._first_number + serial
+        number = self._message_number_base + serial
         if target.index == self.index:
             self._deliver(self.index, number, sent, delay, self.outgoing_bytes, clock)
             return
-        # A tuple is encoded in the same way as a `MessageFrame`.
+        # A tuple with the fields of a `MessageFrame` is encoded in the same way as one.
         frame = _encode_frame((number, sent, delay, msgspec.Raw(self.outgoing_bytes), clock))
         self.scheduler.waiting = True  # sending may block until the receiver reads
         self.transport.send(target.index, frame)
@@ -271,12 +284,17 @@ class RealTiming(ProcessTiming):
         """Suspend the running task briefly, but no longer than until the next message arrives."""
         now = self.scheduler.now
         # The inbox can hold messages that the scenario delays beyond the present.
+        # Hot path: an envelope is a plain tuple that begins with its time of arrival.
         future_arrivals = (arrives for arrives, _, _, _, _, _, _, _ in port.inbox if arrives > now)
         next_arrival = min(future_arrivals, default=None)
         self.scheduler.pause_until_message(*POLL_DELAY_RANGE, until=next_arrival)
 
     def wake_at(self, port: Port, time: int) -> None:
-        """Wake the tasks that wait for a message at `time`, without a timer if that is possible."""
+        """Wake the tasks that wait for a message on `port` at `time`.
+
+        If the scheduler can safely jump to that time, they are woken at once. Otherwise a timer is
+        set.
+        """
         if self.scheduler.advance_to(time):
             port.wake()
         else:
@@ -290,7 +308,10 @@ class RealTiming(ProcessTiming):
             self._receive_frame(sender, data)
 
     def _receive_frame(self, sender: int, data: bytes) -> None:
-        """Handle a frame with a message or a greeting. Drop and count any other frame."""
+        """Handle a frame with a message or a greeting. Drop and count any other frame.
+
+        With greetings, devices on different machines find each other and align their clocks.
+        """
         try:
             frame = _decode_frame(data)
             self._check_frame(sender, frame)
@@ -308,8 +329,9 @@ class RealTiming(ProcessTiming):
     def _check_frame(self, sender: int, frame: MessageFrame) -> None:
         """Raise `MalformedMessage` if no device of this run could have sent the frame."""
         number_of_devices = self.simulation.statistics.devices
+        sender_exists = 0 <= sender < number_of_devices
         times_are_possible = 0 <= frame.sent < NEVER and 0 <= frame.delay < NEVER
-        if not (0 <= sender < number_of_devices and times_are_possible):
+        if not (sender_exists and times_are_possible):
             raise MalformedMessage("numbers out of range")
         if frame.clock is not None and len(frame.clock) != number_of_devices:
             raise MalformedMessage("a different number of devices")
@@ -349,7 +371,7 @@ class SenderFaults:
     def __init__(self, network: Network, index: int, seed: int) -> None:
         rng = Seeded(derive_seed(seed, f"fate {index}"))
         self.between = rng.between
-        """Makes a function that draws from a range. It is used for the waits between rounds."""
+        """`between(low, high)` returns a function that draws from that range."""
         self.can_duplicate = network.duplicate > 0
         self._random = rng.random
         self._network = network
@@ -414,7 +436,10 @@ class StableStorage:
 
 
 def restore_stable_storage(device: Any, codec: Codec, stable: bytes) -> None:
-    """Set the attributes of a restarted device from `stable`, which `StableStorage` has saved."""
+    """Set the attributes of a restarted device from `stable`, which `StableStorage` has saved.
+
+    `stable` is empty if nothing has been saved.
+    """
     if not stable:
         return
     for name, encoded_value in codec.decode_value(stable).items():

@@ -33,11 +33,7 @@ _MAX_REPORTED_PEERS = 20
 
 
 class Rendezvous:
-    """Finds the devices on other machines, and reports which are connected or missing.
-
-    `digest` is the digest of the exercise file. `clock` returns the time of the run in ticks, and
-    `note` adds a line to the report of the run.
-    """
+    """Finds the devices on other machines, and reports which are connected or missing."""
 
     def __init__(
         self,
@@ -47,9 +43,15 @@ class Rendezvous:
         clock: Callable[[], int],
         note: Callable[[str], object],
     ) -> None:
+        """Prepare device `index` to meet the others.
+
+        `digest` is the hash of the exercise file, which all devices must share. `clock` returns the
+        time of the run in ticks, and `note` adds a line to the report of the run.
+        """
         self.absent = set(range(number_of_devices)) - {index}
         """The devices that have not greeted this one yet."""
         self.transport: FrameTransport | None = None
+        """Carries the greetings. It must be set before the first call of `greet`."""
         self._has_begun = False
         self._other_devices = sorted(self.absent)
         self._digest = digest

@@ -54,8 +54,9 @@ def make_replay_emulator(
 ) -> Simulation:
     """Create an emulator whose faults and latencies are those of a recorded real run.
 
-    `kind` constructs the devices. With `in_steps`, the result is a `SteppingEmulator`. `lives`,
-    `end` and `fifo` go to `ReplayedTiming`, and `options` to the emulator.
+    `kind` constructs the devices. With `in_steps`, the result is a `SteppingEmulator`. `lives`
+    lists the recorded incarnations of the devices, `end` is the end of the recording in ticks, and
+    `fifo` says whether its channels kept their order. `options` go to the emulator.
     """
     options.pop("latency", None)  # the recording has the latency of each message
     can_duplicate = network is not None and network.duplicate > 0
@@ -64,7 +65,7 @@ def make_replay_emulator(
         return ReplayedTiming(simulation, kind, lives, end, can_duplicate, fifo)
 
     options["timing"] = make_timing
-    options["network"] = only_clocks(network)
+    options["network"] = only_clocks(network)  # the other faults come from the recording
     if in_steps:
         options["synchronous"] = False
         return SteppingEmulator(number_of_devices, kind, **options)
@@ -73,10 +74,6 @@ def make_replay_emulator(
 
 class ReplayedTiming(ProcessTiming):
     """The timing of a run that was recorded in real processes.
-
-    `lives` lists the incarnations of all devices, in the form of `Incarnation.as_list`. `end` is
-    the time at which the recording ends, in ticks. `duplicates` says whether the scenario could
-    duplicate messages, and `fifo` whether its channels kept their order.
 
     A real process can be killed between any two events. The replay therefore counts the entries in
     each device's history, and suspends the device after the last one. When the user intervenes, for
@@ -95,6 +92,12 @@ class ReplayedTiming(ProcessTiming):
         duplicates: bool,
         fifo: bool,
     ) -> None:
+        """Prepare the replay, and hook into `simulation` to count its decisions and events.
+
+        `lives` lists the incarnations of all devices, in the form of `Incarnation.as_list`. `end`
+        is the time at which the recording ends, in ticks. `duplicates` says whether the scenario
+        could duplicate messages, and `fifo` whether its channels kept their order.
+        """
         scheduler = simulation.scheduler
         scheduler.choices = InterceptedDecisions(scheduler.choices, self._count_decision)
         super().__init__(simulation, devices)
@@ -102,16 +105,19 @@ class ReplayedTiming(ProcessTiming):
         self._end_time = end
         self._can_duplicate = duplicates
         self._was_fifo = fifo
-        self._entries_left = {
+        # How many more events and decisions each device has before its process ends.
+        self._history_entries_left = {
             incarnation.device: incarnation.entry_count
             for incarnation in self._incarnations
             if incarnation.number == 0
         }
-        self._has_departed = False
+        self._has_left_recording = False
 
         # Every duration is a recorded decision, so its range must admit all possible values.
         next_duration = scheduler.choices.between(LOST_LATENCY, NEVER + 1)
-        self.latency = self.round_duration = self.poll_duration = next_duration
+        self.latency = next_duration
+        self.round_duration = next_duration
+        self.poll_duration = next_duration
         scheduler.actual_duration = lambda requested: next_duration()
         # A failure must not end the replay before the recording ends.
         simulation.diagnostics.grace_period = NEVER
@@ -127,7 +133,8 @@ class ReplayedTiming(ProcessTiming):
             port = self.simulation.ports[incarnation.device]
             if incarnation.kill_time is not None:
                 scheduler.call_at(incarnation.kill_time, partial(self._crash, port))
-            if incarnation.number != 0:
+            is_restart = incarnation.number != 0
+            if is_restart:
                 self.simulation.lifecycle.expect_restart()
                 scheduler.call_at(incarnation.start_time, partial(self._restart, port, incarnation))
         scheduler.deadline = self._end_time
@@ -137,38 +144,44 @@ class ReplayedTiming(ProcessTiming):
             scheduler.call_at(self._end_time, self._finish_if_only_servers_remain)
 
     def _finish_if_only_servers_remain(self) -> None:
-        if self.simulation.server_monitor.only_servers_remain and not self._has_departed:
+        """End the replay if only servers still run, unless it no longer follows the recording."""
+        if self.simulation.server_monitor.only_servers_remain and not self._has_left_recording:
             self.finish_run()
 
     def _crash(self, port: Port) -> None:
         """Replay the killing of a device's process."""
-        if self._has_departed:
+        if self._has_left_recording:
             return
         self.simulation.critical_section.inside.discard(port.index)
         if not port.ended:
             self.simulation.lifecycle.crash(port)
         # The messages that had already arrived were lost with the process.
         now = self.scheduler.now
-        port.inbox[:] = [raw for raw in port.inbox if Envelope(*raw).arrives > now]
+        in_transit = [envelope for envelope in port.inbox if Envelope(*envelope).arrives > now]
+        port.inbox[:] = in_transit
         heapify(port.inbox)
         self.simulation.lifecycle.stop_if_all_ended()
 
     def _restart(self, port: Port, incarnation: _RecordedIncarnation) -> None:
         """Replay the restart of a device, with the stable storage that it had in the real run."""
         self.simulation.lifecycle.stop_expecting_restart()
-        if self._has_departed:
+        if self._has_left_recording:
             return
-        self._entries_left[port.index] = incarnation.entry_count
+        self._history_entries_left[port.index] = incarnation.entry_count
         self.simulation.lifecycle.restart(port, stable=False)
         if not port.ended:
             storage = bytes.fromhex(incarnation.stable_storage_hex)
             restore_stable_storage(port.device, self.codecs[port.index], storage)
 
     def handle_user_action(self, step: int) -> None:
-        """Depart from the recording when the user intervenes. Later decisions are random."""
-        if self._has_departed:
+        """Stop following the recording, because the user has intervened.
+
+        From now on, the run is an ordinary simulation. `step` is the step at which the user
+        intervenes, and goes into the seed of the random decisions.
+        """
+        if self._has_left_recording:
             return
-        self._has_departed = True
+        self._has_left_recording = True
         scheduler = self.scheduler
         choices = Seeded(self.simulation.seed + step)
         scheduler.choices = choices
@@ -187,27 +200,39 @@ class ReplayedTiming(ProcessTiming):
     # -- the end of a device's history
 
     def _stop_at_end_of_history(self, device: int) -> None:
-        """Suspend the running task forever if its device did nothing more in the recording."""
-        if self._has_departed or self._entries_left.get(device, 0) > 0:
+        """Suspend the running task forever if its device did nothing more in the recording.
+
+        A real process can be killed between any two events, so the replay counts down the entries
+        of its history. This no longer applies once the user has changed the course of the run.
+        """
+        if self._has_left_recording or self._history_entries_left.get(device, 0) > 0:
             return
         if self.scheduler.current_task() is not None:
             self.scheduler.suspend()
 
     def _count_event(self, event: RawEvent) -> None:
-        """Count an event as an entry in the history of its device, before any observer sees it."""
+        """Count an event as an entry in the history of its device, before any observer sees it.
+
+        The device is suspended instead if its recorded history is used up. An event of the kind
+        `CALL` is not an entry.
+        """
         kind, _, device, _ = event
-        # For messages, `before_send` and `take` have made this check already.
+        # For messages, `before_send` and `take` have suspended the device if necessary.
         if device is not None and kind not in ("send", "receive"):
             self._stop_at_end_of_history(device)
-        if device in self._entries_left and kind != CALL:
-            self._entries_left[device] -= 1
+        if device in self._history_entries_left and kind != CALL:
+            self._history_entries_left[device] -= 1
 
     def _count_decision(self, draw: Callable[[], Decision]) -> Decision:
-        """Make a decision by calling `draw`, and count it in the history of the running device."""
+        """Make a decision by calling `draw`, and count it in the history of the running device.
+
+        If that history is used up, the device is suspended before the decision.
+        """
         port = self.scheduler.current_owner()
         if port is not None:
             self._stop_at_end_of_history(port.index)
-            self._entries_left[port.index] = self._entries_left.get(port.index, 0) - 1
+            entries_left = self._history_entries_left.get(port.index, 0)
+            self._history_entries_left[port.index] = entries_left - 1
         return draw()
 
     # -- messages
@@ -231,6 +256,7 @@ class ReplayedTiming(ProcessTiming):
     def send_packed(self, target: Port, envelope: RawEnvelope) -> None:
         """Send the packed message, decoded with the classes of the receiver's own exercise."""
         arrives, serial, sender, destination, _, _, _, sent = envelope
+        # The envelope stays the same, except for the class and the fields of the message.
         cls, fields, is_plain = self.unpack(target.index, self.outgoing_bytes)
         decoded = (arrives, serial, sender, destination, cls, fields, is_plain, sent)
         self.simulation.transmit(target, decoded)

@@ -34,9 +34,12 @@ class LoadedExercise(NamedTuple):
 
 
 def derive_seed(seed: int, index: int | str) -> int:
-    """Derive a seed from that of the run. `index` is a device, or a name for what is drawn."""
+    """Derive the seed of an independent stream of random numbers from the seed of the run.
+
+    `index` names the stream: it is the index of a device, or a purpose such as "topology".
+    """
     digest = hashlib.sha256(f"{seed} {index}".encode()).digest()
-    return int.from_bytes(digest[:8], "big")
+    return int.from_bytes(digest[:8], "big")  # a seed of 64 bits
 
 
 class IsolatedDeviceFactory:
@@ -48,27 +51,36 @@ class IsolatedDeviceFactory:
     def __init__(
         self, load: Callable[[], LoadedExercise], seed: int, graph: TopologyGraph | None = None
     ) -> None:
+        """Load the first copy of the exercise. `seed` is the seed of the run."""
         self.graph = graph
         """The channels between the devices, or None if every device reaches all the others."""
         self._load = load
         self._seed = seed
-        # The first copy is loaded early, so that the framework can inspect the device class.
+        # The first copy is loaded early, so that the framework can inspect the device class, which
+        # it finds under `__wrapped__`. The first device is then constructed from this copy.
         self._unused_copy: LoadedExercise | None = load()
         self.__wrapped__ = self._unused_copy.device_factory
-        self._prepare: Callable[[list[ModuleType]], object] = lambda modules: None
+        self._prepare_modules: Callable[[list[ModuleType]], object] = lambda modules: None
         self.codecs: dict[int, Codec] = {}
         """The codec for the messages of each device, by index."""
 
     def set_prepare_hook(self, each: Callable[[list[ModuleType]], object]) -> None:
-        """Have `each` called with the modules of every copy, before its device is constructed."""
-        self._prepare = each
+        """Set the function that prepares each new copy of the exercise.
+
+        The hook, `each`, is called with the modules of that copy, before its device is constructed.
+        """
+        self._prepare_modules = each
 
     @calls_program
     def __call__(self, index: int, number_of_devices: int, medium: Medium) -> Any:
-        """Construct device `index`, and placeholders for all the others, in a fresh copy."""
+        """Construct and return device `index`, in a fresh copy of the exercise.
+
+        An exercise may expect all constructors to have run, in the order of the indices. So the
+        other devices are constructed too, as placeholders that never run.
+        """
         exercise = self._unused_copy or self._load()
         self._unused_copy = None
-        self._prepare(exercise.modules())
+        self._prepare_modules(exercise.modules())
         self.codecs[index] = Codec(ClassRegistry(exercise.modules))
         device = None
         for other in range(number_of_devices):
@@ -148,20 +160,16 @@ class _PlaceholderEmulator(EmulatorStub):
         return None
 
     def done(self, index: int) -> None:
-        """Raise an error: a device may not wait with the medium of a placeholder."""
-        raise StudentError(
-            f"the medium of device {index} is waited on by another device",
-            "a device may wait only on its own medium, and only inside run() or its threads",
-        )
+        """Raise an error: a device may not wait for the next round with a placeholder's medium."""
+        raise _foreign_wait_error(index)
 
     def await_message(self, index: int, timeout: float | None) -> MessageStub | None:
         """Raise an error: a device may not wait with the medium of a placeholder."""
-        self.done(index)
-        return None
+        raise _foreign_wait_error(index)
 
     def await_from(self, index: int, sources: Collection[int]) -> MessageStub | None:
         """Raise an error: a device may not wait with the medium of a placeholder."""
-        return self.await_message(index, None)
+        raise _foreign_wait_error(index)
 
     def set_timer(self, index: int, delay: float, callback: Callable[[], Any]) -> None:
         """Ignore the timer."""
@@ -187,6 +195,14 @@ class _PlaceholderEmulator(EmulatorStub):
 
     def todo(self, text: str, file: str, line: int) -> None:
         """Ignore an unimplemented part of the exercise: the real device reports it."""
+
+
+def _foreign_wait_error(index: int) -> StudentError:
+    """Return the error for a device that waits on the medium of placeholder `index`."""
+    return StudentError(
+        f"the medium of device {index} is waited on by another device",
+        "a device may wait only on its own medium, and only inside run() or its threads",
+    )
 
 
 def draw_topology(network: Network | None, devices: int, seed: int) -> TopologyGraph | None:

@@ -80,7 +80,7 @@ class ChildProcess:
                 self.refusal = report.problem
             case BuiltReport():
                 self.built = True
-                self.lingers = report.lingers
+                self.lingers = report.lingers  # how long a server outlives the other devices
             case FailedReport() if report.failure.fatal:
                 self.failed = True
             case EndedReport():
@@ -96,7 +96,7 @@ class ChildProcess:
                 self.has_printed_result = True
             case Pong():
                 self.pongs.append(report)
-                self.pongs = self.pongs[-2:]
+                self.pongs = self.pongs[-2:]  # `is_quiescent` compares the last two
                 if report.statistics:
                     self.statistics = report.statistics
 

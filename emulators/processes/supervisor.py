@@ -144,15 +144,7 @@ def _make_plan(crashes: Iterable[PlannedCrash]) -> list[_PlanStep]:
 class Supervisor:
     """Runs each device in its own process, and ends the run at its limits.
 
-    Call `start`, `run`, `stop`, `print_results` and `close`, in this order. The arguments are:
-
-    - `module`: each process calls its function `main`.
-    - `job`: returns the job for the device with an index.
-    - `indices`: the devices on this machine. A run on several machines has only one here.
-    - `planned`: the crashes to cause.
-    - `logged`: called with each line that a device logs, as an event.
-    - `noted`: called with device, incarnation and each addition to `histories` or `crashes`.
-    - `most_time`, `most_messages`: the limits of the run, in seconds and messages.
+    Call `start`, `run`, `stop`, `print_results` and `close`, in this order.
     """
 
     def __init__(
@@ -167,6 +159,16 @@ class Supervisor:
         most_time: float | None = None,
         most_messages: int | None = None,
     ) -> None:
+        """Prepare a run, without starting any process yet.
+
+        - `module`: each process calls its function `main`.
+        - `job`: returns the job for the device with an index.
+        - `indices`: the devices on this machine. A run on several machines has only one here.
+        - `planned`: the crashes to cause.
+        - `logged`: called with each line that a device logs, as an event.
+        - `noted`: called with device, incarnation and each addition to `histories` or `crashes`.
+        - `most_time`, `most_messages`: the limits of the run, in seconds and messages.
+        """
         self.children: dict[int, ChildProcess] = {}
         self.replaced_children: list[ChildProcess] = []
         """The former processes of devices that have been restarted."""
@@ -174,20 +176,21 @@ class Supervisor:
         self.todos: list[str] = []
         self.notes: list[str] = []
         self.stopped_by = ""
-        """What stopped the run early, such as "time" or "messages"."""
+        """What stopped the run early, such as "time" or "messages". Empty if nothing has."""
         self.elapsed = 0.0
         self.histories: dict[tuple[int, int], list[bytes]] = {}
         """The recorded pieces of history, by (device, incarnation)."""
         self.crashes: list[tuple[int, int, int]] = []
         """The crashes that really happened, as (device, incarnation, time in ticks)."""
         self.secret = secrets.token_bytes(16)
+        """With this, the processes prove to each other that they belong to the run."""
         self.socket_folder = make_socket_folder()
         self._module = module
         self._make_job = job
         self._on_log = logged
         self._add_to_journal = noted
         self._indices = indices
-        self._plan = _make_plan(planned)
+        self._crash_plan = _make_plan(planned)
         self._max_time = most_time
         self._max_messages = most_messages
         self._reports: ReportQueue = queue.SimpleQueue()
@@ -215,9 +218,12 @@ class Supervisor:
         """Start all processes. Raise `UsageError` if they cannot load the exercise."""
         for index in self._indices:
             self._start_child(index)
-        self._wait_for_all(
-            lambda child: bool(child.address or child.refusal), "loading the exercise"
-        )
+
+        def has_answered(child: ChildProcess) -> bool:
+            # A process reports its address once it has loaded the exercise, or else why it cannot.
+            return bool(child.address or child.refusal)
+
+        self._wait_for_all(has_answered, "loading the exercise")
         for child in self.children.values():
             if child.refusal:
                 raise UsageError(child.refusal)
@@ -270,6 +276,7 @@ class Supervisor:
 
         Processes that take too long are killed. `activity` names the step in their failure report.
         """
+        # Many processes at once start more slowly, so the timeout grows with their number.
         batches = math.ceil(len(self.children) / _PROCESSES_PER_START_TIMEOUT)
         timeout = _START_TIMEOUT * batches
         deadline = time.monotonic() + timeout
@@ -295,53 +302,67 @@ class Supervisor:
         if self._max_time is not None:
             self._deadline = self._max_time
             if self._has_remote_devices:
-                self._deadline += _RENDEZVOUS_TIMEOUT
+                self._deadline += _RENDEZVOUS_TIMEOUT  # the devices must find each other first
         while not self._is_over():
             now = self.now()
-            self._carry_out_plan(now)
+            self._carry_out_crash_plan(now)
             if now >= self._next_ping_time:
-                # If only servers were waiting, the run would be over already.
+                # Idle servers are not mistaken for a deadlock: `_is_over` has ended such a run.
                 if self._is_deadlocked():
                     self._report_deadlock()
                     return
                 self._ping_all(now)
             wake_time = min(self._deadline, self._next_ping_time)
-            if self._plan:
-                wake_time = min(wake_time, self._plan[0].time)
+            if self._crash_plan:
+                wake_time = min(wake_time, self._crash_plan[0].time)
             self._handle_next_report(wake_time - now)
 
-    def _carry_out_plan(self, now: float) -> None:
+    def _carry_out_crash_plan(self, now: float) -> None:
         """Carry out the planned crashes and restarts that are due."""
-        while self._plan and self._plan[0].time <= now:
-            step = self._plan.pop(0)
+        while self._crash_plan and self._crash_plan[0].time <= now:
+            step = self._crash_plan.pop(0)
             if step.is_restart:
                 self._restart(step.crash)
             else:
                 self._crash(step.crash)
 
     def _is_over(self) -> bool:
-        """Return whether all devices have ended or a limit is reached, which sets `stopped_by`."""
+        """Return whether the devices have nothing more to do, or a limit is reached.
+
+        If a limit ends the run, this stores its name in `stopped_by`.
+        """
         living = self._living_children()
-        restart_is_planned = any(step.is_restart for step in self._plan)
+        restart_is_planned = any(step.is_restart for step in self._crash_plan)
         if all(child.ended for child in living) and not restart_is_planned:
             return True
         if self._servers_are_done(living):
             return True
         if not self.stopped_by:
-            sent = sum(child.statistics.get("messages", 0) for child in self.children.values())
-            if self.now() >= self._deadline:
-                self.stopped_by = self._deadline_reason
-            elif self._max_messages is not None and sent >= self._max_messages:
-                self.stopped_by = "messages"
+            self.stopped_by = self._reached_limit()
         return bool(self.stopped_by)
 
+    def _reached_limit(self) -> str:
+        """Return the name of the limit that the run has reached, or an empty string if none."""
+        if self.now() >= self._deadline:
+            return self._deadline_reason
+        sent = sum(child.statistics.get("messages", 0) for child in self.children.values())
+        if self._max_messages is not None and sent >= self._max_messages:
+            return "messages"
+        return ""
+
     def _servers_are_done(self, living: list[ChildProcess]) -> bool:
-        """Return whether only servers are left, and they are idle or have lingered long enough."""
+        """Return whether only servers are left, and the run need not wait for them any longer.
+
+        A server is a device that need not end by itself. Once only servers are left, the run
+        continues until they are all idle, or for the longest of their `lingers` times. That wait
+        restarts with each call while other devices run, or might still do so.
+        """
         running = [child for child in living if not child.ended]
         # Only servers have a time to linger.
         linger_times = [child.lingers for child in running if child.lingers is not None]
         only_servers_run = bool(running) and len(linger_times) == len(running)
-        if self._plan or self._has_remote_devices or not only_servers_run:
+        may_get_more_work = bool(self._crash_plan) or self._has_remote_devices
+        if may_get_more_work or not only_servers_run:
             self._only_servers_since = self.now()
             return False
         seconds_lingered = self.now() - self._only_servers_since
@@ -363,11 +384,11 @@ class Supervisor:
         That is so if no device did anything between two pings, because a message would have arrived
         in that time. A remote or missing device, or a planned crash, could still end the wait.
         """
-        if self._has_remote_devices or self._plan or self._missing_since:
+        if self._has_remote_devices or self._crash_plan or self._missing_since:
             return False
+        min_gap = _PING_INTERVAL / 2  # answers that are closer together prove nothing
         return all(
-            child.is_quiescent(self._ping_count, _PING_INTERVAL / 2)
-            for child in self._living_children()
+            child.is_quiescent(self._ping_count, min_gap) for child in self._living_children()
         )
 
     def _report_deadlock(self) -> None:
@@ -425,6 +446,7 @@ class Supervisor:
             self._reports.put((None, None))  # makes `_handle_next_report` raise KeyboardInterrupt
 
         with contextlib.suppress(ValueError):  # only the main thread can set signal handlers
+            # Take over every signal that would raise KeyboardInterrupt, not only SIGINT.
             for number in signal.valid_signals():
                 if signal.getsignal(number) is signal.default_int_handler:
                     previous_handlers[number] = signal.signal(number, queue_interrupt)
@@ -469,6 +491,7 @@ class Supervisor:
                 if self._max_time is not None:  # the time limit counts from the rendezvous
                     self._deadline = self.now() + self._max_time
             case pipes.FailedReport() if child.failed:
+                # After a fatal failure, the other devices may continue only for a short time.
                 end_of_grace = self.now() + _GRACE_PERIOD
                 if end_of_grace < self._deadline:
                     self._deadline = end_of_grace
@@ -502,10 +525,15 @@ class Supervisor:
     # -- processes that have ended
 
     def _process_ended(self, child: ChildProcess) -> None:
-        """Handle the exit of a process, and report a failure if it was unexpected."""
+        """Handle the exit of a process, and report a failure if it was unexpected.
+
+        An exit in the middle of the run is also recorded as a crash, so that a replay can repeat
+        it.
+        """
         child.has_exited = True
         child.close()
-        if self._has_begun and not self._is_stopping and child.stop_report is None:
+        run_is_under_way = self._has_begun and not self._is_stopping
+        if run_is_under_way and child.stop_report is None:
             crash_time = ticks(self.now())
             self.crashes.append((child.index, child.incarnation, crash_time))
             self._add_to_journal(child.index, child.incarnation, crash_time)
@@ -578,11 +606,14 @@ class Supervisor:
         )
 
     def print_results(self) -> None:
-        """Let the devices print their results one after another, in the order of their indices."""
+        """Let the devices print their results one after another, in the order of their indices.
+
+        A process that takes too long to print is killed.
+        """
         for index in self._indices:
             child = self.children[index]
             if not self._has_begun and not child.built:
-                continue
+                continue  # its device was never constructed
             if child.has_exited:
                 _print_line(f"Device {index}: no result, its process is gone")
                 continue

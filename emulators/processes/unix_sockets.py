@@ -27,6 +27,9 @@ _LENGTH_BYTES = 4
 _CHUNK_BYTES = 1 << 16
 """How much is read at once. From 128 kB on, the C library gets each buffer from the system, which
 takes ten times as long as reading a small message."""
+_MAX_WAKEUP_BYTES = 4096
+"""How many pending wakeups, of one byte each, are discarded at once."""
+
 _BACKLOG = 1024
 _CONNECT_TIMEOUT = 1.0
 """The seconds that it may take to connect to a device on the same machine."""
@@ -155,13 +158,14 @@ class SocketTransport:
     def _wait_for_buffer_space(self, channel: _OutgoingChannel, max_unsent: int) -> bool:
         """Wait until at most `max_unsent` bytes are buffered. Return False after a timeout.
 
-        The timeout restarts whenever the device reads something. A device that has timed out before
-        is not waited for again until it does.
+        The timeout restarts whenever the receiver reads something. After a timeout, the channel is
+        marked as stuck. Later calls then give up at once, unless the receiver has read something.
         """
         unsent = len(channel.unsent)
         deadline = time.monotonic() + (0 if channel.is_stuck else SEND_TIMEOUT)
         while unsent > max_unsent:
-            self._handle_ready_sockets(_POLL_INTERVAL if time.monotonic() < deadline else 0)
+            timeout = _POLL_INTERVAL if time.monotonic() < deadline else 0
+            self._handle_ready_sockets(timeout)  # this sends whatever the socket takes
             if len(channel.unsent) < unsent:
                 unsent = len(channel.unsent)
                 deadline = time.monotonic() + SEND_TIMEOUT
@@ -261,7 +265,7 @@ class SocketTransport:
     def _drain_wakeups(self) -> None:
         """Discard the bytes that `wake` has sent."""
         with contextlib.suppress(BlockingIOError):
-            self._wakeup_receiver.recv(4096)
+            self._wakeup_receiver.recv(_MAX_WAKEUP_BYTES)
 
     def _accept_connection(self) -> None:
         """Accept a new connection, and start to read from it."""
@@ -274,17 +278,23 @@ class SocketTransport:
         self._selector.register(connection, selectors.EVENT_READ, on_readable)
 
     def _read_frames(self, channel: _IncomingChannel) -> None:
-        """Read from a channel that has data, and queue its complete frames for `wait`."""
+        """Read from a channel that has data, and queue its complete frames for `wait`.
+
+        The first frame of a channel must identify its sender. The channel is closed if it does not,
+        if a frame is too large, or if the connection has ended.
+        """
         try:
             data = channel.socket.recv(_CHUNK_BYTES)
-            if not data:  # the sender has closed the connection
-                raise ConnectionResetError
-            frames = channel.extract_frames(data)
         except (BlockingIOError, InterruptedError):
             return
         except OSError:
             self._close_incoming(channel)
             return
+        if not data:  # the sender has closed the connection
+            self._close_incoming(channel)
+            return
+        try:
+            frames = channel.extract_frames(data)
         except ValueError as error:  # a frame is too large
             self.dropped[str(error)] += 1
             self._close_incoming(channel)

@@ -57,15 +57,7 @@ class CurveKeys(NamedTuple):
 
 
 class ZeroMQTransport:
-    """A `FrameTransport` over ZeroMQ and TCP, between processes on one machine or on many.
-
-    `bind` is the address to listen at, such as ``tcp://127.0.0.1:*``. Three callbacks are called
-    from another thread:
-
-    - `missing(index, lost)` when the connection to a device is lost or restored.
-    - `refused(address)` when a peer is refused because its key is unknown.
-    - `shut_out(index)` when a device does not accept the keys of this one.
-    """
+    """A `FrameTransport` over ZeroMQ and TCP, between processes on one machine or on many."""
 
     def __init__(
         self,
@@ -76,6 +68,15 @@ class ZeroMQTransport:
         refused: Callable[[str], object] = lambda address: None,
         shut_out: Callable[[int], object] = lambda index: None,
     ) -> None:
+        """Start to listen as device `index`. Without `keys`, only loopback addresses are allowed.
+
+        `bind` is the address to listen at, such as ``tcp://127.0.0.1:*``. Three callbacks are
+        called from another thread:
+
+        - `missing(index, lost)` when the connection to a device is lost or restored.
+        - `refused(address)` when a peer is refused because its key is unknown.
+        - `shut_out(index)` when a device does not accept the keys of this one.
+        """
         if keys is None and not is_loopback(bind):
             raise UsageError(
                 f"{bind} is not a loopback address, and without keys anyone could connect to it: "
@@ -91,11 +92,18 @@ class ZeroMQTransport:
         self._arrived: list[tuple[int, Any] | None] = []
         self._stuck_devices: set[int] = set()  # they have read nothing for a long time
         self._context = zmq.Context()
-        self._gatekeeper = _Gatekeeper(self._context, keys, missing, refused, shut_out)
+        self._gatekeeper = _Gatekeeper(
+            self._context,
+            keys,
+            on_connection_changed=missing,
+            on_peer_refused=refused,
+            on_key_mismatch=shut_out,
+        )
         self._incoming = self._create_incoming_socket(bind)
         self.address = self._listen(bind)
         self._receive_timeout_ms = _NO_TIMEOUT
 
+        # `wake` ends a wait by sending an empty frame to our own incoming socket.
         self._incoming.bind(_WAKEUP_ADDRESS)
         self._wakeup_socket = self._context.socket(zmq.PUSH)
         self._wakeup_socket.linger = 0
@@ -223,7 +231,10 @@ class ZeroMQTransport:
         return [] if frame is None else [frame]
 
     def _receive_frame(self) -> tuple[int, Any] | None:
-        """Receive a frame as (sender, bytes). Return None for a wakeup or an invalid frame."""
+        """Receive a frame as (sender, bytes). Return None for a wakeup or an invalid frame.
+
+        A frame begins with the index of its sender. With keys, that claim is verified.
+        """
         if self._keys is None:
             data = self._incoming.recv()
         else:
@@ -286,6 +297,10 @@ class _Gatekeeper:
         on_peer_refused: Callable[[str], object],
         on_key_mismatch: Callable[[int], object],
     ) -> None:
+        """Start the thread, and wait until it is ready to authenticate peers.
+
+        The callbacks are called from that thread.
+        """
         self._index_by_key = {}
         if keys is not None:
             for index, key in enumerate(keys.public):
@@ -356,7 +371,11 @@ class _Gatekeeper:
                 socket.close(linger=0)
 
     def _handle_order(self, orders: zmq.Socket[bytes], poller: zmq.Poller) -> bool:
-        """Carry out and confirm an order from `watch` or `forget`. Return False for `close`."""
+        """Carry out the next order to this thread. Return False if the thread should end.
+
+        An order is ``watch INDEX ADDRESS``, ``forget INDEX`` or ``end``. The first two are
+        confirmed with an empty reply, for which the caller waits.
+        """
         order, *arguments = orders.recv_multipart()
         if order == b"end":
             return False
@@ -367,7 +386,7 @@ class _Gatekeeper:
             self._monitors[index] = monitor
             monitor.connect(address)
             poller.register(monitor, zmq.POLLIN)
-        elif index in self._monitors:
+        elif index in self._monitors:  # the order is "forget"
             monitor = self._monitors.pop(index)
             poller.unregister(monitor)
             monitor.close(linger=0)
@@ -392,18 +411,24 @@ class _Gatekeeper:
         self._on_connection_changed(index, is_lost)
 
     def _authenticate(self, zap: zmq.Socket[bytes]) -> None:
-        """Answer a ZAP request: accept a new connection if its key is known, else refuse it."""
+        """Answer a ZAP request: accept a new connection if its key is known, else refuse it.
+
+        ZAP is ZeroMQ's authentication protocol (RFC 27).
+        """
         version, request_id, _, address, _, mechanism, *credentials = zap.recv_multipart()
         index = None
         if mechanism == b"CURVE" and credentials:
             index = self._index_by_key.get(credentials[0])
         if index is None:
             self._on_peer_refused(address.decode("ascii", "replace"))
-            zap.send_multipart([version, request_id, b"400", b"unknown key", b"", b""])
+            status_code, status_text = b"400", b"unknown key"
+            user_id = b""
         else:
+            status_code, status_text = b"200", b"OK"
             # ZeroMQ attaches this ID to each frame from the peer, so its sender can be verified.
             user_id = index.to_bytes(_INDEX_BYTES, "big").hex().encode()
-            zap.send_multipart([version, request_id, b"200", b"OK", user_id, b""])
+        metadata = b""
+        zap.send_multipart([version, request_id, status_code, status_text, user_id, metadata])
 
 
 def is_loopback(address: str) -> bool:

@@ -46,11 +46,6 @@ class _ClusterError(UsageError):
 class ClusterPool(ThreadPool):
     """A pool that runs jobs on the workers of the Dask scheduler at `address`.
 
-    - `purpose` has the words for error messages.
-    - `config_of` returns the run configuration of a job, given the job's arguments. With it, a job
-      gets that program's files and a worker process. Without it, a job runs in a thread of Dask.
-    - `most` limits the number of simultaneous jobs.
-
     Methods and jobs raise `UsageError` if the cluster is missing, is lost, or cannot run a job.
     """
 
@@ -61,19 +56,26 @@ class ClusterPool(ThreadPool):
         config_of: Callable[..., RunConfig] | None = None,
         most: int | None = None,
     ) -> None:
+        """Connect to the Dask scheduler at `address`.
+
+        - `purpose` has the words for error messages.
+        - `config_of` returns the run configuration of a job, given the job's arguments. With it, a
+          job gets that program's files and a worker process. Without it, it runs in a Dask thread.
+        - `most` limits the number of simultaneous jobs.
+        """
         self._address = address
         self._error_text = purpose
         self._config_of = config_of
         self._pool_id = uuid.uuid4().hex  # several pools may share a cluster
         self._checkpoint_count = 0
-        self._senders: dict[Hashable, BundleSender] = {}  # one for each program
+        self._bundle_senders: dict[Hashable, BundleSender] = {}  # one for each program
         self._lock = threading.Lock()
         # A future rather than an event, so that a thread can wait for it and for its job at once.
         self._aborted: Future[Any] = Future()
         super().__init__(most or _MAX_JOBS, abort=self._abandon_jobs)
         self._connection = contextlib.ExitStack()
         self._client = self._connection.enter_context(_connect(address))
-        self._executor = self._client.get_executor(pure=False)
+        self._executor = self._client.get_executor(pure=False)  # equal calls all run
 
     @property
     def checkpoint_count(self) -> int:
@@ -112,16 +114,22 @@ class ClusterPool(ThreadPool):
             self._broadcast(_stop_jobs, running_numbers)
 
     def fall_back(self, error: BaseException) -> None:
-        """Raise a `UsageError` for a job that has failed only because it ran on the cluster."""
+        """Raise a `UsageError` for a job that has failed only because it ran on the cluster.
+
+        Other pools let the caller fall back on doing the work itself, but this one always raises.
+        """
         if isinstance(error, _ClusterError):
             raise error
         raise self._job_failed_error(error)
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        """Wait for all jobs, or end them if `cancel_futures` is set. Then leave the cluster."""
+        """Wait for all jobs, or end them if `cancel_futures` is set. Then leave the cluster.
+
+        `wait` is part of the interface of an `Executor`, and is ignored: this always waits.
+        """
         with self._connection:
             super().shutdown(cancel_futures=cancel_futures)
-            if self._senders:  # only jobs with a bundle have started worker processes
+            if self._bundle_senders:  # only jobs with a bundle have started worker processes
                 self._broadcast(_close_supervisor)
 
     def _abandon_jobs(self) -> None:
@@ -130,22 +138,26 @@ class ClusterPool(ThreadPool):
             self._aborted.set_result(None)
 
     def _make_task(self, number: int, job: partial[_Result]) -> Callable[[], _Result]:
-        """Return a function that runs a job on the cluster, with its program's files if any."""
+        """Return a function that runs a job on the cluster, with its program's files if any.
+
+        `number` identifies the job. All jobs of the same program share one bundle of files.
+        """
         if self._config_of is None:
             return partial(self._run_on_dask, job)
         config = self._config_of(*job.args, **job.keywords)
         program_key = (config.exercises, config.lecture, config.algorithm, config.checks)
-        if program_key not in self._senders:
-            self._senders[program_key] = BundleSender(config)
+        if program_key not in self._bundle_senders:
+            self._bundle_senders[program_key] = BundleSender(config)
         return partial(self._run_with_bundle, number, job, program_key)
 
     def _run_with_bundle(self, number: int, job: partial[Any], program_key: Hashable) -> Any:
         """Run a job on the cluster with its program's bundle of files, and return the result.
 
-        If the job has used a file that the bundle lacked, the file is added and the job repeated.
+        `number` identifies the job, so that it can be stopped. If the job has used a file that the
+        bundle lacked, the file is added and the job repeated.
         """
         request = JobRequest(number, pickle.dumps(job))
-        sender = self._senders[program_key]
+        sender = self._bundle_senders[program_key]
         while True:
             bundle = sender.bundle
             call = partial(_run_job, self._pool_id, request, bundle, program_key)
@@ -182,11 +194,11 @@ class ClusterPool(ThreadPool):
 
     def _check_connection(self) -> None:
         """Raise `UsageError` if the scheduler no longer answers."""
-        self._count_threads()
+        self._count_threads()  # any question to the scheduler would do
 
     def _count_threads(self) -> int:
         """Return the number of threads of all Dask workers. Raises `UsageError` if disconnected."""
-        with contextlib.suppress(Exception):
+        with contextlib.suppress(Exception):  # any error counts as a lost connection
             if self._client.status == "running":
                 return sum(self._client.nthreads().values())
         raise self._cluster_lost_error(

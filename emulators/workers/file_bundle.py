@@ -74,10 +74,12 @@ class FileBundle:
         checks = _parse_file_checks(config)
         named_files = {main_file} | {reference.path for reference in checks.values()}
 
+        # A worker generates such data itself, so it does not need our working directory.
         directory = None if _generates_data(config) else Path.cwd()
         folders = {path.parent for path in named_files}
         if directory is not None:
             folders.add(directory)
+        # Only the names of the surrounding files are sent, for a program that tests if they exist.
         nearby_paths: set[str] = set()
         for folder in folders:
             nearby_paths.update(islice(_walk_breadth_first(folder), _MAX_NEARBY_PATHS))
@@ -88,7 +90,7 @@ class FileBundle:
             files={path: path.read_bytes() for path in program_files | named_files},
             exercises=main_file if config.exercises.is_file() else main_file.parent,
             checks=checks,
-            course="" if is_provided_course else str(course),
+            course="" if is_provided_course else str(course),  # every worker has the provided one
             directory=directory,
             nearby_paths=frozenset(nearby_paths),
         )
@@ -118,7 +120,7 @@ class FileBundle:
 
     def _is_present_locally(self) -> bool:
         """Return whether this machine has the same files at the same paths, as far as we know."""
-        if self.added_paths:  # some worker has lacked these
+        if self.added_paths:  # these were added because a worker lacked them, so use copies
             return False
         try:
             if any(path.read_bytes() != content for path, content in self.files.items()):
@@ -128,10 +130,14 @@ class FileBundle:
         return all(map(os.path.exists, self.nearby_paths))
 
     def _write_copies(self, paths: BundlePaths) -> None:
-        """Create empty placeholders for the nearby paths, and then write the files themselves."""
+        """Create empty placeholders for the nearby paths, and then write the files themselves.
+
+        The nearby paths are those around the program on the sender's machine. A program may test
+        whether they exist.
+        """
         for name in self.nearby_paths:
             placeholder = paths.to_local(Path(name))
-            if name.endswith(os.sep):
+            if name.endswith(os.sep):  # a folder
                 placeholder.mkdir(parents=True, exist_ok=True)
             else:
                 placeholder.parent.mkdir(parents=True, exist_ok=True)
@@ -190,22 +196,24 @@ class BundleSender:
 
     def __init__(self, config: RunConfig) -> None:
         self.bundle = FileBundle.pack(config)
-        # Only files below these folders are ever sent.
-        self._roots = {
+        self._sendable_folders = {
             Path.cwd(),
             Path(current_course().folder),
             exercise_file(config).resolve().parent,
         }
-        self._roots.update(reference.path.parent for reference in self.bundle.checks.values())
+        self._sendable_folders.update(
+            reference.path.parent for reference in self.bundle.checks.values()
+        )
         self._fingerprint = cache(path_fingerprint)
-        self._warn_once = cache(warn)
+        self._warn_once = cache(warn)  # the cache skips a text that it has seen before
 
     def verify_or_extend(self, sent: FileBundle, uses: Collection[FileUse]) -> bool:
-        """Return whether a job has seen the same files as on this machine, as far as possible.
+        """Return True if a job's result stands, or extend the bundle and return False.
 
-        The job ran with the bundle `sent`, and used the files in `uses`. If the result is False,
-        `bundle` has been extended, and the job must run again with it. Raises `UsageError` if the
-        missing files are unreadable or too large.
+        The job ran with the bundle `sent`, and used the files in `uses`. If it lacked files that
+        can be sent, they are added to `bundle`, and the job must run again. Files that differ but
+        cannot be sent only cause a warning. Raises `UsageError` if the missing files are unreadable
+        or too large.
         """
         differing = [Path(path) for path in changed_paths(uses, self._fingerprint)]
         missing = {path for path in differing if self._may_send(path)}
@@ -216,7 +224,7 @@ class BundleSender:
             self._extend_bundle((missing | listed_folders) - self.bundle.added_paths)
             return False
 
-        # Sending cannot help with what still differs.
+        # What still differs has been sent already, or lies outside the folders that may be sent.
         for path in differing:
             is_template = path.suffix == ".py" and path.parent.name == "exercises"
             if path.is_file() and not is_template:
@@ -225,7 +233,7 @@ class BundleSender:
 
     def _may_send(self, path: Path) -> bool:
         """Return whether a path lies in one of the folders whose files may be sent to workers."""
-        return path in self._roots or not self._roots.isdisjoint(path.parents)
+        return any(folder in self._sendable_folders for folder in (path, *path.parents))
 
     def _extend_bundle(self, paths: set[Path]) -> None:
         """Add files to the bundle, and for a folder, everything that lies directly in it.
@@ -273,7 +281,7 @@ class BundlePaths:
 
     def localize_config(self, config: RunConfig) -> RunConfig:
         """Return a configuration whose exercises and checks use the paths on this machine."""
-        if not self.bundle.files:
+        if not self.bundle.files:  # a worker on the sender's machine has an empty bundle
             return config
         local_checks = self._localize_checks()
         checks = tuple(local_checks.get(text, text) for text in config.checks)
@@ -281,7 +289,7 @@ class BundlePaths:
 
     def prepare_lecture_data(self, config: RunConfig) -> None:
         """Generate the data files of the lecture, unless the worker is on the sender's machine."""
-        if self.bundle.files:
+        if self.bundle.files:  # a worker on the sender's machine has an empty bundle
             current_course().prepare(config.lecture, config.settings)
 
     def original_check_name(self, name: str) -> str:
