@@ -40,6 +40,7 @@ class Course(Mapping[int, Lecture]):
     """
 
     def __init__(self, *homes: str) -> None:
+        """`homes` are the root folders: the course's own, then the framework's if it is another."""
         self.roots = homes
         self.folder = homes[0]
         self._lectures: dict[int, Lecture] = {}
@@ -147,14 +148,19 @@ class Course(Mapping[int, Lecture]):
         file = self._declaration_file(number)
         if not file:
             return None
-        # "lecture42.py" becomes "lecture42.", and "lecture42/__init__.py" becomes "lecture42/".
-        prefix = file.removesuffix("py").removesuffix("__init__.")
+        if file.endswith("__init__.py"):
+            prefix = file.removesuffix("__init__.py")  # "lecture42/"
+        else:
+            prefix = file.removesuffix("py")  # "lecture42."
         return _path(f"{prefix}watch.toml"), _path(f"{prefix}watch.json")
 
     def has_captioned_run(self, number: int) -> bool:
-        """Return whether a lecture has a watch.toml."""
+        """Return whether a lecture has an example run with captions, defined in a watch.toml."""
         paths = self.captioned_run_paths(number)
-        return paths is not None and paths[0].is_file()
+        if paths is None:
+            return False
+        watch_toml, _ = paths
+        return watch_toml.is_file()
 
     def package_name(self, number: int) -> str:
         """Return the name of the package that holds the modules next to a lecture's declaration."""
@@ -187,12 +193,16 @@ class Course(Mapping[int, Lecture]):
     def _data_root(self, number: int) -> Path:
         """Return the first root folder that has some of a lecture's data, or else the course's."""
         for root in map(_path, self.roots_of(number)):
-            if any(any(root.glob(pattern)) for pattern in self[number].data):
-                return root
+            for pattern in self[number].data:
+                if any(root.glob(pattern)):
+                    return root
         return _path(self.folder)
 
     def roots_of(self, number: int) -> tuple[str, ...]:
-        """Return the root folders for a lecture. A user-defined one never uses the framework's."""
+        """Return the folders in which to look for a lecture's files, the course's own first.
+
+        A lecture that the course defines itself never uses the framework's folder.
+        """
         return self.roots[:1] if self.is_user_defined(number) else self.roots
 
     def is_user_defined(self, number: int) -> bool:
@@ -201,7 +211,7 @@ class Course(Mapping[int, Lecture]):
         A course replaces a lecture by declaring it, or by having both a suite for it and a template
         that shares no algorithm with the framework's.
         """
-        if len(self.roots) == 1:
+        if len(self.roots) == 1:  # This is the framework's own course.
             return False
         course_declarations, framework_declarations = self._declarations
         if number in course_declarations:
@@ -282,8 +292,10 @@ class Course(Mapping[int, Lecture]):
 
     def _declaration_file(self, number: int) -> str:
         """Return the file that declares a lecture, or an empty string if there is none."""
-        root_index = 0 if self.is_user_defined(number) else -1  # the course's or the framework's
-        files = self._declarations[root_index].get(number, [])
+        # There is one table for each root folder, from the course's own to the framework's.
+        tables = self._declarations
+        files_by_number = tables[0] if self.is_user_defined(number) else tables[-1]
+        files = files_by_number.get(number, [])
         if len(files) > 1:
             raise UsageError(f"lecture {number} is declared twice: {' and '.join(files)}")
         return files[0] if files else ""
@@ -302,7 +314,8 @@ class Course(Mapping[int, Lecture]):
         lecture = _load_declaration(declaration) if declaration else Lecture()
         template = self._find_template(number)
         file = lecture.file
-        # An empty name declares that there is no template, but an existing one overrides that.
+        # None asks for the default name. An empty name declares that there is no template, but a
+        # template that exists is used anyway.
         if file is None or (not file and template):
             file = f"exercise{number}"
         limits = Limits(

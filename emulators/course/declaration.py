@@ -413,9 +413,10 @@ class Lecture(NamedTuple):
         """
         nearest = next((name for name in lineage if name in self.algorithms), "")
         declared = self.algorithms.get(nearest, Algorithm())
-        if nearest != lineage[0]:
+        if nearest != lineage[0]:  # An undeclared class inherits only some of the fields.
             declared = Algorithm(**{field: getattr(declared, field) for field in _INHERITED_FIELDS})
         promises = self.promises if declared.promises is None else declared.promises
+        # `breaks` lists the promises that the provided class is known to violate.
         return declared._replace(
             promises=tuple(promise for promise in promises if promise not in declared.breaks),
             survives=self.survives if declared.survives is None else declared.survives,

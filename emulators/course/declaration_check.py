@@ -208,7 +208,8 @@ def find_invalid_fields(
     """Yield the name of each invalid field and what it must be, including in nested values."""
     defaults = declared._field_defaults
     for name, value in declared._asdict().items():
-        if name not in _RULES or (name in defaults and value is defaults[name]):
+        is_default = name in defaults and value is defaults[name]
+        if name not in _RULES or is_default:
             continue
         is_valid, expected = _RULES[name]
         if not is_valid(value):

@@ -71,8 +71,8 @@ def earlier_templates(number: int) -> EarlierTemplates:
 def earlier_templates_for_file(file: Path) -> EarlierTemplates:
     """Return the earlier templates of the lecture that a file is named after.
 
-    A file with another name could belong to any lecture, unless it is in the course's exercises
-    folder. It gets the fingerprints of all lectures, and the lowest number wins a conflict.
+    A file with another name has none if it is in the course's exercises folder. Anywhere else it
+    could belong to any lecture, so it gets the merged fingerprints of all lectures.
     """
     course = current_course()
     number = template_lecture_number(file.name)
@@ -84,7 +84,7 @@ def earlier_templates_for_file(file: Path) -> EarlierTemplates:
     left_open: dict[str, str] = {}
     provided: dict[str, str] = {}
     mistaken: dict[str, str] = {}
-    for earlier in reversed(per_lecture):
+    for earlier in reversed(per_lecture):  # The lowest lecture number wins a conflict.
         left_open.update(earlier.left_open)
         provided.update(earlier.given)
         mistaken.update(earlier.mistaken)

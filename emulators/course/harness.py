@@ -24,14 +24,15 @@ from emulators.inspection.syntax_trees import find_nodes
 def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[str]:
     """Return the parts of the harness that a file has changed. Raises SyntaxError and OSError.
 
-    `template` is the kind of template that the file is based on, if known. The original course's
-    code cannot be restored, and its tasks often ask for changes to clients, so a file that is based
-    on it has no harness.
+    The harness is the provided code that makes demands on a solution, such as its clients.
+    `template` is the kind of template that the file is based on, or empty to detect it.
     """
     course = current_course()
     if lecture not in course or not course[lecture].harness:
         return []
     if (template or detect_template(lecture, file)) == ORIGINAL:
+        # The original course's code cannot be restored, and its tasks often ask for changes to
+        # clients.
         return []
     return _changed_harness(course.roots, lecture, file, read_source(file))
 
@@ -46,10 +47,11 @@ def can_restore_harness(lecture: int, file: Path) -> bool:
 
 
 def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> ast.Module | None:
-    """Return the tree of a file with the template's harness, or None if it already has that.
+    """Return the syntax tree of a file, with its harness restored to that of the template.
 
-    It is also None if that harness does not fit. The tree is cached, so do not modify it. Raises
-    SyntaxError and OSError.
+    Return None if the harness is unchanged, or if the template's harness no longer fits the file.
+    `template` is the kind of template that the file is based on, or empty to detect it. The tree is
+    cached, so do not modify it. Raises SyntaxError and OSError.
     """
     if not changed_harness_parts(lecture, file, template) or not can_restore_harness(lecture, file):
         return None
@@ -57,8 +59,14 @@ def tree_with_provided_harness(lecture: int, file: Path, template: str = "") -> 
 
 
 @lru_cache(maxsize=16)
-def _changed_harness(roots: tuple[str, ...], lecture: int, file: Path, source: bytes) -> list[str]:
-    """List the changed harness parts, cached for repeated runs. `roots` is only a cache key."""
+def _changed_harness(
+    course_roots: tuple[str, ...], lecture: int, file: Path, source: bytes
+) -> list[str]:
+    """Return the parts of the harness that `source`, the content of `file`, has changed.
+
+    `course_roots` are the root folders of the current course. They keep the cached results of
+    different courses apart.
+    """
     provided = load_provided_code(lecture, file)
     if provided is None:
         return []
@@ -67,8 +75,12 @@ def _changed_harness(roots: tuple[str, ...], lecture: int, file: Path, source: b
 
 
 @lru_cache(maxsize=16)
-def _harness_fits(roots: tuple[str, ...], lecture: int, file: Path, source: bytes) -> bool:
-    """Return whether a file has every name that its harness needs. `roots` is only a cache key."""
+def _harness_fits(course_roots: tuple[str, ...], lecture: int, file: Path, source: bytes) -> bool:
+    """Return whether `source`, the content of `file`, has every name that its harness needs.
+
+    `course_roots` are the root folders of the current course. They keep the cached results of
+    different courses apart.
+    """
     provided = load_provided_code(lecture, file)
     if provided is None:
         return True
@@ -110,12 +122,18 @@ def _defined_names(tree: ast.AST) -> set[str]:
 
 
 @lru_cache(maxsize=16)
-def _restore_harness(roots: tuple[str, ...], lecture: int, file: Path, source: bytes) -> ast.Module:
-    """Parse a file and undo its changes to the harness. `roots` is only a cache key."""
+def _restore_harness(
+    course_roots: tuple[str, ...], lecture: int, file: Path, source: bytes
+) -> ast.Module:
+    """Parse `source`, the content of `file`, and undo its changes to the harness.
+
+    `course_roots` are the root folders of the current course. They keep the cached results of
+    different courses apart.
+    """
     provided = load_provided_code(lecture, file)
-    assert provided is not None
+    assert provided is not None  # The caller has found changes, so there is a template.
     restorer = _Restorer(provided, FileParts(parse_source(source), provided.template_name))
-    for part in _changed_harness(roots, lecture, file, source):
+    for part in _changed_harness(course_roots, lecture, file, source):
         restorer.restore(part)
     restorer.restore_imports()
     return restorer.file.tree
@@ -130,14 +148,18 @@ class _Restorer:
         self._template = provided.template
 
     def restore(self, part: str) -> None:
-        """Undo every change to a part, and put the part back if the student has deleted it."""
+        """Undo every change to a part, and put the part back if the student has deleted it.
+
+        A part is a top-level name such as `Client`, or a member such as `Client.run`.
+        """
         originals = self._template.definitions(part)
         owner, _, member = part.partition(".")
         if member and owner in self.file.classes_extending_template:
-            originals = []  # it inherits the template's version once its own is gone
+            originals = []  # Without its own version, the class inherits the template's.
         for binding in self._provided.student_bindings(part, self.file):
             self._undo(binding, originals)
-        if part in self.file.bindings:
+        was_deleted = part not in self.file.bindings
+        if not was_deleted:
             return
         if member:
             definition = self.file.classes[owner]
@@ -153,7 +175,11 @@ class _Restorer:
                     self._insert_before_use(name, [_single_import(name, statement)])
 
     def _undo(self, binding: Binding, originals: list[ast.stmt]) -> None:
-        """Neutralize a student's statement, so that the template's `originals` take effect."""
+        """Neutralize a student's statement, so that the template's `originals` take effect.
+
+        A patch, which assigns to the part from outside its scope, is replaced with `pass`. So is a
+        statement for which there is no original.
+        """
         statement = binding.statement
         original = originals[0] if originals else None
         if binding.is_patch or original is None:

@@ -24,7 +24,8 @@ class LectureFinder:
         """Return the import spec for one of the packages, or for a module directly inside it."""
         package = name.rpartition(".")[0]
         # With a separate course, `tests.lectures` also needs its parent package to be importable.
-        if name in _FOLDER_BY_PACKAGE or (name == "tests" and len(course_roots()) > 1):
+        is_needed_parent = name == "tests" and len(course_roots()) > 1
+        if name in _FOLDER_BY_PACKAGE or is_needed_parent:
             return ModuleSpec(name, None, is_package=True)
         if package in _FOLDER_BY_PACKAGE:
             folders = [os.path.join(root, _FOLDER_BY_PACKAGE[package]) for root in course_roots()]
@@ -56,7 +57,9 @@ def import_declaration(file: str) -> ModuleType:
     module.__loader__ = loader
     module.__spec__ = spec
     if loader.is_package(name):
-        module.__path__ = spec.submodule_search_locations = [os.path.dirname(file)]
+        search_locations = [os.path.dirname(file)]
+        spec.submodule_search_locations = search_locations
+        module.__path__ = search_locations
     module.__package__ = spec.parent
     sys.modules[name] = module
     try:

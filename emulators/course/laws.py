@@ -72,6 +72,7 @@ def parse_law(text: str) -> CostLaw:
     """Parse a law such as ``linear`` or ``about 2n``. Raises `ValueError` if it is malformed."""
     if text in GROWTH_RATES:
         return CostLaw(text)
+    # Each kind of law is the prefix that introduces it, and that of `EXACTLY` is empty.
     kind = EXACTLY
     for prefix in (ABOUT, AT_MOST):
         if text.startswith(prefix):

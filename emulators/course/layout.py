@@ -27,10 +27,14 @@ Positions = tuple[tuple[float, float], ...]
 """The position of each device in a unit square. An empty tuple means the default layout."""
 MAX_DETAILED_DEVICES = 64
 """With more devices than this, the picture shows no roles and no partners."""
+_MIN_GRID_DEVICES = 4
 _MIN_RING_GAP = 1 / 14
 """The smallest distance between two devices on a ring, as a fraction of the full circle."""
 _INNER_CIRCLE_SCALE = 0.36
 """The size of the circle of devices that are not on the ring, relative to the ring."""
+
+_ARC_X_RADIUS = 0.55
+"""The horizontal radius of the ellipse on which devices are placed by role."""
 
 # Angles in radians, for placing devices by role.
 _MAX_ANGLE_PER_DEVICE = 0.3
@@ -91,6 +95,7 @@ class LectureLayout:
         if ring := self._ring(devices):
             successors = ring[1:] + ring[:1]
             return tuple(zip(ring, successors, strict=True))
+        # The slice bounds the work for a network that is too large to be drawn with partners.
         partner_lists = [self.partners(device) for device in devices[: MAX_DETAILED_DEVICES + 1]]
         if len(devices) > MAX_DETAILED_DEVICES:
             return None
@@ -195,7 +200,10 @@ class LectureLayout:
         return tuple(positions[index] for index in range(len(devices)))
 
     def _addresses(self, devices: Sequence[Device]) -> dict[int, int]:
-        """Return the ring address of each device that has one, by device index."""
+        """Return the ring address of each device that has one, by device index.
+
+        To bound the work in a large network, only the first devices are asked.
+        """
         get_address = self.picture.address
         if get_address is None:
             return {}
@@ -218,9 +226,10 @@ class LectureLayout:
         return sorted(addresses, key=lambda index: addresses[index])
 
     def call_or_warn(self, name: str, question: Callable[[], _Result]) -> _Result | None:
-        """Call `question`, which uses the picture's field `name`. If it fails, return None.
+        """Call a function and return its result, or warn and return None if it raises.
 
-        Only the first failure of each field causes a warning.
+        The function, `question`, runs the code that the lecture declares in the field `name` of its
+        `Picture`. Only the first failure of each field causes a warning.
         """
         try:
             return question()
@@ -260,12 +269,14 @@ def column(devices: Sized) -> Positions:
 def _place_on_arc(
     indices: Sequence[int], arc: float, y_radius: float
 ) -> dict[int, tuple[float, float]]:
-    """Spread devices over `arc` radians of an ellipse: at the top if `y_radius` is negative."""
-    x_radius = 0.55
+    """Spread devices evenly over `arc` radians of an ellipse around the center (0.5, 0.5).
+
+    The arc is centered at the bottom, or at the top if `y_radius` is negative.
+    """
     positions = {}
     for rank, index in enumerate(indices):
         angle = arc * ((rank + 0.5) / len(indices) - 0.5)
-        positions[index] = (0.5 + x_radius * math.sin(angle), 0.5 + y_radius * math.cos(angle))
+        positions[index] = (0.5 + _ARC_X_RADIUS * math.sin(angle), 0.5 + y_radius * math.cos(angle))
     return positions
 
 
@@ -280,7 +291,12 @@ def _place_evenly_on_ring(ring: Sequence[int], device_count: int) -> Positions:
 
 
 def _place_at_ring_fractions(fractions: Mapping[int, float], device_count: int) -> Positions:
-    """Put devices on a circle, clockwise from the top. The others go to the left edge."""
+    """Put devices on a circle, clockwise from the top, in a unit square.
+
+    `fractions` says how far around the circle each device belongs, from 0 to 1, by index. Devices
+    that would overlap are moved apart. Those without a fraction line the left edge, from the bottom
+    up.
+    """
     ring = sorted(fractions, key=lambda index: fractions[index])
     gap = min(_MIN_RING_GAP, 1 / len(ring))
     separated = _spread_apart([fractions[index] for index in ring], gap)
@@ -332,11 +348,11 @@ def matrix(
     returned.
     """
     count = len(devices)
-    if not 4 <= count <= MAX_DETAILED_DEVICES:
+    if not _MIN_GRID_DEVICES <= count <= MAX_DETAILED_DEVICES:
         return ()
     try:
         partner_sets = [set(partners(device) or ()) for device in devices]
-    except TypeError:
+    except TypeError:  # A student's partners may be something other than a collection of indices.
         return ()
     # If the count is not a square, a solution may have rounded its root either way.
     root_rounded_down = math.isqrt(count)

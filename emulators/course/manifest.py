@@ -109,7 +109,7 @@ def make_manifest_entry(name: str, content: bytes) -> ProvidedFile:
 
 
 def encode_manifest(given: Manifest) -> bytes:
-    """Serialize a manifest as JSON, with one line per file and without empty fields."""
+    """Serialize the manifest `given` as JSON, with one line per file and without empty fields."""
     lines = []
     for name, entry in sorted(given.files.items()):
         fields = {field: value for field, value in entry._asdict().items() if value}

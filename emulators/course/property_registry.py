@@ -32,6 +32,9 @@ if TYPE_CHECKING:
     ExerciseFileSource = Path | Callable[[], Path] | None
     """An exercise file, or a function that finds it lazily, since a class name usually suffices."""
 
+_NAME_WIDTH = 21
+"""The width of the column of names in a list of properties."""
+
 
 def _lecture_or_default(number: int | None) -> Lecture:
     """Return a lecture of the current course, or an empty declaration for an unknown number."""
@@ -42,7 +45,11 @@ def _lecture_or_default(number: int | None) -> Lecture:
 def algorithm_declaration(
     lecture: int | None, algorithm: str, file: ExerciseFileSource = None
 ) -> Algorithm:
-    """Return what a lecture declares for a class, or else for its nearest declared base class."""
+    """Return what a lecture declares for a class, or else for its nearest declared base class.
+
+    `file` defines the class `algorithm`. It is a path, a function that returns one, or None for the
+    lecture's template.
+    """
     declaration = _lecture_or_default(lecture)
     if not declaration.algorithms or not algorithm or algorithm in declaration.algorithms:
         return declaration.algorithm([algorithm])  # The base classes do not matter.
@@ -95,7 +102,11 @@ def available_properties(
 def _original_template_properties(
     lecture: int | None, file: ExerciseFileSource, template: str
 ) -> DeclaredProperties:
-    """Return the replacement properties that apply if a file is based on the original template."""
+    """Return the properties that replace a lecture's own for a file from the original course.
+
+    `template` is the kind of template that the file is based on, or empty to detect it. For any
+    other kind than `ORIGINAL`, there are no replacements.
+    """
     if lecture is None:
         return ()
     properties = earlier_templates(lecture).properties
@@ -196,8 +207,9 @@ def _print_all_properties() -> None:
 
     print("For any program:")
     _print_property_table(GENERAL_PROPERTIES)
-    print(f"  {'FILE.py:NAME':21} Your own property, from a file.")
-    print(f"  {'linearizable=OBJECT':21} For a {', '.join(SPECIFICATIONS)}, or FILE.py:NAME.")
+    print(f"  {'FILE.py:NAME':{_NAME_WIDTH}} Your own property, from a file.")
+    objects = ", ".join(SPECIFICATIONS)
+    print(f"  {'linearizable=OBJECT':{_NAME_WIDTH}} For a {objects}, or FILE.py:NAME.")
     for lecture, properties in _properties_by_lecture():
         print(f"For lecture {lecture}:")
         _print_property_table(properties)
@@ -206,8 +218,12 @@ def _print_all_properties() -> None:
 def _print_property_table(
     properties: dict[str, PropertyFactory], starred: tuple[str, ...] = ()
 ) -> None:
-    """Print a line with the name and the description of each property."""
+    """Print a line with the name and the description of each property.
+
+    The names in `starred` are marked with a star. A property that accepts a number is shown as
+    ``name=N``.
+    """
     for name, factory in properties.items():
         marker = "*" if name in starred else " "
         usage = f"{name}=N" if factory.numbered else name
-        print(f"{marker} {usage:21} {factory.kind.sentence}")
+        print(f"{marker} {usage:{_NAME_WIDTH}} {factory.kind.sentence}")

@@ -43,7 +43,7 @@ class ProvidedCode:
     def __init__(self, course: Course, lecture: int, template: Path) -> None:
         self._path = template
         self._declaration = course[lecture]
-        self._earlier = _earlier_parts(course.declaration_path(lecture))
+        self._released_fingerprints = _earlier_parts(course.declaration_path(lecture))
         self.template_name = template.stem
         self.template = self.parse_parts(read_source(template))
 
@@ -56,22 +56,28 @@ class ProvidedCode:
     def changed_parts(self, file: FileParts) -> list[str]:
         """Return the provided parts that a file has changed, overridden or deleted.
 
-        This includes those that the tasks ask students to change.
+        This includes parts that the tasks ask students to change. It leaves out methods that only
+        display something, and parts that the lecture declares as editable.
         """
-        parts = [
+        edited = [
             part
             for part in file.bindings
             if self.student_bindings(part, file) and self._affects_provided_code(part, file)
         ]
-        parts += [part for part in self.template.bindings if self._is_deleted(part, file)]
-        parts = [part for part in parts if _member(part) not in _DISPLAY_METHODS]
-        return [part for part in parts if not _is_listed(part, self._declaration.editable)]
+        deleted = [part for part in self.template.bindings if self._is_deleted(part, file)]
+        editable = self._declaration.editable
+        return [
+            part
+            for part in edited + deleted
+            if _member(part) not in _DISPLAY_METHODS and not _is_listed(part, editable)
+        ]
 
     def student_bindings(self, part: str, file: FileParts) -> list[Binding]:
         """Return the student's own statements that define a part: those that no template has."""
         known = {binding.fingerprint for binding in self.template.bindings.get(part, ())}
-        known.update(self._earlier.get(part, ()))
-        # Calls to the student's own helpers that only print do not count as changes.
+        known.update(self._released_fingerprints.get(part, ()))
+        # Calls to the student's own helpers that only print do not count as changes. A name that
+        # the template uses is not such a helper.
         printers = file.print_only_functions - self._names_in_template
         return [
             binding
@@ -81,7 +87,7 @@ class ProvidedCode:
 
     @cached_property
     def _names_in_template(self) -> set[str]:
-        """All names that the template uses. Its own calls count, whatever a student defines."""
+        """All variable and attribute names that occur in the template."""
         tree = self.template.tree
         names = {node.id for node in find_nodes(ast.Name, tree)}
         return names | {node.attr for node in find_nodes(ast.Attribute, tree)}
@@ -110,15 +116,19 @@ class ProvidedCode:
 
     def _is_deleted(self, part: str, file: FileParts) -> bool:
         """Return whether a file has deleted a part of the template that it should still have."""
-        if part in file.bindings or not self.template.definitions(part) or self._is_import(part):
+        if part in file.bindings:
             return False
-        released_fingerprints = self._earlier.get(part, [ABSENT_FINGERPRINT])
-        if self._earlier and ABSENT_FINGERPRINT in released_fingerprints:
-            return False  # the file may be based on a release that did not have it
+        if not self.template.definitions(part) or self._is_import(part):
+            return False  # The template only patches or imports it.
+        released_fingerprints = self._released_fingerprints.get(part, [ABSENT_FINGERPRINT])
+        if self._released_fingerprints and ABSENT_FINGERPRINT in released_fingerprints:
+            return False  # The file may be based on a release that did not have the part.
         owner = _owner(part)
-        if part != owner:
+        is_class_member = part != owner
+        if is_class_member:
+            # A class that extends the template's class inherits the member.
             return owner in file.classes and owner not in file.classes_extending_template
-        # A class that nothing uses may go. If another one took its place, the roles have changed.
+        # A top-level name is missed only if the file still uses it, and cannot get it by import.
         return not file.imports_template and part in _names_read_by(file, file.bindings)
 
     # -- which changes matter
@@ -146,27 +156,27 @@ class ProvidedCode:
         if not changes:
             return []
         # What students have no reason to edit: finished classes and functions, and what they use.
-        fixed = {
+        finished = {
             name
             for name in self.template.bindings
-            if "." not in name and self._is_complete(name, graded)
+            if "." not in name and self._has_no_task(name, graded)
         }
-        fixed |= self._dependencies(
-            part for part in self.template.bindings if _owner(part) in fixed
-        )
-        return [
-            part
-            for part in changes
-            if _is_listed(part, self._declaration.harness)
-            or self._overrides_harness(part, file)
-            or (part not in solution_edits and _is_listed(part, fixed | self.harness))
-        ]
+        finished_parts = [part for part in self.template.bindings if _owner(part) in finished]
+        protected = finished | self._dependencies(finished_parts) | self.harness
 
-    def _is_complete(self, name: str, graded: Collection[str]) -> bool:
+        forbidden = []
+        for part in changes:
+            is_in_declared_harness = _is_listed(part, self._declaration.harness)
+            changes_harness = is_in_declared_harness or self._overrides_harness(part, file)
+            is_needless = part not in solution_edits and _is_listed(part, protected)
+            if changes_harness or is_needless:
+                forbidden.append(part)
+        return forbidden
+
+    def _has_no_task(self, name: str, graded: Collection[str]) -> bool:
         """Return whether a name is a class or function in which students have nothing to do.
 
-        A `graded` class, for which a case awards points, is a task even if it has no stub, unless
-        it assigns roles to the devices.
+        `graded` names the classes for which a test case awards points.
         """
         if name in self._declaration.editable:
             return False
@@ -180,8 +190,10 @@ class ProvidedCode:
         if any(map(is_left_to_student, methods)):
             return False
         ancestors = lineage_names(self._path, name)
-        if "MessageStub" in ancestors:  # most solutions add fields, and a message demands nothing
-            return False
+        if "MessageStub" in ancestors:
+            return False  # Most solutions add fields to the message classes.
+        # A graded class is normally a task. The exception is one that only chooses the class of
+        # each device: a `System` does so in its table of roles, and other classes in `__new__`.
         assigns_roles = "System" in ancestors or f"{name}.__new__" in self.template.bindings
         return assigns_roles or name not in graded
 
@@ -211,15 +223,18 @@ class ProvidedCode:
         """Return the names that a class of the template defines or inherits."""
         names = set(dir(object))
         for ancestor in lineage_names(self._path, name):
-            names.update(dir(self._imported_class(ancestor)))
+            names.update(dir(self._import_class(ancestor)))
         for definition in classes_in_lineage(self._path, name):
             names.update(_members_of(definition))
         return names
 
-    def _imported_class(self, name: str) -> object:
-        """Return a class of the framework or of a declaration, or else `object`."""
+    def _import_class(self, name: str) -> object:
+        """Return the class that a name in the template refers to, or `object` if it is unknown.
+
+        Only classes of the framework and of lecture declarations are imported.
+        """
         for statement in self.template.definitions(name):
-            module = getattr(statement, "module", None) or ""
+            module = getattr(statement, "module", None) or ""  # Only `from … import` has one.
             if module.startswith(("emulators.", "lectures.")):
                 with suppress(ImportError):
                     return getattr(import_module(module), name, object)
@@ -227,7 +242,10 @@ class ProvidedCode:
 
 
 def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
-    """Return the provided code that a file is based on, or None if nothing can be compared."""
+    """Return the provided code that a file is based on.
+
+    Return None if the lecture is unknown, the file equals its template, or either cannot be read.
+    """
     if lecture not in current_course():
         return None
     template = provided_template_path(lecture, file)
@@ -250,7 +268,8 @@ def _earlier_parts(folder: Path | None) -> dict[str, list[str]]:
 @lru_cache(maxsize=64)
 def _members_of(definition: ast.ClassDef) -> list[str]:
     """Return the names of the members that a class defines."""
-    parts = FileParts(ast.Module([definition], []), "")
+    module = ast.Module(body=[definition], type_ignores=[])
+    parts = FileParts(module, template_name="")
     return [_member(part) for part in parts.members(definition.name)]
 
 
@@ -285,8 +304,8 @@ def _calls_base(statement: ast.stmt, method: str) -> bool:
     """Return whether code uses `super().method` or `Base.method(self, …)`."""
     for node in ast.walk(statement):
         match node:
-            case ast.Attribute(ast.Call(ast.Name("super")), name) if name == method:
+            case ast.Attribute(value=ast.Call(ast.Name("super")), attr=name) if name == method:
                 return True
-            case ast.Call(ast.Attribute(attr=name), [ast.Name("self"), *_]) if name == method:
+            case ast.Call(ast.Attribute(attr=name), args=[ast.Name("self"), *_]) if name == method:
                 return True
     return False

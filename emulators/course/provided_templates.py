@@ -23,7 +23,8 @@ def provided_template_text(name: str, file: Path | str, homes: Sequence[str]) ->
     The text comes from a manifest or a template file in the course's root folders, `homes`. The
     student's `file` is never used, even if it is in the template's place.
     """
-    text = _text_from_manifest(Path(homes[0], MANIFEST_NAME), name)
+    handout_manifest = Path(homes[0], MANIFEST_NAME)  # The first root is the course's own folder.
+    text = _text_from_manifest(handout_manifest, name)
     if text is not None:
         return text
     for root in homes:
@@ -61,6 +62,7 @@ def _text_from_manifest(manifest_path: Path, name: str) -> bytes | None:
 
 @lru_cache(maxsize=4)
 def _decode_cached(content: bytes) -> Manifest:
+    # The caller discards the error for a damaged manifest, so it needs no remedy.
     return decode_manifest(content, MANIFEST_NAME, remedy="")
 
 

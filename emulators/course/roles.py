@@ -53,7 +53,10 @@ def algorithms_and_parts(lecture: Lecture, path: Path | str) -> tuple[list[str],
 
 
 def default_algorithm(lecture: Lecture, algorithms: Sequence[str]) -> str:
-    """Return the algorithm of a file that runs by default, or an empty string if it has none."""
+    """Return the algorithm of a file that runs by default, or an empty string if it has none.
+
+    One that needs a certain number of devices is preferred, and otherwise the first one.
+    """
     for name in lecture.fixed_size_algorithms:
         if name in algorithms:
             return name
@@ -92,11 +95,16 @@ def reevaluate_roles(modules: Iterable[ModuleType]) -> None:
     """
     for module in modules:
         for name, value in vars(module).items():
-            if is_system(value) and value.__module__ == module.__name__ and module.__file__:
-                table = role_tables(module.__file__).get(name)
-                if table is not None:
-                    code = compile(ast.Expression(table), module.__file__, "eval")
-                    value.roles = eval(code, vars(module), dict(vars(value)))
+            if not is_system(value):
+                continue
+            is_imported = value.__module__ != module.__name__
+            if is_imported or not module.__file__:
+                continue
+            table = role_tables(module.__file__).get(name)
+            if table is not None:
+                code = compile(ast.Expression(table), module.__file__, "eval")
+                class_namespace = dict(vars(value))
+                value.roles = eval(code, vars(module), class_namespace)
 
 
 def is_system(kind: object) -> TypeGuard[type[System]]:
@@ -110,6 +118,7 @@ def devices_with_roles(kind: object, devices: int, names: Iterable[str]) -> list
     `kind` is the algorithm's class, and `devices` is the number of devices. Raises `UsageError` if
     there are names but no device matches.
     """
+    # A `System` chooses a class for each device. Otherwise all devices have the algorithm's class.
     classes: Sequence[object] = kind.classes(devices) if is_system(kind) else [kind] * devices
     wanted = set(names)
     indices = []

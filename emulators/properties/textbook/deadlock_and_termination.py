@@ -45,7 +45,7 @@ class Deadlock(Property):
         self.in_flight = 0
         self._ask_events: dict[int, RawEvent] = {}
         self._last_activity = 0
-        self._checked_extent = ""
+        self._checked_extent = ""  # how far the run was checked; empty if the devices did nothing
 
     def on_ask(self, event: AnyEvent) -> None:
         """Note that a device waits for the critical section."""
@@ -71,7 +71,7 @@ class Deadlock(Property):
         """Forget a device that has ended or crashed."""
         _, _, device, _ = event
         self.waiting.discard(device)
-        self.on_leave(event)
+        self.on_leave(event)  # It no longer occupies the critical section.
 
     on_crash = on_end
 
@@ -95,9 +95,11 @@ class Deadlock(Property):
         """Report a deadlock if devices still wait and no message is in transit."""
         quiet_rounds = (run.time - self._last_activity) // ROUND
         self._checked_extent = _describe_extent(run, has_requests=bool(self._ask_events))
-        if self.waiting and not self.inside and self.in_flight <= 0 and quiet_rounds >= QUIET:
+        is_waiting_for_free_section = bool(self.waiting) and not self.inside
+        is_network_quiet = self.in_flight <= 0 and quiet_rounds >= QUIET
+        if is_waiting_for_free_section and is_network_quiet:
             self._report_stuck_requests(quiet_rounds)
-        elif run.deadlocked or run.standstill:
+        elif run.deadlocked or run.standstill:  # In a standstill, all devices wait forever.
             # `run.standing` has the devices that have not ended, other than servers.
             self.violated(
                 f"{devices(run.standing)} {wait_or_waits(run.standing)} forever, "
@@ -141,7 +143,10 @@ def _describe_extent(run: RunView, has_requests: bool) -> str:
 
 
 def _may_have_sent(run: RunView) -> bool:
-    """Return False only if it is known that no message was sent. A search does not count them."""
+    """Return whether a message was sent, or True if that is unknown.
+
+    A run from a search of all executions does not count its messages, so it has no `sent`.
+    """
     return bool(getattr(run, "sent", True))
 
 
@@ -194,6 +199,7 @@ class Termination(Property):
         if not running:
             return
         location = run.standing[running[0]]
+        # In a standstill, all devices wait forever, so more time would not help.
         if run.stopped_by in _LIMIT_NAMES and not run.standstill:
             question = "Does it need more time, or does it never end?"
         else:
@@ -215,7 +221,7 @@ class Termination(Property):
         return "only servers are left" if self._servers else "every device has crashed"
 
     def looked_at(self) -> str:
-        """Return how many devices have ended."""
+        """Return how many devices have ended. Without a violation, all that had to end did."""
         count = self.number_of_devices - len(self.crashed | self._servers)
         noun = "clients" if self._servers else "devices"
         text = f"{count} of {count} {noun} ended"
@@ -241,6 +247,7 @@ class MessageBudget(Property):
     vacuous = ("sent", "nothing was sent")
 
     def __init__(self, most: int | Callable[[int], int]) -> None:
+        """Allow `most` messages, which is a number or a function of the number of devices."""
         super().__init__()
         self._budget = most
         self.sent = 0

@@ -45,6 +45,11 @@ class Election(Property):
     def __init__(
         self, leader: Callable[[Any], Any] = leader_of, failed: Collection[int] | None = None
     ) -> None:
+        """Read the leader that a device knows with the function `leader`.
+
+        `failed` lists the devices that failed before the election. If it is None, a device counts
+        as failed if it ends without having sent or received anything.
+        """
         super().__init__()
         self._read_leader = leader
         self._failed = failed
@@ -86,9 +91,9 @@ class Election(Property):
             self.excluded.setdefault(device, "it ends without sending anything")
 
     def leaders(self, run: RunView) -> dict[int, Any]:
-        """Return a dictionary from the index of each participating device to the leader that it
-        knows, or to None.
+        """Return the leader that each participating device knows, or None, by device index.
 
+        This also stores how many devices take part and how many know a leader, for the verdict.
         Raises `Missing` if no device has the attribute `leader`.
         """
         participants = [device for device in run.devices if device._id not in self.excluded]
@@ -171,7 +176,7 @@ class EveryoneKnows(Election):
         if self._informed_count:
             suspect = uninformed[0]
             hint = ""
-        else:
+        else:  # No device knows a leader, so look at the one that should have won.
             suspect = max(leaders)
             hint = (
                 f"there is no leader: what keeps device {suspect}, the largest, from becoming "
@@ -245,7 +250,7 @@ class RightLeader(Election):
         largest = max(leaders, default=-1)
         # A larger device that took part may have won before it crashed.
         larger_devices = [device for device in self.active if device > largest]
-        acceptable = [None, largest, *larger_devices]
+        acceptable = [None, largest, *larger_devices]  # None: the device knows no leader.
         for device, leader in leaders.items():
             if leader not in acceptable:
                 self.violated(

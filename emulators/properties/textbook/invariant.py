@@ -46,7 +46,7 @@ class Invariant(Property):
         """
         function = type(self).function
         holds = function(self.devices)
-        if holds is None or hasattr(holds, "__next__"):
+        if holds is None or hasattr(holds, "__next__"):  # A generator would always count as true.
             result = "None" if holds is None else "a generator (is all(…) missing?)"
             raise mistake_at_definition(f"it returns {result}, not True or False", function)
         if holds:
@@ -58,6 +58,7 @@ class Invariant(Property):
             conflicting = self._find_conflicting_device(device)
             if conflicting is not None:
                 suspects.append(conflicting)
+        # Call the function again, to show the attributes that it looks at.
         reads = track_reads(function, self.devices)
         summary = _summarize_violation(reads, suspects, occasion)
         details = self.when(event)
@@ -71,13 +72,13 @@ class Invariant(Property):
         Each of the two must satisfy the invariant on its own.
         """
         function = type(self).function
-        devices = self.device
+        device_by_index = self.device
         with contextlib.suppress(Exception):  # The function may fail without all the devices.
-            if not function([devices[index]]):
+            if not function([device_by_index[index]]):
                 return None
-            for other in list(devices)[:_MAX_CONFLICT_CANDIDATES]:
-                pair = [devices[member] for member in sorted({index, other})]
-                if function([devices[other]]) and not function(pair):
+            for other in list(device_by_index)[:_MAX_CONFLICT_CANDIDATES]:
+                pair = [device_by_index[member] for member in sorted({index, other})]
+                if function([device_by_index[other]]) and not function(pair):
                     return other
         return None
 
@@ -127,23 +128,33 @@ def _format_briefly(value: object) -> str:
 
 
 def _on_change(self: Invariant, event: RawEvent) -> None:
-    """Check the invariant after a device has changed."""
+    """Check the invariant after a device has changed.
+
+    `make_invariant` installs this function as the method `on_change`.
+    """
     if not self.has_begun:
         # A run starts with a change event for each device. Checking at the last one is enough.
         _, _, device, _ = event
-        self.has_begun = device == max(self.device)
+        last_index = max(self.device)  # `self.device` maps indices to devices.
+        self.has_begun = device == last_index
     if self.has_begun:
         self._check(event, occasion="")
 
 
 def _on_crash(self: Invariant, event: RawEvent) -> None:
-    """Check the invariant on the devices that are left after a crash."""
+    """Check the invariant on the devices that are left after a crash.
+
+    `make_invariant` installs this function as the method `on_crash`.
+    """
     _, _, device, _ = event
     self._check(event, f"after device {device} has crashed")
 
 
 def _on_quiet(self: Invariant, event: RawEvent) -> None:
-    """Check the invariant when the network has become quiet."""
+    """Check the invariant when the network has become quiet.
+
+    `make_invariant` installs this function as the method `on_quiet`.
+    """
     self._check(event, "when the network is quiet")
 
 

@@ -146,13 +146,17 @@ class EveryoneEnters(WaitingProperty):
     sentence = "Every device that asks for the critical section enters it in time."
 
     def __init__(self, rounds: int | None = None) -> None:
+        """Allow a wait of `rounds` rounds. By default, the deadline adapts to the run."""
         super().__init__()
         self._fixed_rounds = rounds
         self._longest_transit = 0
         self._last_loss_time = 0
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind can matter in a search."""
+        """Return whether events of a kind can matter in a search of all executions.
+
+        Such a search has no time, so it can ignore the events that only affect timing.
+        """
         return kind not in _TIMING_ONLY_KINDS and super().hears(kind)
 
     def on_receive(self, event: AnyEvent) -> None:
@@ -187,7 +191,7 @@ class EveryoneEnters(WaitingProperty):
                     hint="see the deadlock report",
                     about=about.device(device),
                 )
-            self._check_deadline(request, run.time, "is not inside when the run ends,")
+            self._check_deadline(request, run.time, outcome="is not inside when the run ends,")
 
     def looked_at(self) -> str:
         """Return how many requests were granted, and how many may still be."""
@@ -205,6 +209,7 @@ class EveryoneEnters(WaitingProperty):
         """
         _, asked_at, device, _ = request
         if self._fixed_rounds is None:
+            # Allow one turn in the critical section for each device, counted from the last loss.
             message_rounds = _MESSAGES_PER_TURN * self._longest_transit // ROUND
             turn_rounds = max(_MIN_TURN_ROUNDS, _WORK_ROUNDS + message_rounds)
             allowed_rounds = turn_rounds * self.number_of_devices + _SPARE_ROUNDS
@@ -238,6 +243,7 @@ class Fairness(WaitingProperty):
     sentence = "While a device waits for the critical section, no other enters again and again."
 
     def __init__(self, most: int = 3) -> None:
+        """Allow each other device to enter `most` times while a device waits."""
         super().__init__()
         self._max_entries = most
         self.overtaken: dict[int, dict[int, int]] = {}
@@ -246,7 +252,10 @@ class Fairness(WaitingProperty):
         self._senders_with_loss: set[int] = set()
 
     def hears(self, kind: str) -> bool:
-        """Return whether events of a kind can matter in a search."""
+        """Return whether events of a kind can matter in a search of all executions.
+
+        Such a search has no time, so it can ignore the events that only affect timing.
+        """
         return kind not in _TIMING_ONLY_KINDS and super().hears(kind)
 
     def on_ask(self, event: AnyEvent) -> None:
@@ -269,7 +278,7 @@ class Fairness(WaitingProperty):
 
     def on_lose(self, event: AnyEvent) -> None:
         """Note that the sender has lost a message, which may have been its request."""
-        self.on_receive(event)
+        self.on_receive(event)  # Like a received message, it is no longer in transit.
         _, _, _, envelope = event
         _, _, sender, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
         self._senders_with_loss.add(sender)
@@ -319,6 +328,11 @@ class EntryOrder(WaitingProperty):
     sentence = "If one request happened before another, its device enters first."
 
     def __init__(self) -> None:
+        """Start with empty histories.
+
+        A history is the set of the requests that a device or a message knows of. It is stored as a
+        bit mask, with one bit per request.
+        """
         super().__init__()
         self.request_counts: dict[int, int] = {}
         """How often each device has asked."""
@@ -330,7 +344,7 @@ class EntryOrder(WaitingProperty):
         """The history of each message in transit, by serial number."""
 
     def on_send(self, event: AnyEvent) -> None:
-        """Attach the history of the sender to the message."""
+        """Attach the sender's history, a bit mask of the requests it knows of, to the message."""
         _, _, sender, envelope = event
         _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
         history = self.histories.get(sender, 0)
@@ -356,7 +370,7 @@ class EntryOrder(WaitingProperty):
         self.message_histories.pop(serial, None)
 
     def on_receive(self, event: AnyEvent) -> None:
-        """Merge the history of the message into that of its receiver."""
+        """Add the requests that a message knows of, a bit mask, to those of its receiver."""
         _, _, receiver, envelope = event
         _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
         history = self.message_histories.pop(serial, 0)
@@ -364,7 +378,10 @@ class EntryOrder(WaitingProperty):
             self.histories[receiver] = self.histories.get(receiver, 0) | history
 
     def on_ask(self, event: AnyEvent) -> None:
-        """Add a new request to the device's history, and store that history with the request."""
+        """Add a new request to the device's history, and store that history with the request.
+
+        A history is a bit mask of the requests that a device knows of.
+        """
         super().on_ask(event)
         _, _, device, _ = event
         self.request_counts[device] = self.request_counts.get(device, 0) + 1

@@ -110,6 +110,7 @@ class Contents:
     verb = "delivers"
 
     def __init__(self, is_exact: bool = False) -> None:
+        """If `is_exact` is true, a delivered string must be the content, without other text."""
         self.is_exact = is_exact
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
@@ -141,11 +142,11 @@ CONTENTS = Contents()
 def seen_among(
     view: DeliveryView, event: RawEvent, sent: Collection[Hashable]
 ) -> SendOrDelivery | None:
-    """Return what a view sees in an event: `("send", device, content)`,
-    `("deliver", device, content)` or None.
+    """Return the (action, device, content) that a view sees in an event, or None.
 
-    `sent` holds the contents that have been sent so far. If a delivered tuple or string contains
-    exactly one of them, it counts as that content.
+    The action is "send" or "deliver". `sent` holds the contents that have been sent so far. A
+    `Contents` view that is not exact lets a program deliver a content along with other text: a
+    delivered value that contains exactly one sent content counts as that content.
     """
     seen = view.see(event)
     if seen is None:
@@ -174,7 +175,10 @@ def _find_embedded_contents(delivered: Hashable, sent: Collection[Hashable]) -> 
 
 
 def require_calls(judge: Property) -> None:
-    """Raise `Missing` if the program lacks a method whose calls the property `judge` must see."""
+    """Raise `Missing` if the program lacks a method whose calls a property must see.
+
+    `judge` is the property, and its `absent_calls` are the names of such methods.
+    """
     if judge.absent_calls:
         name = judge.absent_calls[0]
         raise Missing("the program", name, f"method {name}")
@@ -232,7 +236,12 @@ class OrderProperty(Property):
         ]
 
     def on_send(self, event: AnyEvent) -> None:
-        """Note a content that is sent, or check the order of one that is delivered."""
+        """Note a content that is sent, or check the order of one that is delivered.
+
+        This method is also `on_receive` and `on_call`. Only the first delivery of a content by each
+        device is checked. `self.calls` is empty if the view looks at messages instead of method
+        calls.
+        """
         seen = seen_among(self._view, event, self.sent_contents)
         if seen is None:
             return
@@ -270,7 +279,7 @@ class OrderProperty(Property):
         return kind not in VIEW_EVENT_KINDS and super().hears(kind)
 
     def ignores(self, kind: str) -> bool:
-        """Return whether only other views look at events of this kind."""
+        """Return whether an event of this kind is a send or a delivery only in some other view."""
         return kind in VIEW_EVENT_KINDS and kind not in self._view.kinds
 
     def format_content(self, content: Hashable) -> str:
@@ -455,40 +464,46 @@ class TotalOrder(OrderProperty):
         """The sequence of which every device has delivered a prefix, or None once there is none."""
 
     def on_send(self, event: AnyEvent) -> None:
-        """Note a send, or compare a delivery with the order on other devices."""
+        """Note a send, or compare a delivery with the order on other devices.
+
+        This method is also `on_receive` and `on_call`. A content may be sent several times, so a
+        delivery is identified by its content and by which copy it is. Repeated contents are
+        compared only in `end`.
+        """
         seen = seen_among(self._view, event, self.send_counts)
         if seen is None:
             return
         action, device, content = seen
         if action == "send":
-            if self.calls:
+            if self.calls:  # The application has called `send`.
                 self.send_counts[content] += 1
             else:  # All the messages of a broadcast count as one send.
                 self.send_counts[content] = 1
             return
         send_count = self.send_counts[content]
-        count = self.delivery_counts.get((device, content), 0) + 1
-        if count > send_count:
+        copy_number = self.delivery_counts.get((device, content), 0) + 1
+        if copy_number > send_count:
             return  # Delivering a content too often violates integrity, not the order.
-        self.delivery_counts[device, content] = count
-        delivery = (content, count)
+        self.delivery_counts[device, content] = copy_number
+        delivery = (content, copy_number)
         positions = self.positions.setdefault(device, {})
         position = len(positions)
-        is_in_common_order = self._follow_common_sequence(position, delivery)
+        is_in_common_order = self._advance_common_sequence(position, delivery)
         positions[delivery] = position
         self._delivery_events[device, delivery] = event
-        if count == send_count:
+        if copy_number == send_count:  # The device has caught up with all copies sent so far.
             self.complete.setdefault(device, set()).add(delivery)
         if send_count == 1 and not is_in_common_order:
             self._compare_with_other_devices(device, delivery)
 
     on_receive = on_call = on_send
 
-    def _follow_common_sequence(self, position: int, delivery: Delivery) -> bool:
-        """Return whether a delivery matches or extends the sequence that all devices follow.
+    def _advance_common_sequence(self, position: int, delivery: Delivery) -> bool:
+        """Match a delivery with the sequence that all devices follow, and return whether it fits.
 
-        While all deliveries do, the devices need not be compared in pairs. The first mismatch or
-        repeated content ends this shortcut for good, and sets up the pairwise comparison.
+        A delivery just past the end is appended. While all deliveries fit, the devices need not be
+        compared in pairs. The first mismatch or repeated content sets `common_sequence` to None for
+        good, and fills in `last_shared_position` for the pairwise comparison.
         """
         sequence = self.common_sequence
         if sequence is None:
@@ -515,8 +530,10 @@ class TotalOrder(OrderProperty):
             if other == device or delivery not in other_positions:
                 continue
             other_position = other_positions[delivery]
+            # The last position in the other's order of anything that both delivered, or else -1.
             last_shared = self.last_shared_position.get((device, other), -1)
             if other_position < last_shared:
+                # Find an earlier delivery of this device that the other device made later.
                 swapped = next(
                     earlier
                     for earlier in positions
@@ -530,6 +547,7 @@ class TotalOrder(OrderProperty):
         """Return why there are no two orders to compare, or an empty string if there are."""
         if reason := super().not_judged():
             return reason
+        # It takes two deliveries to make an order.
         orders = [positions for positions in self.positions.values() if len(positions) > 1]
         return "" if len(orders) > 1 else "only one device has an order"
 
@@ -546,10 +564,11 @@ class TotalOrder(OrderProperty):
                     self._report_opposite_orders(device, other, first, second)
 
     def _comparable_deliveries(self, device: int, other: int) -> list[Delivery]:
-        """Return the deliveries of `device`, in order, that have a sure counterpart at `other`.
+        """Return the deliveries of `device`, in order, that can be matched with those of `other`.
 
-        For each content, these go up to the last count at which both devices had delivered all the
-        copies that were sent by then.
+        A delivery is a (content, count) pair. The copies of a repeated content look alike, so they
+        can be matched only up to a count at which both devices had delivered every copy sent so
+        far. `complete` holds the deliveries at which that was so for a device.
         """
         shared_counts: dict[Hashable, int] = {}
         for content, count in self.complete[device] & self.complete[other]:

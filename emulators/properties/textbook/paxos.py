@@ -73,11 +73,14 @@ class OneChosen(Property):
                     *self._accept_events[old_number, old_value],
                     *accept_events,
                     about=about.message(accept_events[-1], "value"),
-                    notes=self._notes(old_number, old_value) + self._notes(number, value),
+                    notes=[
+                        *self._acceptance_notes(old_number, old_value),
+                        *self._acceptance_notes(number, value),
+                    ],
                 )
         self.chosen.append((number, value))
 
-    def _notes(self, number: Hashable, value: Hashable) -> list[str]:
+    def _acceptance_notes(self, number: Hashable, value: Hashable) -> list[str]:
         """Return one note for each acceptance of a chosen proposal.
 
         All are empty, except for the acceptance that completed the majority.

@@ -24,6 +24,7 @@ class AllReceived(Property):
     sentence = "No device ends before it has received the messages that are sent to it."
 
     def __init__(self, of: str) -> None:
+        """Watch the messages whose class, or one of its bases, has the name `of`."""
         super().__init__()
         self._class_name = of
         self.unread: dict[tuple[int, int], int] = {}

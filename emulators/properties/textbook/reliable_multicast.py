@@ -45,6 +45,8 @@ RECENT_ROUNDS = 10
 """A device counts as still working if it has received a message within this many rounds."""
 _MAX_BLAMED_RECEIVERS = 3
 """The number of devices whose receipt of an undelivered content a report points to."""
+_NEVER = -1
+"""Takes the place of the time of the last receipt for a device that has received nothing."""
 _SEND = -1
 """Takes the place of the delivering device in the key under which a send event is stored."""
 
@@ -66,6 +68,12 @@ class Multicast(Property):
         members: Members | str | None = None,
         patience: int = DELIVERY_TIMEOUT_ROUNDS,
     ) -> None:
+        """Start with empty records.
+
+        `view` says what counts as a send and as a delivery. `members` is a function from a content
+        to the devices that must deliver it, `ADDRESSED` for those that it is sent to, or None for
+        all devices. `patience` is the number of rounds that a delivery may take.
+        """
         super().__init__()
         self._view = view
         self._members = members
@@ -87,7 +95,7 @@ class Multicast(Property):
         self._longest_transit = _MAX_FAST_TRANSIT
         self._last_slow_arrival = 0
         self._is_busy = False
-        self._is_live = False
+        self._is_live = False  # whether the user drives the run, in place of automatic clients
 
     def begin(self, number_of_devices: int) -> None:
         """Prepare for a run. Raises `Missing` if the program lacks a method that the view needs."""
@@ -95,20 +103,21 @@ class Multicast(Property):
         require_calls(self)
 
     def on_send(self, event: AnyEvent) -> None:
-        """Record a send, a receipt or a call.
+        """Record a send, a receipt or a call. This method is also `on_receive` and `on_call`.
 
-        An event that the view looks at may send or deliver a content. Any other message is only
-        traffic, which tells how slow the network is and where the contents go.
+        The view decides which kinds of events can send or deliver a content. Any other message is
+        only traffic, which tells how slow the network is and where the contents go.
         """
         kind, time, device, subject = event
         if kind in self._view.kinds:
             if seen := seen_among(self._view, event, self.senders):
-                self._note_content(event, *seen)
+                action, acting_device, content = seen
+                self._note_content(event, action, acting_device, content)
             return
         if kind == CALL:
-            return
+            return  # A call is not traffic.
         arrives, _, _, _, _, _, _, sent = subject  # Hot path: the envelope is a plain tuple.
-        # The true transit time of a message that is held back shows only when it is received.
+        # This is checked at the receipt too, because a message may be held back after its send.
         if arrives - sent > _MAX_FAST_TRANSIT:
             self._longest_transit = longest_way((subject,), self._longest_transit)
             self._last_slow_arrival = max(self._last_slow_arrival, arrives)
@@ -122,13 +131,16 @@ class Multicast(Property):
     on_receive = on_call = on_send
 
     def _note_content(self, event: RawEvent, action: str, device: int, content: Hashable) -> None:
-        """Record that a device sends or delivers a content, and check it if it is a delivery."""
+        """Record that a device sends or delivers a content, depending on `action`.
+
+        `times` counts the sends of each content, and `given` lists the devices that delivered it.
+        """
         if action == "send":
             self.senders.setdefault(content, device)
             self.times[content] += 1
             self._events.setdefault((content, _SEND), event)
         else:
-            self.delivered(device, content, event)
+            self.delivered(device, content, event)  # A subclass checks it against the earlier ones.
             self.given.setdefault(content, []).append(device)
             self._events.setdefault((content, device), event)
 
@@ -163,7 +175,10 @@ class Multicast(Property):
         return run.ids
 
     def on_live(self, event: AnyEvent) -> None:
-        """Note that the run is live, and so ends as soon as nothing more can happen."""
+        """Note that the user drives the run, in place of the automatic clients.
+
+        Such a run may end before a deadline, as soon as nothing more can happen.
+        """
         self._is_live = True
 
     def on_crash(self, event: AnyEvent) -> None:
@@ -193,20 +208,21 @@ class Multicast(Property):
         return events
 
     def undelivered(self, device: int, content: Hashable) -> list[about.Subject]:
-        """Return the subjects of a violation in which a device has not delivered a content.
+        """Return what a report should point to if a device has not delivered a content.
 
-        They are the message that brought the content to the device, and the missing delivery.
+        That is the message that brought the content to the device, and the missing delivery.
         """
         receivers = [device]
-        if content not in self.given:
-            # No device has delivered it, so it may be waiting for another device to order it.
+        was_delivered_anywhere = content in self.given
+        if not was_delivered_anywhere:
+            # The content may be waiting for another device to order it.
             receivers += [other for other in range(self.number_of_devices) if other != device]
         subjects = []
         for receiver in receivers[:_MAX_BLAMED_RECEIVERS]:
             events = self.receive_events(receiver, content)
             if events:
                 subjects.append(about.ignored(events[0]))
-        if self.calls:
+        if self.calls:  # Contents are delivered by calling the program's method `deliver`.
             subjects.append(about.missing(device, "deliver"))
         else:
             subjects.append(about.device(device))
@@ -216,17 +232,21 @@ class Multicast(Property):
         """Say whether an undelivered content reached a device, or return "" if that is unknown."""
         if self.receive_events(device, content):
             return f"device {device} received it: why does it not deliver it?"
-        has_all_receives = 0 < len(self._receive_events) < _MAX_STORED_RECEIVES
-        if type(content) is not str or not has_all_receives:
+        # Claim that it never arrived only if the search above could not have missed it.
+        is_plain_text = type(content) is str
+        has_stored_all_receives = 0 < len(self._receive_events) < _MAX_STORED_RECEIVES
+        if not is_plain_text or not has_stored_all_receives:
             return ""
         if device == self.senders.get(content):
             return "a device belongs to its own group: it sends to itself, too"
         return f"device {device} did not receive any message that contains it"
 
     def is_old(self, run: RunView, event: RawEvent) -> bool:
-        """Return whether the deadline has passed for the deliveries that an event calls for."""
+        """Return whether the deliveries that must follow a send or a delivery are overdue."""
         if self._is_live and not run.stopped_by and not run.in_transit():
-            return True  # The run ended because nothing more can happen, so waiting is useless.
+            # The user drove this run, and it ended with no limit reached and no message left.
+            # Nothing more can happen, so waiting is useless.
+            return True
         _, time, _, _ = event
         timeout = self._timeout_rounds * ROUND
         # Slow messages stretch the timeout, but only up to one timeout after the last of them.
@@ -243,7 +263,7 @@ class Multicast(Property):
         cutoff = run.time - RECENT_ROUNDS * ROUND
         self._is_busy = any(
             envelope.arrives < cutoff
-            and self._last_receive_times.get(envelope.destination, -1) >= cutoff
+            and self._last_receive_times.get(envelope.destination, _NEVER) >= cutoff
             for envelope in run.in_transit()
         )
         return self._is_busy
@@ -278,14 +298,18 @@ class Integrity(Multicast):
     vacuous = ("given", "nothing was delivered")
 
     def ignores(self, kind: str) -> bool:
-        """Return whether only other views look at events of this kind."""
+        """Return whether an event of this kind is a send or a delivery only in some other view."""
         return kind in VIEW_EVENT_KINDS and kind not in self._view.kinds
 
     def _describe_delivery(self, device: int, content: Hashable) -> str:
         return f"device {device} {self._view.verb} {self._view.show(content)}"
 
     def delivered(self, device: int, content: Hashable, event: RawEvent) -> None:
-        """Report a content that was never sent, or is delivered too often or outside its group."""
+        """Report a content that was never sent, or is delivered too often or outside its group.
+
+        `times` counts the sends of each content, and `given` lists its earlier deliveries by
+        device.
+        """
         if content not in self.senders:
             self.violated(
                 f"{self._describe_delivery(device, content)}, which was never sent",
@@ -356,6 +380,7 @@ class Validity(Multicast):
             for content, sender in self.senders.items()
             if sender not in self.crashed
         ]
+        # `_events` has a (content, device) key for each delivery.
         delivered = [delivery for delivery in expected if delivery in self._events]
         return _describe_progress(len(delivered), len(expected), "their senders")
 
@@ -365,11 +390,13 @@ class Validity(Multicast):
         That is so if the sender has recently delivered an earlier one, and has not skipped ahead.
         """
         contents = [sent for sent, device in self.senders.items() if device == sender]
+        # `_events` has the first delivery of each content by each device.
         delivered = [sent for sent in contents if (sent, sender) in self._events]
         if not delivered:
             return False
         newest = delivered[-1]
-        if contents.index(newest) > contents.index(content):
+        has_skipped_content = contents.index(newest) > contents.index(content)
+        if has_skipped_content:
             return False
         return not self.is_old(run, self._events[newest, sender])
 
@@ -402,7 +429,11 @@ class Agreement(Multicast):
         return _describe_progress(self._complete_count, self._delivered_count, "the whole group")
 
     def end(self, run: RunView) -> None:
-        """Report a content that some devices have delivered and others have not."""
+        """Report a content that a correct device has delivered, and that is overdue at others.
+
+        Also count the delivered contents, and those that reached their whole group, for
+        `looked_at`.
+        """
         if self.is_busy(run):
             return
         for content, deliverers in self.given.items():
@@ -437,7 +468,7 @@ class Delivered(Multicast):
         """Report a violation if no application has sent or delivered anything."""
         if not self.senders:
             self.violated("no application sends anything", about=about.missing(None, "send"))
-        elif not self.given:
+        elif not self.given:  # Nothing was delivered.
             content, sender = next(iter(self.senders.items()))
             reason = "no application is given any content"
             self.violated(reason, about=self.undelivered(sender, content))
@@ -452,7 +483,7 @@ class Grouped(Multicast):
 
     def end(self, run: RunView) -> None:
         """Report a violation if every content was delivered by all devices."""
-        # A content that was sent more than once may have gone to several groups.
+        # Skip a content that was sent several `times`, since it may have gone to several groups.
         groups = [
             set(deliverers)
             for content, deliverers in self.given.items()
@@ -461,5 +492,6 @@ class Grouped(Multicast):
         if groups and all(group.issuperset(run.ids) for group in groups):
             self.violated(
                 "every message is delivered by all devices, as if there were one group",
+                # Point to the first message that was received, if there is one.
                 about=map(about.message, self._receive_events[:1]),
             )
