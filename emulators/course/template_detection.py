@@ -61,11 +61,16 @@ def _classify_source(source: bytes, template: bytes, editions: bytes) -> str:
     if len(shared_lines) > _CLEAR_LINE_OVERLAP * len(template_lines):
         return CURRENT_TEMPLATE  # This is the usual case, and it needs no parsing.
     current_score, original_score = similarity_scores(source, template, editions)
+    # A file that resembles neither template has no positive score, and counts as current.
     return ORIGINAL if original_score > max(current_score, 0) else CURRENT_TEMPLATE
 
 
 def count_added_statements(lecture: int, tree: ast.Module) -> int:
-    """Count the distinct statement shapes in a file that no template of the lecture has."""
+    """Count the distinct statement shapes in a file that no template of the lecture has.
+
+    The shape of a statement is the list of its syntax node types, without any names. Statements
+    that do nothing or only print are not counted.
+    """
     current = _traits_of_source(current_course().template_path(lecture).read_bytes())
     provided: set[str] = set()
     for template in (current, *_original_editions(lecture)):
@@ -75,7 +80,8 @@ def count_added_statements(lecture: int, tree: ast.Module) -> int:
     for node in ast.walk(tree):
         if isinstance(node, ast.stmt) and not is_noop_or_print(node):
             trait = _trait_of(node)
-            if trait is not None and " " in trait:  # A trait without a space is a name.
+            # A trait is either a single name, or a shape with spaces between its node types.
+            if trait is not None and " " in trait:
                 shapes.add(_hash_trait(trait))
     return len(shapes - provided)
 
@@ -124,9 +130,11 @@ def _parse_editions(content: bytes) -> list[Traits]:
 
 
 def similarity_scores(file: bytes, template: bytes, editions: bytes) -> tuple[int, int]:
-    """Score a file against the current template, and against the closest original edition.
+    """Return how similar a file is to the current template, and to the original one.
 
-    The arguments are the contents of the file, the current template and the `TRAITS_FILE`.
+    The arguments are the contents of the file, the current template and the `TRAITS_FILE`. The
+    original has several editions, and the closest one counts. Traits are the names and statement
+    shapes of each class; a higher score means that more of them were kept.
     """
     imported = _imported_names(cached_syntax_tree(file))
     current = _traits_of_source(template)
@@ -134,7 +142,8 @@ def similarity_scores(file: bytes, template: bytes, editions: bytes) -> tuple[in
     # Importing a class or a name from the current template counts as keeping it.
     for name in imported & current.keys():
         traits[name] = current[name]
-    traits[""] = traits[""] | {_hash_trait(name) for name in imported}
+    imported_traits = {_hash_trait(name) for name in imported}
+    traits[""] = traits[""] | imported_traits  # The name "" holds the traits outside any class.
     original_score = max(_similarity(traits, edition) for edition in _parse_editions(editions))
     return _similarity(traits, current), original_score
 
@@ -149,7 +158,11 @@ def _imported_names(tree: ast.Module) -> set[str]:
 
 
 def _similarity(file: Traits, template: Traits) -> int:
-    """Score the template's traits that a file has kept and lost. Deleted classes do not count."""
+    """Score how much of a template's code a file has kept, class by class.
+
+    Each trait (a defined name, or the shape of a statement) adds to the score if it is kept, and
+    subtracts from it if it is lost. Classes that the file lacks do not count.
+    """
     score = 0
     for name, traits in template.items():
         if name in file:
@@ -165,7 +178,11 @@ def _traits_of_source(source: bytes) -> Traits:
 
 
 def extract_traits(tree: ast.Module) -> Traits:
-    """Return the hashed traits of each class in a file, and those outside classes under ""."""
+    """Return the hashed traits of a file, by the name of the class that has them.
+
+    A trait is a name that the code defines, or the shape of a statement. The traits outside any
+    class are under the name "".
+    """
     traits: dict[str, set[str]] = {"": set()}
     for statement in tree.body:
         class_name = statement.name if isinstance(statement, ast.ClassDef) else ""
@@ -183,7 +200,12 @@ def _hash_trait(trait: str) -> str:
 
 
 def _trait_of(node: ast.AST) -> str | None:
-    """Return the method, attribute or constant that a node defines, or its shape as a statement."""
+    """Return the feature by which a node helps to recognize a template, or None.
+
+    For a node that defines a function, an attribute or a constant, that is its name. For any other
+    statement, it is the statement's shape: the types of its syntax nodes, separated by spaces. Very
+    short statements are too common to count.
+    """
     match node:
         case ast.FunctionDef(name=name) | ast.Attribute(attr=name, ctx=ast.Store()):
             return name.strip("_")

@@ -35,6 +35,7 @@ def is_unchanged_class(file: Path, name: str, template: Path | None = None) -> b
     except (OSError, SyntaxError, ValueError):
         return False
     earlier = earlier_templates_for_file(template or file)
+    # `earlier.given` names the classes that earlier templates provided in full.
     dependencies = {used for used in used_classes(file, name) if used in earlier.given}
     if name not in as_written:
         return False
@@ -129,13 +130,16 @@ def _matches_provided_class(
     earlier: EarlierTemplates,
     copy_of: str = "",
 ) -> bool:
-    """Return whether a class equals the current template's `original` or an earlier version.
+    """Return whether a class has the same structure as any version that was provided.
 
-    With `copy_of`, the class is compared as if it had that name instead of its own.
+    `original` is the class in the current template, or None if it has none. `earlier.given` has the
+    space-separated fingerprints of its earlier versions. With `copy_of`, the class is compared as
+    if it had that name instead of its own.
     """
     fingerprints = earlier.given.get(copy_of or definition.name, "").split()
     if original is not None:
         fingerprints.append(structural_fingerprint(original, original))
     if not fingerprints:
         return False
-    return structural_fingerprint(definition, definition, copy_of) in fingerprints
+    # The first argument is the part to fingerprint, and the second is the class that contains it.
+    return structural_fingerprint(definition, definition, name=copy_of) in fingerprints

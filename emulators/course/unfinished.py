@@ -33,9 +33,11 @@ def open_parts(
 ) -> list[str]:
     """Describe the unimplemented methods of a class, and of the classes that it uses.
 
-    These are empty methods that have a `todo` in the template, an empty `run`, and parts that are
-    still as an earlier template left them. With `reached`, a method counts only if it starts on one
-    of those lines. The result is empty for a file that does not parse.
+    A part is unimplemented in any of these cases: it is empty where the template has a `todo`, it
+    is an empty `run`, or it is still the stub of an earlier template.
+
+    `algorithm` is the name of the class. If `reached` is given, only the methods that start on one
+    of those lines count. The result is empty for a file that does not parse.
     """
     parts = unfinished_parts_with_lines(file, algorithm, template, reached)
     return [format_with_location(description, file, line) for description, line in parts]
@@ -49,7 +51,12 @@ def format_with_location(words: str, file: Path, line: int) -> str:
 def unfinished_parts_with_lines(
     file: Path, algorithm: str, template: Path | None = None, reached: Container[int] | None = None
 ) -> list[tuple[str, int]]:
-    """Return the same parts as `open_parts`, each as a description and a line number."""
+    """Return a description and a line number for each unimplemented class or method.
+
+    This covers the class named `algorithm` and the classes that it uses. If `reached` is given,
+    only the methods that start on one of those lines count. The result is empty if a file cannot be
+    read or parsed.
+    """
     try:
         todo_methods = set() if template is None else _methods_with_todo(template)
         definitions = list(reachable_definitions(classes_in(file), algorithm))
@@ -101,12 +108,16 @@ def _describe_if_unfinished(
     """
     if _is_untouched_stub(name, definition, earlier):
         return f"empty, {UNTOUCHED}" if _is_empty_function(definition) else UNTOUCHED
-    needs_code = name in todo_methods or name in earlier.left_open or name.endswith(".run")
+    is_task_for_student = name in todo_methods or name in earlier.left_open
+    needs_code = is_task_for_student or name.endswith(".run")
     return "empty" if needs_code and _is_empty_function(definition) else ""
 
 
 def _is_untouched_stub(name: str, definition: ast.AST, earlier: EarlierTemplates) -> bool:
-    """Return whether a part that an earlier template left to students is still as it was there."""
+    """Return whether a class or method is still the stub that an earlier template provided.
+
+    `earlier.left_open` has the space-separated fingerprints of these stubs, by name.
+    """
     fingerprints = earlier.left_open.get(name, "").split()
     if not fingerprints:
         return False

@@ -72,6 +72,11 @@ class FileUseTracker:
     """
 
     def __init__(self, ignored: Sequence[str] = (), submission: str = "") -> None:
+        """Install the audit hook, which stays for the rest of the process.
+
+        Files in the `ignored` folders are not recorded. If a `submission` folder is given, neither
+        are the files that code in that folder opens.
+        """
         # A folder can be reached both with and without resolving symbolic links.
         self._ignored_prefixes = tuple(
             os.path.join(spelling, "")
@@ -116,15 +121,20 @@ class FileUseTracker:
         self._fingerprints.clear()
 
     def _record_event(self, event: str, arguments: tuple[Any, ...]) -> None:
-        """Record the path of an audit event. For "open", the arguments are path, mode and flags."""
+        """Record the path of an audit event that opens a file or lists a folder.
+
+        The first of the `arguments` is the path. For "open", the mode and the flags follow. A
+        fingerprint of None excludes a path from the result.
+        """
         caller = sys._getframe(2)  # Frame 1 is the audit hook or the wrapped existence test.
-        if event != "open" and "importlib" in str(caller.f_globals.get("__name__")):
-            return  # An import lists every folder on the search path.
+        is_listing = event != "open"
+        if is_listing and "importlib" in str(caller.f_globals.get("__name__")):
+            return  # An import lists every folder on the search path, which is not a dependency.
         if self._is_called_by_submission(caller):
             return
         with contextlib.suppress(OSError, TypeError, ValueError):  # The call itself will raise it.
             path = os.path.abspath(os.fsdecode(arguments[0] or os.curdir))
-            path = str.__str__(path)  # This converts a subclass of str to a plain str.
+            path = str.__str__(path)  # Unlike `str(path)`, this never returns a subclass of str.
             if event == "open" and arguments[2] & _WRITE_FLAGS:
                 # Output is not a dependency, and neither is the folder whose listing it changes.
                 self._fingerprints[path] = None
@@ -140,7 +150,10 @@ class FileUseTracker:
         return any(file.startswith(self._submission_prefix) for file in files)
 
     def _record_read(self, path: str) -> None:
-        """Fingerprint a path on its first use. Reading a .pyc file counts as reading its source."""
+        """Store the fingerprint of a path on its first use, or None if the path is ignored.
+
+        Reading a .pyc file counts as reading its source.
+        """
         if path.endswith(".pyc"):
             path = source_from_cache(path)
         if path in self._fingerprints:

@@ -76,11 +76,15 @@ def _find_request_mistakes(name: object, request: object) -> Iterator[str]:
 
 
 def _accepts_arguments(function: Any, count: int) -> bool:
-    """Return whether an optional function can be called with `count` positional arguments."""
+    """Return whether a function can be called with `count` positional arguments.
+
+    None is accepted too, because it stands for an optional function that was left out.
+    """
     if function is None:
         return True
+    placeholders = [None] * count
     try:
-        signature(function).bind(*range(count))
+        signature(function).bind(*placeholders)
     except TypeError:
         return False
     except ValueError:  # Some built-in functions have no signature to check.
@@ -95,7 +99,8 @@ def _are_names(value: object) -> bool:
 def _is_mapping(value: object) -> bool:
     """Return whether a value is a mapping.
 
-    This is a function because mypy would consider an inline check of such a field redundant.
+    The fields of a workload are annotated as mappings, so mypy would reject an inline check as
+    redundant. But a declaration may put anything there.
     """
     return isinstance(value, Mapping)
 
@@ -106,7 +111,10 @@ def _is_device_selector(value: object) -> bool:
 
 
 def _are_suggestions(value: object) -> bool:
-    """Return whether a value is a function, or a non-empty sequence of ints, floats or strings."""
+    """Return whether a value can supply the suggested values for a request's parameter.
+
+    It must be a function, or a non-empty sequence of only ints, only floats or only strings.
+    """
     if callable(value):
         return True
     if not isinstance(value, Sequence):

@@ -142,12 +142,16 @@ class ExploreAnswer:
 
     @property
     def not_tried(self) -> list[str]:
-        """What was left out of the search, in words."""
-        return [hint or subject for subject, hint in self.left_out.items()]
+        """A phrase for each thing that the search left out, with the option to try it if known."""
+        return [with_option or phrase for phrase, with_option in self.left_out.items()]
 
     @property
     def tone(self) -> str:
-        """`GOOD`, `BAD` or `OPEN`. Only a complete search in which all promises hold is `GOOD`."""
+        """How to present the answer: as `GOOD`, as `BAD`, or as `OPEN` (undecided).
+
+        It is `GOOD` only if the search was not stopped early, no promised property was left out,
+        and every property holds. A violation in an unfinished exercise is `OPEN` rather than `BAD`.
+        """
         if self.verdict == VIOLATED:
             return OPEN if self.todos else BAD
         if self.verdict not in (HOLDS, BOUNDED) or self.stop_reason or self.unchecked_note:
@@ -169,15 +173,18 @@ class ExploreAnswer:
         """Weaken a positive verdict if the exercise is unfinished or the search saw too little."""
         if not self.holds:
             return
+        was_aborted = self.stop_reason in ("interrupted", "gone")  # by Ctrl-C, or a killed process
+        ran_out_of_resources = self.stop_reason in ("states", "time", "memory")
         if self.todos:
             self.verdict = UNKNOWN
             self.because = [f"not implemented yet: {text}" for text in self.todos]
-        elif self.stop_reason in ("interrupted", "gone") and not self.moves and not self.walks:
+        elif was_aborted and not self.moves and not self.walks:
             # The first reason reads "<cause>: all schedules of 0 moves".
             cause, _, _ = self.because[0].partition(":")
             self.verdict = UNKNOWN
             self.because[0] = f"nothing was searched: {cause}"
-        elif self.stop_reason in ("states", "time", "memory") and self.depth <= 1:
+        elif ran_out_of_resources and self.depth <= 1:
+            # The search did not even cover all schedules of one move.
             if self.walks:
                 self.verdict = UNVIOLATED
                 extent = f"only {self.walks:,} random runs were tried"
@@ -203,7 +210,7 @@ class ExploreAnswer:
         if self.counterexample is not None:
             return
         if self.verdict == HOLDS:
-            self.verdict = BOUNDED
+            self.verdict = BOUNDED  # Rounds cover only some of the asynchronous schedules.
         self.because.append(f"searched in rounds, because {overdue}")
 
     def weaken_if_doubtful(self, doubts: list[str]) -> None:
@@ -215,8 +222,9 @@ class ExploreAnswer:
     def weaken_if_no_run_ended(self, at_end: list[str], is_asked: bool = True) -> None:
         """Mark the properties `at_end` as undecided if no run has reached its end.
 
-        These properties are checked only at the end of a run. If the user has asked for them, a
-        positive verdict also becomes `UNKNOWN`.
+        `at_end` names the properties that are checked only at the end of a run, and is stored as
+        `end_properties` in any case. `is_asked` says that the user chose them. Then a positive
+        verdict also becomes `UNKNOWN`.
         """
         self.end_properties = at_end
         if not self.holds or not at_end or self.completed_runs:
@@ -226,10 +234,12 @@ class ExploreAnswer:
         else:
             reason = "checked at the end of a run, and no run reached its end within these bounds"
         self.unchecked_end_properties = at_end
+
+        def mark_undecided(judgement: PropertyVerdict) -> PropertyVerdict:
+            return PropertyVerdict(judgement.name, judgement.sentence, UNDECIDED, f"it is {reason}")
+
         self.judgements = [
-            PropertyVerdict(judgement.name, judgement.sentence, UNDECIDED, f"it is {reason}")
-            if judgement.name in at_end
-            else judgement
+            mark_undecided(judgement) if judgement.name in at_end else judgement
             for judgement in self.judgements
         ]
         if is_asked:

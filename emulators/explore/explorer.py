@@ -116,7 +116,7 @@ class Explorer:
         self._quiescent_checks = options.quiescent_checks
         self._abstraction = Abstraction()
         self._reached_todos: dict[str, None] = {}  # an ordered set, which the devices fill
-        self._idle_checks = 0
+        self._polls_outside_user_code = 0
         self.fault_model = FaultModel(options.faults).with_victims(options.victims)
         """The faults to try. Those of the scenario are added when the program is loaded."""
         self.system: TransitionSystem | None = None
@@ -134,10 +134,13 @@ class Explorer:
 
     def check_schedule(self, schedule: StepSchedule) -> ExploreAnswer:
         """Run a single schedule instead of searching, and return the answer for it."""
+        # The system is built only because that adds the scenario's faults to `self.fault_model`.
+        # Sharing that a search cannot model is no obstacle to a single run.
         with contextlib.suppress(UnsupportedSharing):
-            self._build_system(self.options).close()  # This completes `self.fault_model`.
+            self._build_system(self.options).close()
         checks = self.options.random_run_checks
-        if bool(schedule.rounds) != self.options.in_rounds:
+        schedule_has_rounds = schedule.rounds > 0
+        if schedule_has_rounds != self.options.in_rounds:
             other_type = "async" if self.options.in_rounds else "sync"
             raise UsageError(f"--schedule: this is the schedule of a run with --type {other_type}")
         answer = answer_for_schedule(self._run_config(), checks, schedule)
@@ -149,15 +152,16 @@ class Explorer:
     def progress(self) -> int:
         """Return a number that the watchdog polls to detect an endless loop in the user's code.
 
-        It stays the same only while one step of a device, or one call of a property, goes on.
+        The watchdog suspects a loop if the number stops changing. It stays the same during one step
+        of a device or one call of a property. At any other time, it changes with every poll.
         """
         system = self.system
         if system is not None and system.monitors.caller.is_in_user_code:
             return system.monitors.caller.call_count
         if system is None or not system.shared.is_device_running:
-            # The search itself is at work. Negative numbers cannot be mistaken for the counts.
-            self._idle_checks += 1
-            return -self._idle_checks
+            # No user code is running. Count downward, so as never to repeat one of the counts.
+            self._polls_outside_user_code += 1
+            return -self._polls_outside_user_code
         return _count_executed_steps(system)
 
     def _run_config(self) -> RunConfig:
@@ -245,7 +249,12 @@ class Explorer:
     def _choose_medium(
         self, options: SearchOptions, monitors: PropertyMonitors, device_class: Any
     ) -> type[Medium]:
-        """Return the class of the devices' medium: if possible, one that receives in batches."""
+        """Return the class of the medium through which the devices send and receive.
+
+        A batch medium receives several messages in one step, which makes the search smaller. It is
+        used unless something depends on the individual receives. Each of the two kinds has a
+        ``Call`` variant for programs in the legacy syntax.
+        """
         needs_single_receives = (
             options.in_rounds
             or monitors.snapshots is not None
@@ -342,7 +351,8 @@ class Explorer:
         run = replay_schedule(self._run_config(), options.replay_checks, schedule)
         if run.mismatch:
             raise Nondeterministic(f"on replay, {run.mismatch}")
-        # A violation that the run reports may end it early. Any other needs the whole schedule.
+        # A run that reports the violation itself may stop there. A violation that only the search
+        # can see is confirmed by the run following the schedule to its end.
         if violation is None:
             violation = run.violation_of(name)
             if violation is None:
@@ -366,7 +376,8 @@ class Explorer:
         stop_reason = search.result.stop_reason
 
         if stop_reason == "history":
-            # Some device could be compared only by its history, so its states never repeated.
+            # The states of an opaque device cannot be compared, so the search identified them by
+            # the steps that led there. They never repeated, and the search had to give up.
             return ExploreAnswer(UNKNOWN, [_STOP_DESCRIPTIONS[stop_reason], *opaque_devices])
         # These searches have not covered all schedules of any particular length.
         is_unfinished_dfs = strategy == "dfs" and stop_reason not in ("", "depth")
@@ -404,7 +415,7 @@ class Explorer:
         """Add the verdict on each property, and weaken the overall one if it claims too much."""
         options = self.options
         answer.asked = [*(options.property_names or options.quiescent_checks), NoFailure.name]
-        if options.usual_delays:
+        if options.usual_delays:  # Only delays that the algorithm is meant to survive count.
             answer.dismiss_if_too_delayed()
         answer.weaken_if_incomplete()
 
@@ -436,7 +447,7 @@ class Explorer:
         for name in answer.asked:
             checker = properties.get(name)  # None for a condition, or a check of the search itself
             sentence = checker.sentence if checker is not None else ""
-            doubt = _doubt_about(name, doubts)
+            doubt = _find_doubt_about(name, doubts)
             if doubt is not None:
                 verdicts.append(PropertyVerdict(name, sentence, UNDECIDED, doubt))
             elif name in vacuity_reasons and name not in answer.checked_in_walks:
@@ -488,7 +499,10 @@ def _needs_single_steps(options: SearchOptions) -> bool:
 
 
 def _reject_shared_reads(conditions: Iterable[StateCondition], shared: SharedVariableStore) -> None:
-    """Raise `UnsupportedSharing` if a condition may read a variable that the devices share."""
+    """Raise `UnsupportedSharing` if a condition may read a variable that the devices share.
+
+    A condition whose `attributes` are None may read any attribute.
+    """
     for condition in conditions:
         readable = shared.variable_names()
         if condition.attributes is not None:
@@ -522,16 +536,22 @@ def _describe_doubts(search: SearchStrategy) -> list[str]:
     doubts.append(search.checker.doubt)
     conditions = search.system.monitors.observed_states.conditions
     if conditions:
-        # The newest state of each device supplies the names to suggest for a misspelled attribute.
-        devices = [
-            automaton.inspect(max(automaton.states)).device for automaton in search.system.automata
-        ]
+        # A condition may read an attribute that no device has. The message about it suggests a
+        # similar name from these devices.
+        devices = []
+        for automaton in search.system.automata:
+            newest_state = max(automaton.states)
+            devices.append(automaton.inspect(newest_state).device)
         doubts += [condition.describe_unknown_attribute(devices) for condition in conditions]
     return [doubt for doubt in doubts if doubt]
 
 
-def _doubt_about(name: str, doubts: list[str]) -> str | None:
-    """Return the first doubt that begins with the name of a property, without that beginning."""
+def _find_doubt_about(name: str, doubts: list[str]) -> str | None:
+    """Return the reason of the first doubt about the property `name`, or None.
+
+    A doubt says why finding no violation proves nothing. One about a particular property reads
+    "<name> is not checked: <reason>" or "<name> <reason>".
+    """
     for doubt in doubts:
         if doubt.startswith(f"{name} "):
             return doubt.removeprefix(f"{name} ").removeprefix("is not checked: ")

@@ -55,9 +55,12 @@ class Faults(NamedTuple):
         return any(self)
 
     def after(self, fault: str) -> Faults:
-        """Return the faults that are left after one `fault`, such as ``lose``, has happened."""
+        """Return the faults that are left after one `fault`, such as ``lose``, has happened.
+
+        A kind of step that is not a fault leaves all the numbers as they are.
+        """
         remaining = list(self)
-        if fault in FAULT_STEP_KINDS:
+        if fault in FAULT_STEP_KINDS:  # These kinds are in the same order as the fields.
             remaining[FAULT_STEP_KINDS.index(fault)] -= 1
         return Faults(*remaining)
 
@@ -92,7 +95,7 @@ class FaultModel:
         network = self.network
         devices = range(config.devices)
         if config.fifo or network is None or not network.links:
-            # Without rules for single links, all channels are alike.
+            # Without rules for single links, all channels are alike, so any one can be tested.
             is_fifo = config.fifo or is_fifo_channel(network, 0, 0)
             senders = frozenset(devices) if is_fifo else frozenset()
             return (senders,) * config.devices
@@ -105,6 +108,7 @@ class FaultModel:
         """Return the graph of the topology, or None if every device can reach every other."""
         if self.network is None or self.network.topology is None:
             return None
+        # The seed has no effect, because `fault_model_of` has already drawn any random topology.
         return self.network.topology.build_graph(devices, Seeded(0))
 
     def for_rounds(self) -> FaultModel:
@@ -117,8 +121,8 @@ class FaultModel:
     def recorded_network(self, config: RunConfig) -> Network | None:
         """Return the network in the form that a recording can store.
 
-        The model holds the loaded classes of Byzantine devices. They are replaced by their names,
-        which `config` still has.
+        A Byzantine entry may have a custom class as its `kind`. The model holds the loaded class,
+        but a recording needs its name, which the same entry in `config` still has.
         """
         if self.network is None:
             return None
@@ -147,13 +151,18 @@ class FaultModel:
         replacements: dict[int, Any] = {}
         altered: dict[int, Byzantine] = {}
         for index, entry in self.byzantine.items():
-            if entry.create_liar(index, devices, Seeded(0)) is None:
+            # The liar, which would alter the messages, is created only to see if there is one.
+            is_replaced = entry.create_liar(index, devices, Seeded(0)) is None
+            if is_replaced:
                 replacements[index] = entry.kind
             else:
                 altered[index] = entry
         if not replacements:
             return kind, altered
-        return lambda index, *arguments: replacements.get(index, kind)(index, *arguments), altered
+        return (
+            lambda index, *arguments: replacements.get(index, kind)(index, *arguments),
+            altered,
+        )
 
 
 def fault_model_of(network: Network | None, faults: Faults, devices: int, seed: int) -> FaultModel:
@@ -259,7 +268,11 @@ def _crashing_devices(network: Network, devices: int) -> set[int]:
 
 
 def _with_both_outcomes(entry: Byzantine) -> Byzantine:
-    """Make a search try both choices of a Byzantine device that misbehaves only sometimes."""
+    """Return the entry with a probability at which a search tries both of its choices.
+
+    A Byzantine device may misbehave only with some probability. A search tries just a few values of
+    each random draw, so it could miss the rarer choice. 0 and 1 leave no choice.
+    """
     if entry.probability in (0.0, 1.0):
         return entry
     return replace(entry, probability=_EITHER_WAY)

@@ -32,6 +32,10 @@ def search_checkable_promises(
 ) -> tuple[SearchOptions, ExploreAnswer]:
     """Search with fewer and fewer promises, until all that remain can be checked.
 
+    Promises are the properties that the algorithm declares. If a search is inconclusive or raises
+    `UsageError`, the promises to blame are skipped and the search is repeated. A positive answer
+    lists the skipped ones as undecided.
+
     Returns the options of the last search, and its answer.
     """
     skipped: dict[str, str] = {}  # the reason for each promise that is left out
@@ -62,16 +66,21 @@ def _promises_in(options: SearchOptions) -> list[str]:
 
 
 def _promises_to_skip(promises: list[str], obstacle: str) -> dict[str, str]:
-    """Return the promises that an obstacle is blamed on, each with the reason to skip it.
+    """Return the promised properties to leave out of the next search, each with the reason.
 
-    If the text of the obstacle does not begin with the name of a promise, all are blamed.
+    `obstacle` says why the last search failed. If it reads "<promise>: <reason>", only that promise
+    is skipped. Otherwise all of them are.
     """
     blamed = [name for name in promises if obstacle.startswith(f"{name}: ")]
     return {name: obstacle.removeprefix(f"{name}: ") for name in blamed or promises}
 
 
 def _describe_obstacle(answer: ExploreAnswer) -> str:
-    """Return why a search with fewer promises might give a better answer, or "" if it would not."""
+    """Return what kept a search from checking the algorithm's promised properties, or "".
+
+    The caller repeats the search with fewer properties if there is such an obstacle. So the result
+    is also "" if that would not help, for example because time has run out.
+    """
     if answer.delay_warning:
         return ""  # `run_search` deals with this by searching in rounds.
     if answer.todos:

@@ -62,13 +62,16 @@ def format_report(
 
 
 def _format_run(example: Counterexample, in_full: bool) -> Iterator[str]:
-    """Yield the events of a counterexample, unless its chain of causes can stand in for them.
+    """Yield the lines that show the events of a counterexample.
 
-    In that case only the faults are listed, and only if the chain leaves some of them out.
+    If the report also has a chain of causes (`example.why`), it replaces the list of events unless
+    `in_full` is set. Then only the number of events is given, followed by the faults if the chain
+    leaves any of them out.
     """
     events = list(enumerate(example.lines, start=1))
     # The reason of a livelock refers to the last moves, so the reader has to see them.
-    if in_full or example.violation.property == "livelock" or not has_chain(example.why):
+    is_livelock = example.violation.property == "livelock"
+    if in_full or is_livelock or not has_chain(example.why):
         yield "The run:"
         yield from _format_events(events)
         return
@@ -200,7 +203,8 @@ def _describe_extent(answer: ExploreAnswer) -> str:
     """Return how much was searched, as in ``Searched everything: 20 states in 0.1 s``."""
     if not answer.states and not answer.walks:
         return "Found nothing wrong"
-    if answer.stop_reason or (answer.walks and answer.verdict != HOLDS):
+    relies_on_random_runs = answer.walks > 0 and answer.verdict != HOLDS
+    if answer.stop_reason or relies_on_random_runs:
         extent = "a part"
     elif answer.verdict == HOLDS:
         extent = "everything"

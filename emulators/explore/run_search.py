@@ -64,8 +64,10 @@ def run_search(
 ) -> tuple[SearchOptions, ExploreAnswer]:
     """Search all schedules, or check only `schedule` if there is one.
 
-    Returns the options that were really used, and the answer. These options may differ from
-    `question`: they may lack promises that cannot be checked, and they may have rounds.
+    Returns the options that were really used, and the answer. They can differ from `question` in
+    two ways. If the user has named no checks, the algorithm's promised properties are checked, and
+    those that a search cannot decide are left out. If a violation needs longer delays than the
+    algorithm is meant to survive, the search is repeated with a synchronous network.
     """
 
     def search_once(options: SearchOptions) -> ExploreAnswer:
@@ -92,12 +94,17 @@ def run_search(
 
 
 def _describe_unchecked_promises(options: SearchOptions) -> str:
-    """Return a note if the user left out some promises, or if the algorithm makes none; else ""."""
+    """Return a note on what was not checked, or "" if there is nothing to say.
+
+    Promises are the properties that an algorithm declares. There is a note if the algorithm has
+    none and nothing else was checked, or if the user's choice of checks leaves some out.
+    """
     config = options.config
-    if not config.promises and options.checks in ((), ("deadlock",)):
+    checks_only_deadlock = options.checks in ((), ("deadlock",))  # Deadlock is the default check.
+    if not config.promises and checks_only_deadlock:
         return f"nothing else was checked: {config.algorithm} promises nothing"
     if options.unasked:
-        return ""
+        return ""  # The user chose no checks, so all promises were attempted.
     chosen = options.property_names + options.quiescent_checks + options.skipped_properties
     unchecked = [name for name in config.promises if name not in chosen]
     return f"not checked: {listed(unchecked)} (--check all)" if unchecked else ""
@@ -109,6 +116,7 @@ class _SendWatcher(Observer):
     def __init__(self) -> None:
         self.last_send_time = 0
         self.stop_run: Callable[[str], object] | None = None
+        """Stops the run for a given reason. It is None until the run has been prepared."""
 
     def on_send(self, event: RawEvent) -> None:
         """Store the time of the event, and check the time budget of the search."""
@@ -130,23 +138,20 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
         options.config, checks=options.replay_checks.checks, seed=options.config.seed or 0
     )
     result, last_send_time = _run_once(config, options.save)
+    # The report says "a single run was correct" if there are `unchecked_end_properties`. So they
+    # are cleared whenever this run cannot support that claim.
     if result.ended == "interrupted":
         return replace(answer, unchecked_end_properties=[])
 
-    # Reaching the limit does not prove that the devices never terminate: they may be counting in
-    # silence, or the search may have seen them end. A run is silent if it sent nothing in its
-    # second half, although its devices were not all waiting.
-    emulator = result.emulator
-    is_silent = last_send_time * 2 < emulator.scheduler.now and not emulator.standstill
-    was_seen_to_end = answer.completed_runs > 0 and not answer.stop_reason
     violations = result.violations
-    if violations and result.ended.startswith("limit") and (is_silent or was_seen_to_end):
+    if violations and _may_end_after_limit(result, last_send_time, answer):
         violations = [violation for violation in violations if violation.property != "termination"]
         answer = replace(answer, unchecked_end_properties=[])
     if not violations:
         return answer
 
-    example = Counterexample(violations[0], StepSchedule(()), config, recording=options.save)
+    no_schedule = StepSchedule(())  # The seed in `config` determines an ordinary run.
+    example = Counterexample(violations[0], no_schedule, config, recording=options.save)
     example.broken_assumptions = describe_untolerated_faults(config, result.statistics, ())
     return replace(
         answer,
@@ -158,13 +163,29 @@ def _check_with_ordinary_run(options: SearchOptions, answer: ExploreAnswer) -> E
     )
 
 
+def _may_end_after_limit(result: Result, last_send_time: int, answer: ExploreAnswer) -> bool:
+    """Return whether a run was cut off by a limit although its devices may yet terminate.
+
+    That is plausible if a search that was not stopped early has seen runs end. It is also plausible
+    if the devices are busy but have stopped sending, because they may be counting down to their
+    end. As a heuristic, they have stopped sending if the second half of the run has no message.
+    """
+    if not result.ended.startswith("limit"):
+        return False
+    search_saw_end = answer.completed_runs > 0 and not answer.stop_reason
+    has_stopped_sending = last_send_time * 2 < result.emulator.scheduler.now
+    all_are_waiting = result.emulator.standstill
+    return search_saw_end or (has_stopped_sending and not all_are_waiting)
+
+
 def _needs_ordinary_run(config: RunConfig, answer: ExploreAnswer) -> bool:
     """Return whether an ordinary run could decide an end-of-run property that is still open."""
     has_byzantine_devices = bool(fixed_byzantine_devices(config.network, config.devices))
     if not answer.end_properties or has_byzantine_devices or answer.interrupted:
         return False
     if answer.follows_counting_loops:
-        # The search has gone further than a run would, so only a failed search leaves it open.
+        # The search has followed the devices' long counting loops further than a run would. So a
+        # run helps only if the search could not tell, and unfinished code is not the reason.
         return answer.verdict == UNKNOWN and not answer.todos
     return bool(answer.unchecked_end_properties) or answer.verdict in (BOUNDED, UNVIOLATED)
 

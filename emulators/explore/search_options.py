@@ -97,7 +97,7 @@ class SearchOptions:
     """Whether to dismiss a run that has longer delays than the algorithm is meant to survive."""
 
     def __post_init__(self) -> None:
-        self.conditions()  # This raises `UsageError` for a condition that is not valid.
+        self.conditions()  # Called only to validate them: it raises `UsageError` for a bad one.
         if self.symmetric:
             self._validate_symmetric()
         if self.victims:
@@ -149,7 +149,8 @@ class SearchOptions:
         if not all(0 <= index <= last_index for index in self.symmetric):
             raise UsageError(f"--symmetric: the devices are 0 to {last_index}")
         is_breadth_first = self.strategy in _BREADTH_FIRST_STRATEGIES
-        if self.in_rounds or not is_breadth_first or self.jobs > 1 or self.graph_checks:
+        supports_symmetry = is_breadth_first and not self.in_rounds and self.jobs <= 1
+        if not supports_symmetry or self.graph_checks:
             raise UsageError(
                 "--symmetric is for breadth-first searches of async networks in one process, "
                 f"not with --check {' or '.join(GRAPH_CHECKS)}"
@@ -211,6 +212,7 @@ class SearchOptions:
         property from the user's file is not known until the property has been created.
         """
         classes = {factory.kind.name: factory.kind for factory, _ in self._chosen_properties()}
+        # The properties from the user's file are marked as `sealed`.
         classes |= {checker.name: type(checker) for checker in made if checker.sealed}
         return [
             name
@@ -250,7 +252,10 @@ class SearchOptions:
 
     @property
     def random_run_checks(self) -> RunChecks:
-        """The checks for random runs: those of a replay, and those for quiescent states."""
+        """The checks for random runs: `replay_checks`, plus those such as deadlock.
+
+        The additional ones apply to quiescent states, in which nothing more can happen.
+        """
         replay_checks = self.replay_checks
         unique_checks = dict.fromkeys([*replay_checks.checks, *self.quiescent_checks])
         return replay_checks._replace(checks=tuple(unique_checks))
@@ -268,7 +273,11 @@ class SearchOptions:
         return invariants + goals
 
     def guiding_conditions(self) -> list[StateCondition]:
-        """Create the prunes and stages. Raises `UsageError` for one that is not valid."""
+        """Create the conditions that steer the search, from ``--prune`` and ``--stage``.
+
+        The search does not continue from a state that meets a prune. For each stage in turn, it
+        continues only from the first states that meet it. Raises `UsageError` for an invalid one.
+        """
         devices = self.config.devices
         prunes = [StateCondition(source, devices, "prune") for source in self.prunes]
         stages = [StateCondition(source, devices, "stage") for source in self.stages]
@@ -281,7 +290,8 @@ class SearchOptions:
         If the user has asked for nothing at all, the search looks for deadlocks.
         """
         chosen = self._chosen_properties()
-        if not (self.checks or self.invariants or self.goals):
+        has_any_request = bool(self.checks or self.invariants or self.goals)
+        if not has_any_request:
             return ["deadlock"]
         return [factory.kind.name for factory, _ in chosen if _is_quiescent_check(factory)]
 

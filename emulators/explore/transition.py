@@ -108,7 +108,7 @@ class Transition(NamedTuple):
     def fault(self) -> str:
         """The kind of fault with which the transition ends, or "" if it ends without one."""
         for step in reversed(self.steps):
-            if step.stop_kind:
+            if step.stop_kind:  # The device crashes or restarts at one of its sends.
                 return FAULTS_AT_SEND[step.stop_kind]
             # Trailing draws are skipped, because a constructor may draw after a restart.
             if step.kind != "draw":
@@ -126,11 +126,13 @@ class Numbering(dict[Key, int]):
     """
 
     def __init__(self, *first: Key) -> None:
+        """Give the keys in `first` the numbers 0, 1, 2 and so on."""
         super().__init__({key: number for number, key in enumerate(first)})
         self.by_number = list(first)
 
     def __missing__(self, key: Key) -> int:
-        number = self[key] = len(self.by_number)
+        number = len(self.by_number)
+        self[key] = number
         self.by_number.append(key)
         return number
 
@@ -202,6 +204,7 @@ class BoundedDecisions:
     """
 
     def __init__(self, below: Callable[[int], int], most: int) -> None:
+        """`below(n)` picks a number below n. `random` can return `most` different floats."""
         self._below = below
         self._float_count = most
 
@@ -214,9 +217,12 @@ class BoundedDecisions:
         return self._below(self._float_count) / self._float_count
 
     def bits(self, count: int) -> int:
-        """Return one of a few integers of `count` bits."""
+        """Return an integer from 0 to 2 ** `count` - 1."""
         return self._below(1 << count)
 
     def between(self, low: int, high: int) -> Callable[[], int]:
-        """Return a function that draws a duration. Without a clock, the shortest one will do."""
+        """Return a function that draws a duration from `low` to `high`.
+
+        It always returns `low`. A search has no clock, so the duration makes no difference.
+        """
         return lambda: low

@@ -54,9 +54,11 @@ def _has_deferred_timeouts(system: TransitionSystem) -> bool:
 
 
 def _untried_faults(options: SearchOptions, fault_model: FaultModel) -> Iterator[tuple[str, str]]:
-    """Yield a pair for each kind of fault: a phrase for what was not tried, and a hint or "".
+    """Yield a (phrase, hint) pair for each kind of fault, saying what was not tried.
 
-    The output calls Byzantine devices "liars".
+    The hint repeats the phrase with the option that would try it. There is one only if the
+    algorithm must survive that fault, or if its limit came from the scenario rather than from the
+    user. Otherwise the hint is "". The output calls Byzantine devices "liars".
     """
     must_survive = options.config.declared_algorithm.survives or ()
     if fault_model.byzantine:

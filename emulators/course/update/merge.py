@@ -86,10 +86,11 @@ def _merge_lines(base: list[bytes], student: list[bytes], new: list[bytes]) -> I
         elif new_chunk in (base_chunk, student_chunk):
             yield from student_chunk
         else:
+            # Lines count from 1, and the chunk may begin after the student's last line.
             line = max(1, min(student_start + 1, len(student)))
             raise Unmergeable(f"it conflicts with your change at line {line}")
         if base_end < len(base):
-            yield base[base_end]
+            yield base[base_end]  # the anchor itself
         base_start = base_end + 1
         student_start = student_end + 1
         new_start = new_end + 1

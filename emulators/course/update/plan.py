@@ -29,7 +29,11 @@ class FileOutcome(NamedTuple):
 
     @property
     def needs_manual_merge(self) -> bool:
-        """Whether a new version is saved next to the file, for the student to merge by hand."""
+        """Whether a new version is saved next to the file, for the student to merge by hand.
+
+        This update saves it (``beside``), or an earlier one did and it is still there
+        (``waiting``).
+        """
         return self.action in ("beside", "waiting")
 
     @property
@@ -81,7 +85,8 @@ class UpdatePlan:
     def _plan_file(self, name: str, old: ProvidedFile | None, new: bytes) -> str:
         """Plan the update of one file from its `old` manifest entry to the content `new`.
 
-        Returns the path of the side copy that the student must merge by hand, or an empty string.
+        If `new` cannot be merged with the student's changes, it is saved next to the file. Returns
+        the path of such a side copy, from this update or an earlier one, or "" if there is none.
         """
         current = self._folder.content(name)
         new_digest = content_digest(new)
@@ -133,7 +138,10 @@ class UpdatePlan:
         return path
 
     def _remind_of_side_copy(self, name: str, old: ProvidedFile) -> str:
-        """Report a side copy that an earlier update left, and return its path, if there is one."""
+        """Remind the student of a new version that an earlier update saved next to the file.
+
+        Returns the path of that side copy, or "" if there is none.
+        """
         if not self._has_side_copy(old):
             return ""
         note = f"the new version is still in {old.beside}"
@@ -143,7 +151,9 @@ class UpdatePlan:
     def _plan_withdrawal(self, name: str, old: ProvidedFile) -> ProvidedFile | None:
         """Plan to remove a file that is no longer handed out, unless the student has changed it.
 
-        Returns the manifest entry to keep as the base of a later merge, if any.
+        If the student's changed file stays, this returns its manifest entry, so that it can be
+        merged should the file be handed out again. It returns None if there is no such file, or no
+        known version that it is based on.
         """
         exists = self._folder.exists(name)
         is_modified = exists and not self._is_untouched(name, old)
@@ -151,9 +161,10 @@ class UpdatePlan:
             note = "it is no longer handed out, but you have changed it"
             self.outcomes.append(FileOutcome("kept", name, note))
         elif exists:
-            self._add_change(FileOutcome("removed", name, "it is no longer handed out"), None)
+            outcome = FileOutcome("removed", name, "it is no longer handed out")
+            self._add_change(outcome, content=None)
         self._remove_obsolete_side_copy(old)
-        # With an unmerged side copy, the student's work is based on a version older than `old`.
+        # If `old` was only saved next to the file, the student's work is based on an older version.
         if is_modified and not self._has_side_copy(old):
             return old._replace(beside="")
         return None
@@ -164,12 +175,20 @@ class UpdatePlan:
         self.changes[outcome.name] = content
 
     def _remove_obsolete_side_copy(self, old: ProvidedFile | None) -> None:
-        """Plan to remove the side copy of an earlier update, unless the student has edited it."""
+        """Plan to remove the side copy of an earlier update, unless the student has edited it.
+
+        A side copy is a new version that could not be merged, and was saved next to the student's
+        file at the path `old.beside`. `old` is None for a file that was not provided before.
+        """
         if old and self._has_untouched_side_copy(old):
-            self._add_change(FileOutcome("removed", old.beside, "it is no longer needed"), None)
+            outcome = FileOutcome("removed", old.beside, "it is no longer needed")
+            self._add_change(outcome, content=None)
 
     def _has_side_copy(self, old: ProvidedFile) -> bool:
-        """Return whether a version still waits next to the file. Students delete it once merged."""
+        """Return whether an unmerged version is still next to the file, at `old.beside`.
+
+        Students delete that copy once they have merged it.
+        """
         return bool(old.beside) and self._folder.exists(old.beside)
 
     def _has_untouched_side_copy(self, old: ProvidedFile) -> bool:

@@ -57,9 +57,10 @@ def _package_files(root: Path) -> Iterator[tuple[str, Path]]:
     for file in files:
         if not file.is_relative_to(root / SUITES_FOLDER):
             yield file.relative_to(root).as_posix(), file
-    other_courses = declaration_folders()[:-1]  # The last folder is the framework's.
+    # Only the framework's own scenarios are included. Its folder is the last of all the courses'.
+    other_course_folders = declaration_folders()[:-1]
     for file in scenario_files().values():
-        if not str(file).startswith(other_courses):
+        if not str(file).startswith(other_course_folders):
             yield f"networks/{file.name}", file
 
 
@@ -117,7 +118,7 @@ def _read_listed_files(path: Path, read: _Reader) -> UpdateSource:
         content = read_within_limit(name)
         if content is not None:
             contents[name] = content
-    # Side copies belong to the folder that they are in, and mean nothing in another one.
+    # `beside` is the path of an unmerged copy in one particular folder, so it is not passed on.
     entries = {name: entry._replace(beside="") for name, entry in manifest.files.items()}
     return UpdateSource(manifest._replace(files=entries), contents)
 
@@ -153,7 +154,7 @@ def _archive_reader(path: Path, archive: zipfile.ZipFile) -> _Reader:
         member = members.get(prefix + name)
         if member is None:
             return None
-        if member.file_size >= max_bytes:
+        if member.file_size >= max_bytes:  # The caller asks for one byte more than it allows.
             raise too_large_error(path, "a handout", MAX_HANDOUT_BYTES)
         with archive.open(member) as stream:
             return stream.read(member.file_size + 1)

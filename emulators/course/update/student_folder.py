@@ -85,8 +85,9 @@ class StudentFolder:
         """Guess which version of each file the folder was given. `releases` are oldest first.
 
         An untouched file identifies its own version. A modified file is assumed to come from the
-        oldest release that fits the evidence. A base that is too old may cost a conflict, whereas
-        one that is too new would mistake a missing correction for the student's work.
+        oldest release that fits the untouched ones. Guessing too old a version can only cause a
+        merge conflict. Guessing too new a version would make a correction that the file lacks look
+        like the student's own change.
         """
         versions = [*releases, offered]
         present = {name for version in versions for name in version.files if self.exists(name)}
@@ -139,7 +140,7 @@ def _load_releases() -> dict[str, Manifest]:
 def _read_manifest_file(file: Path) -> Manifest:
     """Read a manifest. Raises `UsageError` if it is damaged, or is not a regular file."""
     remedy = "restore it; if you delete it instead, newer files are saved next to yours"
-    content = b""  # This is reported as damaged.
+    content = b""  # Anything but a regular file stays empty, and so is reported as damaged.
     if file.is_file():
         content = read_bytes(file, "record of given files", MAX_HANDOUT_BYTES)
     return decode_manifest(content, file, remedy)

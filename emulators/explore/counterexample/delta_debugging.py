@@ -30,6 +30,9 @@ Item = TypeVar("Item", bound=HasDevice)
 Trial = tuple[tuple[int, ...], Sequence[Item]]
 """The size of a counterexample, as a key for comparisons, and its items."""
 
+_INITIAL_CHUNK_COUNT = 4
+"""Into how many chunks a counterexample is divided at first. Later chunks are smaller."""
+
 
 def minimize(
     first: Trial[Item],
@@ -39,8 +42,12 @@ def minimize(
 ) -> list[Item]:
     """Return the smallest counterexample that up to `most` trials can find, starting from `first`.
 
-    Each of the `changes` proposes variants of a list that always holds the best one so far.
-    `replay` returns what really happens in a variant, or None if the violation does not happen.
+    Each of the `changes` is a generator function that yields variants of the list that it is given.
+    That list is overwritten in place whenever a variant is accepted, so the generator continues
+    from the best counterexample so far.
+
+    `replay` tries a variant. It returns the size and the items of the run that really happens, or
+    None if that run lacks the violation.
     """
     best_size, first_items = first
     best = list(first_items)
@@ -52,7 +59,7 @@ def minimize(
         if trial is None:
             continue
         size, items = trial
-        # An equal size is accepted too, or no change could merely reorder or simplify the items.
+        # An equal size is accepted too, because some changes only reorder or simplify the items.
         if size <= best_size:
             best_size = size
             best[:] = items  # in place, so that the generators see it
@@ -62,13 +69,14 @@ def minimize(
 def shorter_variants(best: list[Item]) -> Iterator[list[Item]]:
     """Yield variants of `best` with items left out, until a whole pass no longer shortens it.
 
-    The caller overwrites `best` with each variant that it accepts.
+    Between two yields, the caller overwrites `best` in place if it accepts the variant. The first
+    item stands for the construction of the devices.
     """
     while True:
         length_before = len(best)
         for device in sorted({item.device for item in best[1:]}):
             yield from _without_last_items_of(device, best)
-        yield from _without_chunks(best, max(1, length_before // 4))
+        yield from _without_chunks(best, chunk_size=max(1, length_before // _INITIAL_CHUNK_COUNT))
         if len(best) >= length_before:
             return
 
@@ -76,8 +84,8 @@ def shorter_variants(best: list[Item]) -> Iterator[list[Item]]:
 def _without_last_items_of(device: int, best: list[Item]) -> Iterator[list[Item]]:
     """Yield variants of `best` without the last items of one device.
 
-    At first all its items are dropped. The number is halved whenever `best` has kept its length,
-    which means that the caller has rejected the variant.
+    The first variant drops all the items of the device. The caller accepts a variant by overwriting
+    `best` in place. After each rejected variant, half as many items are dropped.
     """
     count = sum(item.device == device for item in best)
     while count > 0:
@@ -86,21 +94,24 @@ def _without_last_items_of(device: int, best: list[Item]) -> Iterator[list[Item]
         if count <= len(indices):
             dropped = set(indices[-count:])
             yield [item for index, item in enumerate(best) if index not in dropped]
-        if len(best) == length_before:
+        was_rejected = len(best) == length_before
+        if was_rejected:
             count //= 2
 
 
 def _without_chunks(best: list[Item], chunk_size: int) -> Iterator[list[Item]]:
     """Yield variants of `best` without a chunk of consecutive items, in ever smaller chunks.
 
-    If the caller accepts a variant, `best` shrinks, and the same position is tried again.
+    The caller accepts a variant by overwriting `best` in place. The same position is then tried
+    again, because other items have moved there.
     """
     while chunk_size > 0:
         start = 1  # The first item is the construction of the devices.
         while start < len(best):
             length_before = len(best)
             yield best[:start] + best[start + chunk_size :]
-            if len(best) == length_before:
+            was_rejected = len(best) == length_before
+            if was_rejected:
                 start += chunk_size
         chunk_size //= 2
 
@@ -120,7 +131,10 @@ def regrouped_variants(best: list[Item]) -> Iterator[list[Item]]:
 
 
 def _previous_index_of_device(items: list[Item], index: int) -> int | None:
-    """Return the index of the closest earlier item of the same device, ignoring the first item."""
+    """Return the index of the closest earlier item of the same device, or None.
+
+    Item 0 is never returned, because it stands for the construction of the devices.
+    """
     for earlier in range(index - 1, 0, -1):
         if items[earlier].device == items[index].device:
             return earlier

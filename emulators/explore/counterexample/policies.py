@@ -49,18 +49,21 @@ class SchedulingPolicy:
         self.wait_counts: Counter[int] = Counter()
         """For each device, how many of its waits have ended while a message was in transit."""
         self._prepared_decision: int | None = None
+        """A decision that `limit_work` has already taken, for the next call of `decide`."""
 
     def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:
-        """Return the index in `menu` of the next action.
+        """Return the index of the next action in `menu`, which lists the possible ones.
 
-        If `count` exceeds the length of the menu, `len(menu)` is allowed too, and means no fault.
+        `count` is the number of valid answers. If it exceeds the length of the menu, the answer
+        `len(menu)` is valid too, and means that no fault happens.
         """
         raise NotImplementedError
 
     def should_stop_device(self, stop: str, sends: int) -> bool:
-        """Return whether the running device suffers the fault `stop` at its current send.
+        """Return whether the running device crashes or restarts at its current send.
 
-        `sends` is the number of messages that it has already sent in this step.
+        `stop` says which, and is one of the `FAULTS_AT_SEND`. `sends` is the number of messages
+        that the device has already sent in this step.
         """
         raise NotImplementedError
 
@@ -69,32 +72,39 @@ class SchedulingPolicy:
         raise NotImplementedError
 
     def choose_in_round(self, count: int) -> int:
-        """Take a decision in a synchronous run, and record it as a draw in a step of its own.
+        """Take a decision in a synchronous run, and return a number below `count`.
 
-        It may also be the choice of a message from an inbox. In rounds, the two look alike.
+        The run may be asking for a random draw or for a message from an inbox. The policy cannot
+        tell which, so it records either as a draw in a step of its own.
         """
         self.steps.append(ScheduleStep("draw"))
         return self._draw_and_record(count)
 
     def decide(self, count: int) -> int:
-        """Take the next decision of the run, a number below `count`, and record it in `steps`."""
+        """Take the next decision of the run, a number below `count`, and record it in `steps`.
+
+        Without rounds, the simulation says what it is asking for: the next action (``move``),
+        whether a device stops at a send, or otherwise a random draw of the program.
+        """
         # Hot path: a random run calls this for every move.
         if self.in_rounds:
-            decision = self._prepared_decision
+            decision = self._prepared_decision  # set if `limit_work` has already decided
             if decision is None:
                 return self.choose_in_round(count)
             self._prepared_decision = None
             return decision
 
+        # There is no emulator yet while the constructors of the devices run. They can only draw.
         decision_kind = self.emulator.timing.decision_kind if self.emulator is not None else ""
         if decision_kind == "move":
             if self.should_end():
                 raise EndOfSchedule
             menu = self.emulator.timing.enabled
             choice = self.choose_action(menu, count)
-            if choice < len(menu):
+            if choice < len(menu):  # A higher choice declines the faults on the menu.
                 step = self._step_of(menu[choice])
                 self.steps.append(step)
+                # Count how often a device ends a wait although a message is still in transit.
                 if step.kind == "go" and any(port.inbox for port in self.emulator.running_ports()):
                     self.wait_counts[step.device] += 1
             return choice
@@ -104,16 +114,17 @@ class SchedulingPolicy:
 
     def _decide_fault_at_send(self, fault: str) -> int:
         """Return 1 if the sending device stops here, and note that in its step. Else return 0."""
-        earlier_sends = self.emulator.timing.sends_in_move - 1
+        earlier_sends = self.emulator.timing.sends_in_move - 1  # without the current send
         if not self.should_stop_device(fault, earlier_sends):
             return 0
         self.steps[-1] = self.steps[-1]._replace(sends=earlier_sends, stop_kind=fault)
         return 1
 
     def _draw_and_record(self, count: int) -> int:
-        """Draw one of the few alternatives that a search tries, and add it to the current step.
+        """Take a random draw with `count` outcomes, add it to the current step, and return it.
 
-        Returns the number below `count` that the alternative stands for.
+        A search tries at most `bounds.most` of the outcomes, so a run does the same. The step
+        stores which of these alternatives was taken, rather than the outcome itself.
         """
         alternative = self.draw(min(count, self.bounds.most))
         step = self.steps[-1]
@@ -121,7 +132,11 @@ class SchedulingPolicy:
         return representative_draw(alternative, count, self.bounds.most)
 
     def limit_work(self) -> None:
-        """Limit how often a `WorkerDevice` gets work in a synchronous run, as the search does."""
+        """Limit how often a `WorkerDevice` gets work in a synchronous run, as the search does.
+
+        A worker asks for work with a random draw, so this replaces the emulator's `draw` with a
+        wrapper that applies the bounds.
+        """
         original_draw: Callable[[int], int] = self.emulator.draw
         work_counts: Counter[int] = Counter()
 
@@ -129,17 +144,21 @@ class SchedulingPolicy:
             # The draw of whether a device has work is recognized by its number of alternatives.
             if count == HAS_WORK_CHOICES:
                 task = self.emulator.scheduler.current_task()
-                device = task.owner.index if task is not None else -1
+                device = task.owner.index if task is not None else -1  # -1: outside any device
                 gets_work = self.bounds.draw_work(work_counts[device], self.choose_in_round)
                 work_counts[device] += gets_work
-                # The result takes a detour through `decide`, so that a recording contains it.
+                # `original_draw` calls `decide`, which returns this, so the draw is recorded.
                 self._prepared_decision = gets_work
             return original_draw(count)
 
         self.emulator.draw = limited_draw
 
     def _step_of(self, action: EnabledAction) -> ScheduleStep:
-        """Return the step for an action of this run, in a form that another run can repeat."""
+        """Return the step for an action of this run, in a form that another run can repeat.
+
+        An action names its message by a serial number, which differs between runs. The step names
+        it by its position among the waiting messages from the same sender.
+        """
         # Hot path: the envelopes in an inbox are plain tuples.
         kind, device, task, chosen_serial = action
         if chosen_serial is None:
@@ -156,12 +175,19 @@ class SchedulingPolicy:
             if sender == chosen_sender and serial < chosen_serial
         ]
         position = MessagePosition(
-            chosen_sender, len(earlier_classes), class_name, earlier_classes.count(class_name)
+            chosen_sender,
+            len(earlier_classes),  # the index in the channel
+            class_name,
+            earlier_classes.count(class_name),  # the index among messages of its class
         )
         return ScheduleStep(kind, device, task, position)
 
     def action_of(self, step: ScheduleStep) -> EnabledAction:
-        """Return the action that a step describes. Its subject is None if the message is absent."""
+        """Return the action of this run that a step of a schedule describes.
+
+        The action's `subject` is the serial number of the step's message. It is None if the step
+        has no message, or if that message is not in the inbox.
+        """
         serial = None
         if step.message is not None and step.device in self.emulator.ports:
             serial = _find_serial(self.emulator.ports[step.device].inbox, step.message)
@@ -171,8 +197,10 @@ class SchedulingPolicy:
 def _find_serial(inbox: Sequence[RawEnvelope], position: MessagePosition) -> int | None:
     """Return the serial number of the message at a position, or None if there is none.
 
-    Only the messages from the position's sender count and, if it names a class, only of that class.
+    A position counts the messages from one sender, oldest first. If it has a class name, it counts
+    only the messages of that class.
     """
+    # Hot path: the envelopes in an inbox are plain tuples.
     serials = sorted(
         serial
         for _, serial, sender, _, cls, _, _, _ in inbox
@@ -195,7 +223,7 @@ class ReplayPolicy(SchedulingPolicy):
         super().__init__(config)
         self._strict = strict
         self._remaining_steps = deque(steps)
-        self._advance()
+        self._advance()  # The first step has the draws of the devices' constructors.
 
     def _advance(self) -> ScheduleStep:
         """Make the next step of the schedule the current one, and return it."""
@@ -228,11 +256,17 @@ class ReplayPolicy(SchedulingPolicy):
         raise EndOfSchedule
 
     def choose_in_round(self, count: int) -> int:
-        """Return the draw of the next step, or the index of its message in the inbox."""
+        """Replay the next decision of a synchronous run, which has `count` alternatives.
+
+        The run asks in the same way for a random draw and for one of the `count` messages in an
+        inbox, so the next step determines which it is. For a message, the result is its index in
+        the inbox. After the last step, every decision is treated as a draw.
+        """
         while self._remaining_steps:
             step = self._advance()
             if step.kind == "draw":
-                break
+                # The base class calls `draw`, which returns the value stored in this step.
+                return super().choose_in_round(count)
             index = self._index_in_inbox(step, count)
             if index is not None:
                 self.steps.append(step)
@@ -283,5 +317,6 @@ class RecordedPolicy(SchedulingPolicy):
         """Return which of `count` alternatives the next recorded decision stands for."""
         decision = next(self._remaining_decisions, 0)
         if isinstance(decision, float):
-            decision = round(decision * count)  # the inverse of `BoundedDecisions.random`
+            # The call of `BoundedDecisions.random` was recorded as alternative / count.
+            decision = round(decision * count)
         return min(decision, count - 1)

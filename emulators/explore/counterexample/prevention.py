@@ -66,21 +66,23 @@ def find_preventing_delay(example: Counterexample, checks: RunChecks) -> Prevent
     program = ProgramCode()
     config = replace(example.config, decisions=())
     original_steps = example.parsed_schedule.steps
-    messages = _describe_received_messages(example)
+    descriptions = _describe_received_messages(example)
     for delay in islice(_delayed_variants(original_steps), _MAX_TRIALS):
         if budget.is_grace_over():
             break
         delayed_step = original_steps[delay.delayed]
-        held = delayed_step if delay.overtaking is None else None
-        policy = FairReplayPolicy(config, delay.steps, held)
+        # If no particular message overtakes it, the message is held until the schedule is over.
+        held_step = delayed_step if delay.overtaking is None else None
+        policy = FairReplayPolicy(config, delay.steps, held_step)
         moves = len(delay.steps) + CONTINUATION_MOVES
         run = ScheduledRun(config, checks, policy, moves, record=True, program=program)
-        if run.violations or delay.delayed not in messages:
+        can_be_described = delay.delayed in descriptions
+        if run.violations or not can_be_described:
             continue
-        if delay.overtaking in messages:
-            change = f"{messages[delay.overtaking]} first"
+        if delay.overtaking in descriptions:
+            change = f"{descriptions[delay.overtaking]} first"
         else:
-            change = f"{messages[delay.delayed]} later"
+            change = f"{descriptions[delay.delayed]} later"
         return Prevention(f"if device {delayed_step.device} receives {change}", run.replay_config())
     return None
 
@@ -91,7 +93,11 @@ def _receive_indices(steps: Sequence[ScheduleStep]) -> list[int]:
 
 
 def _describe_received_messages(example: Counterexample) -> dict[int, str]:
-    """Return how the counterexample describes each received message, by the index of its step."""
+    """Return how the counterexample describes each received message, by the index of its step.
+
+    The descriptions come from event lines of the form "<device> receives <message>". These lines
+    are in the same order as the steps that receive a message.
+    """
     descriptions = []
     for event in example.lines:
         _, _, description = event.text.partition(" receives ")
@@ -104,7 +110,8 @@ def _describe_received_messages(example: Counterexample) -> dict[int, str]:
 def _delayed_variants(steps: Sequence[ScheduleStep]) -> Iterator[_Delay]:
     """Yield the schedules in which one of the last messages is delayed, latest message first.
 
-    The message is moved behind each later message to the same device, and finally behind them all.
+    The message is moved behind each later message to the same device in turn. The last variant for
+    it leaves its step out, so that it can be received after the whole schedule.
     """
     receives = _receive_indices(steps)
     for delayed in reversed(receives[-_MAX_DELAYED_MESSAGES:]):
@@ -113,7 +120,6 @@ def _delayed_variants(steps: Sequence[ScheduleStep]) -> Iterator[_Delay]:
         for overtaking in receives:
             if overtaking > delayed and steps[overtaking].device == step.device:
                 # In `others`, the overtaking step has moved up to the index `overtaking - 1`.
-                yield _Delay(
-                    delayed, overtaking, [*others[:overtaking], step, *others[overtaking:]]
-                )
-        yield _Delay(delayed, None, others)
+                reordered = [*others[:overtaking], step, *others[overtaking:]]
+                yield _Delay(delayed, overtaking, reordered)
+        yield _Delay(delayed, overtaking=None, steps=others)

@@ -130,10 +130,13 @@ class _ScheduleBuilder:
                 self.rounds += 1
                 destinations = self._table.destinations
                 self._unread_in_round = Counter(destinations[number] for number in self._in_transit)
-            elif step.kind == "draw" and not self._in_rounds:
-                self._merge_into_last_step(step)
-            elif step.kind == "draw" or not self._in_rounds:
+            elif self._in_rounds:
                 # In rounds, every device takes its turn, so only its draws are decisions.
+                if step.kind == "draw":
+                    self.steps.append(step)
+            elif step.kind == "draw":
+                self._merge_into_last_step(step)
+            else:
                 self.steps.append(step)
 
     def _add_message_step(self, step: ScheduleStep) -> None:
@@ -150,11 +153,16 @@ class _ScheduleBuilder:
             self._in_transit.remove(step.message)
         self._unread_in_round[step.device] -= 1
         if self._in_rounds and self._unread_in_round[step.device] == 0:
-            return  # Taking the last message of a round is not a choice.
-        self.steps.append(step._replace(message=MessagePosition(sender, len(older_in_channel))))
+            return  # A schedule lists only choices, and the last message of a round leaves none.
+        position = MessagePosition(sender, index_in_channel=len(older_in_channel))
+        self.steps.append(step._replace(message=position))
 
     def _merge_into_last_step(self, draw: ScheduleStep) -> None:
-        """Append a draw to the step during which it happens, along with any fault that follows."""
+        """Append a draw to the last step, which is the step during which it happens.
+
+        The device may crash or restart at a send after the draw. The step takes over that fault
+        too, unless it already has one.
+        """
         last = self.steps[-1]
         last = last._replace(draws=last.draws + draw.draws)
         if not last.stop_kind:

@@ -79,7 +79,8 @@ class ScheduledRun(Observer):
         self._rounds = 0
         self._trace: list[tuple[RawEvent, SourceLocation | None]] = []
         self._is_provided_code = UnchangedCode(config.lecture).is_provided
-        self._longest_wait = (0, 0)  # a number of rounds, and the device that waited for so long
+        self._longest_wait = (0, 0)
+        """The most rounds that a device waited with a message in transit, and its index."""
         self._condition_violations: dict[str, Violation] = {}
 
         source = BoundedDecisions(policy.decide, policy.bounds.most)
@@ -87,7 +88,7 @@ class ScheduledRun(Observer):
         with (
             suppress_output(),
             prepared(
-                replace(_with_length(config, length), checks=checks.checks),
+                replace(_config_for_policy(config, length), checks=checks.checks),
                 quiet=True,
                 observers=[self],
                 properties=[NoFailure()],
@@ -120,7 +121,7 @@ class ScheduledRun(Observer):
         else:
             policy.emulator.timing.on_quiescent = self._check_conditions
         if ends_at_violation:
-            policy.should_end = self._violations_so_far
+            policy.should_end = self._violations_so_far  # A non-empty list counts as true.
 
     def _execute(self, run: Run) -> None:
         """Run the simulation until it ends by itself, reaches a limit, or the policy ends it."""
@@ -128,8 +129,10 @@ class ScheduledRun(Observer):
             run.go_in_series()
             stopped_by = self._emulator.stopped_by
             self.reached_end = not stopped_by
-            if self._policy.in_rounds and stopped_by in ("", "rounds"):
-                self._check_conditions(self._devices_by_index())  # the state after the last round
+            has_finished_last_round = self.reached_end or stopped_by == "rounds"
+            if self._policy.in_rounds and has_finished_last_round:
+                # `on_round` checks only when a round begins, so it misses the final state.
+                self._check_conditions(self._devices_by_index())
         except EndOfSchedule as end:
             self.mismatch = str(end)
 
@@ -144,7 +147,8 @@ class ScheduledRun(Observer):
         if device is not None and kind not in _KINDS_WITHOUT_SOURCE_LINE:
             location = location_of_method(sys._getframe(1), self._is_provided_code)
         self._trace.append((event, location))
-        # An event of a device ends its series of waits. A fault on a channel is not such an event.
+        # The policy counts how often in a row a device has waited while a message was in transit.
+        # Any event of that device ends the series. A fault on a channel is not the device's event.
         if kind not in CHANNEL_FAULT_KINDS and device in self._policy.wait_counts:
             waits = self._policy.wait_counts.pop(device)
             self._longest_wait = max(self._longest_wait, (waits, device))
@@ -185,7 +189,7 @@ class ScheduledRun(Observer):
 
     def replay_config(self) -> RunConfig:
         """Return a configuration that repeats this run, which must have been recorded."""
-        config = _with_length(self.config, self.schedule.length)
+        config = _config_for_policy(self.config, self.schedule.length)
         return replace(config, decisions=tuple(self._decisions.taken))
 
     def violation_of(self, name: str) -> Violation | None:
@@ -203,7 +207,8 @@ class ScheduledRun(Observer):
         fault_warning = describe_untolerated_faults(
             self.config, emulator.statistics, emulator.liars
         )
-        delay_warning = describe_excessive_delay(self.config, *self._longest_wait)
+        waited_rounds, waiting_device = self._longest_wait
+        delay_warning = describe_excessive_delay(self.config, waited_rounds, waiting_device)
         warnings = [warning for warning in (fault_warning, delay_warning) if warning]
         return Counterexample(
             violation,
@@ -218,20 +223,21 @@ class ScheduledRun(Observer):
         )
 
     def _with_events_of_this_run(self, violation: Violation) -> Violation:
-        """Return a violation with the same wording that refers only to things in this run.
+        """Adapt a violation that a search has found, so that it refers to this run's events.
 
-        A search has no times and numbers its messages differently, so the events and messages in
-        its violation mean nothing here. They are dropped if this run has no such violation itself.
+        A search has no times and numbers its messages differently, so its events and messages mean
+        nothing here. If this run violates the same property, the result is this run's violation
+        with the search's wording. Otherwise it is `violation` without any events or messages.
         """
         replayed = self.violation_of(violation.property)
         if replayed is not None:
             return replace(
                 replayed, reason=violation.reason, hint=violation.hint, sentence=violation.sentence
             )
-        about_devices = tuple(
+        remaining_subjects = tuple(
             subject for subject in violation.about if subject.kind not in (MESSAGE, IGNORED)
         )
-        return replace(violation, events=(), notes=(), about=about_devices)
+        return replace(violation, events=(), notes=(), about=remaining_subjects)
 
     def _describe_events(self) -> list[EventLine]:
         """Return the recorded events as lines of a report, with Byzantine devices marked."""
@@ -243,12 +249,18 @@ class ScheduledRun(Observer):
                 current_round = subject
             elif kind not in ("end", "fail"):
                 text = describe_event(event, self._emulator.liars)
-                lines.append(EventLine(text, location, current_round, kind in FAULT_BY_EVENT))
+                is_fault = kind in FAULT_BY_EVENT
+                lines.append(EventLine(text, location, current_round, is_fault=is_fault))
         return lines
 
 
-def _with_length(config: RunConfig, length: int | None) -> RunConfig:
-    """Return the configuration for a run under a policy, limited to `length` moves or rounds."""
+def _config_for_policy(config: RunConfig, length: int | None) -> RunConfig:
+    """Adapt a configuration so that a policy can take all the decisions of its run.
+
+    The seed is fixed, and an asynchronous run becomes an untimed one, in which every move is a
+    decision. `length` limits the number of rounds or moves. Without it, a synchronous run has
+    `DEFAULT_MAX_ROUNDS`, and an asynchronous run has no limit on its moves.
+    """
     seed = config.seed or 0
     if config.type == "sync":
         return replace(config, plan=None, max_rounds=length or DEFAULT_MAX_ROUNDS, seed=seed)
@@ -269,7 +281,7 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
     """
     from emulators.runs.recorded_violation import serialize_violation
 
-    config = _with_length(example.config, example.parsed_schedule.length)
+    config = _config_for_policy(example.config, example.parsed_schedule.length)
     config = replace(config, checks=tuple(checks))
     example.config = replace(config, decisions=example.decisions)
     example.recording = path
@@ -279,11 +291,11 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
         factory.kind.name for factory, _ in config.chosen_properties(config.checks)
     ]
     checked_in_replay += ["deadlock", "no_failure"]
-    finding = None
+    stored_violation = None
     if example.violation.property not in checked_in_replay and not example.is_goal:
-        finding = serialize_violation(example.violation, program_digest(config))
+        stored_violation = serialize_violation(example.violation, program_digest(config))
 
-    recorded_config = replace(example.config, finding=finding)
+    recorded_config = replace(example.config, finding=stored_violation)
     try:
         with suppress_output(), prepared(recorded_config, quiet=True, record=path) as run:
             run.run_and_record()

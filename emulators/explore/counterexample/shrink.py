@@ -56,8 +56,11 @@ def shrink_path(
 ) -> tuple[list[Transition], GlobalState]:
     """Shrink the path through `states`, which ends in a violation of the property `name`.
 
-    If `is_shortest` is set, no step can be left out, so the steps are only regrouped. Returns the
-    transitions of the new path, including those that construct the devices, and its last state.
+    `judge` returns the name of the property that a state violates. If `is_shortest` is set, no step
+    can be left out, so the steps are only regrouped.
+
+    Returns the transitions of the new path, including those that construct the devices, and its
+    last state.
     """
     system = judge.system
     initial_state = states[0]
@@ -74,17 +77,19 @@ def shrink_path(
         _, is_quiescent = system.expand(state)
         if judge(state, is_quiescent) != name:
             return None
-        return (len(taken),), taken
+        size = (len(taken),)
+        return size, taken
 
     path = [_CONSTRUCTION]
     path += [_transition_between(system, source, target) for source, target in pairwise(states)]
     # A single state does not show a violation of `can_finish`, so `replay` could not confirm one.
     if name != CAN_FINISH:
         changes = [regrouped_variants] if is_shortest else [shorter_variants, regrouped_variants]
-        size = (len(path),)
-        shrunk = minimize((size, path), replay, changes, _MAX_PATH_TRIALS)
+        original_size = (len(path),)
+        shrunk = minimize((original_size, path), replay, changes, _MAX_PATH_TRIALS)
         if shrunk != path:
             path, last_state = _follow(system, initial_state, shrunk)
+    # Replace the placeholder at the start by the real transitions that construct the devices.
     return system.construction_paths[initial_state] + path[1:], last_state
 
 
@@ -97,12 +102,15 @@ def _transition_between(
 def _follow(
     system: TransitionSystem, state: GlobalState, variant: list[Transition]
 ) -> tuple[list[Transition], GlobalState]:
-    """Take those transitions of `variant` that are enabled, and return the path and its last state.
+    """Follow a variant from `state`, and return the path really taken and its last state.
 
-    As soon as any enabled transition violates a property, the path takes that one and ends.
+    Transitions that are not enabled are skipped. As soon as any enabled transition violates a
+    property, the path takes that one and ends. Both the variant and the path begin with the
+    `_CONSTRUCTION` placeholder.
     """
     path = [_CONSTRUCTION]
-    # The placeholder at the end gives the last state, too, a chance to take such a shortcut.
+    # The extra item has no steps to follow. It makes the loop look for a shortcut once more, in
+    # the state after the last transition.
     for wanted in [*variant[1:], _CONSTRUCTION]:
         edges = system.edges(state)
         shortcut = _first_violating_edge(system, edges)
@@ -147,6 +155,7 @@ def shrink_random_run(run: ScheduledRun) -> ScheduledRun:
         else:
             changes = (shorter_variants, _without_draws, regrouped_variants)
             steps = minimize(_as_trial(run), replay, changes, MAX_SHRINK_RUNS)
+    # Without a length, a run ends at its first violation. The construction step is not a move.
     length = None if in_rounds else len(steps) - 1
     return ScheduledRun(config, checks, ReplayPolicy(config, steps), length, record=True)
 
