@@ -104,9 +104,11 @@ class Device:
         """Override this with the device's program. It is called once, and the device terminates
         when the method returns.
         """
+        intended_run, hint = _find_intended_run(type(self))
         error: Any = NotImplementedError(f"{type(self).__name__} has no method run(self)")
         # The failure report points to `method`, and shows `hint` as what to try.
-        error.method, error.hint = _find_intended_run(type(self))
+        error.method = intended_run
+        error.hint = hint
         raise error
 
     def print_result(self) -> None:
@@ -228,6 +230,7 @@ def _find_intended_run(cls: type[Device]) -> tuple[object, str]:
         for constant in method.__code__.co_consts:  # these include the code of nested functions
             if isinstance(constant, CodeType) and constant.co_name == "run":
                 return constant, f"indent def run less: it is inside {name}"
+        # A `run` with `self` at the top level of the file was meant to be inside the class.
         global_run = method.__globals__.get("run")
         if isinstance(global_run, FunctionType) and is_method_code(global_run.__code__):
             return global_run, "indent def run: it is outside the class"
@@ -300,7 +303,7 @@ class WorkerDevice(Device):
         """
         if not self._has_work and self._medium._emulator.finds_work():
             self.ask_to_work()
-        if self._calls:  # the legacy syntax is `self.has_work()`
+        if self._calls:  # the class uses the legacy syntax, so it writes `self.has_work()`
             return CallableFlag(self._has_work)  # type: ignore[return-value]
         return self._has_work
 
@@ -309,7 +312,8 @@ class WorkerDevice(Device):
         emulator = self._medium._emulator
         emulator.enter(self._id)
         try:
-            for _ in range(1 + emulator.draw(4)):
+            rounds = 1 + emulator.draw(4)  # the draw is from 0 to 3
+            for _ in range(rounds):
                 self._medium.wait_for_next_round()
         finally:
             emulator.leave(self._id)

@@ -151,14 +151,15 @@ class Medium:
     def _to_network_unit(self, duration: float) -> float:
         """Convert a duration from the device's unit to the network's.
 
-        They differ only if the device counts in seconds and the network in rounds.
+        They differ only if the device counts in seconds and the network in rounds. The seconds are
+        those of the device's own clock, which may run fast or slow.
         """
         if self._in_seconds and self._emulator.in_rounds:
             clock_rate = 1 if self._clock is None else 1 + self._clock.drift
             rounds = duration / clock_rate * _ROUNDS_PER_SECOND
             # Remove floating-point noise, so that 0.3 seconds are exactly 3 rounds, but never
             # round a tiny duration down to zero.
-            rounded = round(rounds, 5)
+            rounded = round(rounds, ndigits=5)
             return rounded if rounded != 0 else rounds
         return duration
 

@@ -30,7 +30,7 @@ def register(plugins: pytest.PytestPluginManager) -> None:
         raise pytest.UsageError(advice_for_pytest(missing))
     from emulators.grading import pytest_plugin
 
-    pytest_plugin.pytest_addoption(plugins)
+    pytest_plugin.pytest_addoption(plugins)  # this hook registers all the others
 
 
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:

@@ -68,6 +68,7 @@ class FrameworkFault(Exception):
     @property
     def is_in_observer(self) -> bool:
         """Whether the fault is in an observer from outside the framework."""
+        # `observer_failure` begins its report with these words.
         return self.failure.problem.startswith(_OBSERVER_BUG)
 
 

@@ -11,8 +11,8 @@ def allow_positional_fields(kind: Any, names: str) -> None:
     """Let the constructor of the dataclass `kind` take some keyword-only fields by position too.
 
     `names` lists these fields, separated by spaces. They follow the existing positional
-    parameters. A dataclass always puts inherited fields first, whereas this allows an order with
-    them in between the fields of the subclass.
+    parameters. Use this to place inherited fields after fields of the subclass, which a dataclass
+    cannot do by itself. The class is changed in place: its ``__init__`` is replaced by a wrapper.
     """
     original_init = kind.__init__
     code = original_init.__code__

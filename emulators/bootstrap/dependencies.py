@@ -80,7 +80,7 @@ def _check_version(version: "tuple[int, int]") -> None:
     required = "%d.%d" % MIN_PYTHON_VERSION
     actual = "%d.%d" % version
     python = _find_supported_python()
-    if python:
+    if python:  # a newer Python is already installed
         advice = "type"
     else:
         advice = "install a newer one, then type in a new terminal"

@@ -91,7 +91,11 @@ def command(*arguments: object) -> str:
 
 
 def _add_course_option(arguments: "list[object]") -> "list[object]":
-    """Insert ``--course`` if a course was chosen and the arguments have options besides --help."""
+    """Return the arguments of a command, with ``--course`` added if a course was chosen.
+
+    It comes first, or right after the subcommand. Arguments that have no long option other than
+    ``--help`` are returned unchanged.
+    """
     course = os.environ.get(COURSE_VARIABLE)
     has_options = any(str(word).startswith("--") and word != "--help" for word in arguments)
     if not course or not has_options:

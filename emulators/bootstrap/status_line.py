@@ -48,9 +48,10 @@ class _StatusLine:
         self.watch(self._terminal)
 
         # `input` writes its prompt without going through `sys.stdout`.
-        self._cleanup.callback(setattr, builtins, "input", builtins.input)
+        original_input = builtins.input
+        self._cleanup.callback(setattr, builtins, "input", original_input)
         with_hidden_status_line = hide_status_line()  # a context manager is also a decorator
-        builtins.input = with_hidden_status_line(builtins.input)
+        builtins.input = with_hidden_status_line(original_input)
 
         thread = threading.Thread(target=self._redraw_loop, name="status line", daemon=True)
         thread.start()

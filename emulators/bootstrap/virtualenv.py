@@ -457,10 +457,11 @@ def format_pip_command(*packages: str, python: str = "") -> str:
     By default, that is the Python in which the framework runs its commands.
     """
     if not python:
-        python = sys.executable if _can_install_here() or IS_INSTALLED else str(VENV_PYTHON)
+        uses_this_python = _can_install_here() or IS_INSTALLED
+        python = sys.executable if uses_this_python else str(VENV_PYTHON)
     words = [relative_to_cwd(Path(python)), "-m", "pip", "install"]
     if python == sys.executable and _is_managed():
-        words.append("--break-system-packages")
+        words.append("--break-system-packages")  # or pip refuses to change the system's Python
     words.extend(_package_name(package) for package in packages)
     return format_command_line(words)
 

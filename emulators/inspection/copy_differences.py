@@ -160,8 +160,8 @@ def _is_same_code(original: CodeType, copy: CodeType, is_from_notebook: bool) ->
         return False
     if not is_from_notebook:
         return original.co_firstlineno == copy.co_firstlineno
-    has_all_names = set(original.co_names) <= set(copy.co_names)
-    return has_all_names and _scalar_constants(original) == _scalar_constants(copy)
+    copy_has_all_names = set(original.co_names).issubset(copy.co_names)
+    return copy_has_all_names and _scalar_constants(original) == _scalar_constants(copy)
 
 
 def _scalar_constants(code: CodeType) -> set[str]:

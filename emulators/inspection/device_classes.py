@@ -126,7 +126,10 @@ def _factory_class_names(symbols: symtable.SymbolTable) -> frozenset[str]:
 
 
 def _is_device_factory(table: symtable.SymbolTable) -> bool:
-    """Return whether a symbol table is of a class whose ``__new__`` takes a device's arguments."""
+    """Return whether a symbol table is that of a class which can be called to create a device.
+
+    Such a class has a ``__new__`` with parameters for the index, number of devices and medium.
+    """
     if table.get_type() != "class":
         return False
     return any(

@@ -180,16 +180,17 @@ class FileParts:
         return False
 
     def _resolve(self, expression: ast.expr) -> str:
-        """Return the name of the part that an expression refers to.
+        """Return the dotted name of the definition that an expression refers to.
 
-        Subscripts and the template's alias are dropped: ``template.Store.roles[0]`` gives
-        "Store.roles".
+        Subscripts are dropped, and so is the module of the exercise's template:
+        ``template.Store.roles[0]`` gives "Store.roles". A name that was imported from the template
+        under an alias is replaced by its original.
         """
         while isinstance(expression, ast.Subscript):
             expression = expression.value
         path = ast.unparse(expression)
         for alias, original in self._template_aliases.items():
-            if f"{path}.".startswith(f"{alias}."):
+            if path == alias or path.startswith(f"{alias}."):
                 return (original + path.removeprefix(alias)).lstrip(".")
         return path
 

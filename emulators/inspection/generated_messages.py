@@ -145,7 +145,10 @@ def _has_handwritten_init(cls: Any) -> bool:
 
 
 def _unwrap_init(init: Any) -> Any:
-    """Return the constructor that `_with_addresses` has wrapped, or else `init` itself."""
+    """Return the original of a wrapped constructor, or `init` itself if it is not a wrapper.
+
+    A wrapper from `_with_addresses` keeps the original in its attribute `generated`.
+    """
     return getattr(init, "generated", init)
 
 
@@ -217,7 +220,8 @@ def _make_address_property(*keys: str) -> property:
 def _link_fields_to_addresses(cls: Any, fields: dict[str, bool]) -> None:
     """Make the fields named `source` and `destination` store the message's addresses.
 
-    The slot or the default value of such a field hides the inherited property, which we replace.
+    Messages inherit a property for each address. A field's slot or default value hides it, so in
+    these cases the class gets a new property.
     """
     for name in fields.keys() & ADDRESS_FIELDS:
         class_member = getattr(cls, name)

@@ -101,6 +101,7 @@ class _Extractor:
 
         self._seen_names: set[str] = set()
         self._kept: list[ast.stmt] = []
+        """The statements of the script that the extracted source repeats."""
         self._copied_classes: list[type] = []
         self._prologue: list[str] = []
         """Statements for the first line: special imports, constants and shared objects."""
@@ -249,7 +250,11 @@ class _Extractor:
                     self._add_name(name)
 
     def result(self) -> ExtractedSource:
-        """Assemble the source: constants on the first line, and each statement where it was."""
+        """Assemble the extracted source, in which each statement keeps its line number.
+
+        The first line holds the special imports and the constants, joined by semicolons. The lines
+        of statements that were left out stay empty.
+        """
         future_imports = [line for line in self._prologue if "__future__" in line]
         import_paths = f"{IMPORT_PATHS_GLOBAL} = {_import_folders(self._imported_modules)!r}"
         # Python requires future imports to come first. The dictionary drops repetitions.

@@ -120,6 +120,7 @@ class Task:
         self.owner = owner
         """Chosen by whoever spawned the task. The kernel never looks inside it."""
         self.resume: Callable[[], Any] = _do_nothing
+        """What the scheduler calls to continue the task. `Scheduler.spawn` sets it."""
         self.coroutine: Coroutine | None = None
         """None once the task has ended."""
         self.started = False
@@ -127,7 +128,7 @@ class Task:
         self.end_callbacks: list[Callable[[], Any]] = []
         """Called when the function has returned, has failed or was killed."""
         self.wait_reason = ""
-        """While the task is parked, a description of what it waits for."""
+        """What the task waits for while it is blocked, such as a lock. Otherwise it is empty."""
 
     @property
     def alive(self) -> bool:
@@ -553,7 +554,10 @@ class Scheduler:
         return timer
 
     def call_at_for_owner(self, owner: Any, time: int, function: Callable[[], Any]) -> TimerHandle:
-        """Schedule a call like `call_at`, and mark it as a timer that `owner`'s program has set."""
+        """Schedule a call like `call_at`, for a timer that a program has set.
+
+        The handle records the `owner` that has set it, and for how many ticks.
+        """
         timer = self.call_at(time, function)
         timer.owner = owner
         timer.duration = time - self.now
@@ -570,8 +574,8 @@ class Scheduler:
     def call_first_at(self, time: int, rank: int, function: Callable[[], Any]) -> None:
         """Call `function` at `time`, before all ordinary items that are due at that time.
 
-        Among such calls, the lowest `rank` comes first. They use up no serial number, so they do
-        not change the order of anything else.
+        Among such calls, the lowest `rank` comes first. Ordinary items that are due together run in
+        the order of their serial numbers. These calls take none, so they leave that order alone.
         """
         self._ranked_call_count += 1
         # The key is negative, so it sorts before every serial number. The rank is in its high bits,
@@ -629,7 +633,7 @@ class Scheduler:
             else:
                 self.current = None
                 if self.on_idle is not None and self.on_idle():
-                    continue
+                    continue  # the hook has woken a task, so the clock must not advance yet
                 if not timers:
                     break
                 due_time, _, item = timers[0]

@@ -44,7 +44,11 @@ class Option(NamedTuple):
 
     @property
     def flag(self) -> str:
-        """The name of the option on a command line and in messages."""
+        """The name of the option on a command line and in messages.
+
+        That is its first flag, or the metavar of a positional argument. An option that only scripts
+        can set goes by its Python name.
+        """
         if self.flags:
             return self.flags[0]
         return self.metavar or self.name

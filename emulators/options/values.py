@@ -51,11 +51,11 @@ def positive_number(text: object) -> int:
     number = whole_number(text)
     if number < 1:
         raise BadValue(f"{number} is not positive")
-    return natural_number(text)  # which checks the upper limit
+    return natural_number(text)  # the same number, once it is checked against the upper limit
 
 
 def number_of_seeds(text: object) -> int:
-    """Return a number of runs, within the limit for `--seeds`."""
+    """Parse the value of `--seeds`: a positive number of runs, each with a seed of its own."""
     input_limits.check_limit(whole_number(text), input_limits.MAX_SEEDS, "runs in --seeds")
     return positive_number(text)
 

@@ -74,7 +74,7 @@ class DeadlockDetector:
         self._run = run
         self.next_check_time = QUIET_PERIOD if run.detects_deadlock else NEVER
         self.must_end = False
-        self.may_stop: Callable[[], bool] = lambda: True  # a replay replaces it, to veto a report
+        self.may_stop: Callable[[], bool] = lambda: True
         self.standstill = False
         self.deadlocked = False
         self._last_activity = (0, 0)  # the messages sent and the inputs read, at the last check
@@ -116,10 +116,10 @@ class DeadlockDetector:
         return bool(self._run.diagnostics.todos or self._run.critical_section.inside)
 
     def is_stuck_at_limit(self) -> bool:
-        """Return whether the run hit its limit while devices wait in vain for the critical section.
+        """Return whether the run ran out of time with devices stuck before the critical section.
 
-        Devices that count rounds never repeat their state, and could still act. But after a
-        `QUIET_PERIOD` without any event of the mutual exclusion, nobody expects them to.
+        Devices that count rounds never repeat their state, so the usual check misses their
+        deadlock. They count as stuck after a `QUIET_PERIOD` without any event of mutual exclusion.
         """
         run = self._run
         requests = run.critical_section.requests
@@ -172,7 +172,8 @@ class DeadlockDetector:
 
     def _has_returned_to(self, snapshot: tuple[int, bytes]) -> bool:
         """Return whether all sleeping tasks have run since a snapshot, yet the state is equal."""
-        snapshot_serial, _ = snapshot
+        snapshot_serial, _state = snapshot
+        # Serial numbers only grow, so a task that has slept again since then has a higher one.
         all_have_run = all(serial > snapshot_serial for _, serial, _ in self._run.scheduler.timers)
         return all_have_run and self.snapshot_state(snapshot_serial) == snapshot
 
@@ -288,7 +289,8 @@ def explain_standstill(run: _WatchedRun) -> tuple[str, list[str], str]:
             hint = "make a device send before it waits: no device reached a self.medium.send(…)"
     else:
         summary += ", and no device can continue"
-    return summary, details, hint_for_swallowed_error(run.lifecycle.devices) or hint
+    more_specific_hint = hint_for_swallowed_error(run.lifecycle.devices)
+    return summary, details, more_specific_hint or hint
 
 
 def _group_waiting_devices(run: _WatchedRun) -> _WaitingDevices:

@@ -88,10 +88,11 @@ class DeviceLifecycle:
         self.is_crashing_mid_step = False
         self.closed = False
         self._pending_restarts = 0
-        self._stable_storage: dict[int, dict[str, Any]] = {}
+        self._stable_storage: dict[int, dict[str, Any]] = {}  # what survives a crash, by device
         self._last_seen_running: Port | None = None
         self._timers: dict[Callable[[], object], TimerHandle] = {}
         self._final_locations: dict[int, SourceLocation | None] = {}
+        """The line at which each unfinished device waited when the run was closed."""
         simulation.scheduler.on_task_end = self._handle_task_end
         simulation.scheduler.on_refusal = self._report_refusal
 
@@ -155,7 +156,8 @@ class DeviceLifecycle:
                 f"{factory_name} made {device!r}, which is not a Device",
                 "make the class extend Device, or make its __new__ return a Device",
             )
-        device.index  # raises if `Device.__init__` was not called  # noqa: B018
+        # Reading the index raises an error if the constructor has not called `Device.__init__`.
+        _ = device.index
 
     # -- timers
 

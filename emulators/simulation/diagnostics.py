@@ -61,7 +61,7 @@ class Diagnostics:
         self.warnings: list[Failure] = []
         self.todos: list[str] = []
         self.message_limit_sender: tuple[int, SourceLocation | None] | None = None
-        self.grace_period = GRACE_PERIOD
+        self.grace_period = GRACE_PERIOD  # ticks for which the others go on after a device fails
         self._reported_refusals: set[tuple[Port | None, str]] = set()
         observers.on_observer_failure = self._report_internal_failure
 

@@ -94,8 +94,8 @@ class MessagePicker:
             self._rounds.ports_with_mail.append(port)
 
     def put_first_in_inbox(self) -> None:
-        """In an asynchronous run, let the picked message, if any, arrive before all others."""
-        if self.port is None:
+        """Let the message that the user has picked arrive first. For asynchronous runs only."""
+        if self.port is None:  # no message is picked
             return
         inbox = self.port.inbox
         for position, envelope in enumerate(inbox):

@@ -22,7 +22,7 @@ def has(corner: str) -> bool:
     """Return whether the current run has the named corner case. You can also use the name of a
     corner case that you define.
     """
-    _, emulator, _ = thread_state.active
+    _scheduler, emulator, _devices = thread_state.active
     options = getattr(emulator, "run_options", None)  # only a simulation has them
     return options is not None and corner in options.mix
 
@@ -72,7 +72,7 @@ def node(usual: int, among: Sequence[int]) -> int:
     """Return the device to ask. With `one_node`, all clients ask the same device from `among`."""
     if not has(corners.ONE_NODE):
         return usual
-    _, emulator, _ = thread_state.active
+    _scheduler, emulator, _devices = thread_state.active
     seed: int = emulator.seed  # the same for all clients, unlike a random draw
     return among[seed % len(among)]
 

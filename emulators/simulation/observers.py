@@ -148,6 +148,7 @@ class Observers:
         if failure is None:
             raise error
         kind, _, _, _ = event
+        # The listener is in the main list for this kind of event, or in that of a group.
         siblings = next(listeners for listeners in self._lists_for(kind) if method in listeners)
         remaining = siblings[siblings.index(method) + 1 :]
         self._remove_listener(method)

@@ -250,12 +250,13 @@ class Port:
             for listener in self.receive_listeners:
                 listener(event)
         except Exception as error:
+            # `listener` is the one that failed. The handler notifies those after it.
             self.simulation.observers.handle_listener_error(listener, event, error)
 
         # This is the hot path, so the two usual cases of `open_envelope` are written out.
         _, _, _, _, cls, fields, is_plain, _ = envelope
         message: MessageStub  # `visualization.narration` reads this variable by its name
-        if is_plain:
+        if is_plain:  # a shallow copy of its fields is enough
             message = new_object(cls)
             message.__dict__ = fields.copy()
         elif cls in self.known_message_types:

@@ -47,7 +47,10 @@ class PropertyChecker(Protocol[RunT]):
 
 
 def declared_faulty_devices(judges: Iterable[object]) -> set[int]:
-    """Return the devices that the properties in `judges` list as `faulty` before the run begins."""
+    """Return the indices of the devices that are declared faulty before the run begins.
+
+    `judges` are the properties to check. Each may declare devices in a set named `faulty`.
+    """
     indices: list[int] = []
     for candidate in judges:
         checker = getattr(candidate, "checker", candidate)  # a property may wrap another one

@@ -357,6 +357,7 @@ class Simulation(EmulatorStub):
         with self.active_run(), self.watchdog, rare_garbage_collection():
             self.check_thread()
             self.scheduler.attach_to_current_greenlet()
+            # Reusing the coroutines of ended tasks is faster than starting new ones.
             self.scheduler.max_spare_coroutines = 0 if self.in_steps else _MAX_SPARE_COROUTINES
             try:
                 self._run()

@@ -13,7 +13,7 @@ import os
 import threading
 import time
 from collections.abc import Callable
-from functools import cache, partial
+from functools import cache
 from importlib import import_module
 from importlib.util import find_spec
 from pathlib import Path
@@ -34,7 +34,10 @@ _CPU_COUNT = 28
 
 
 def is_reloaded_per_run(name: str) -> bool:
-    """Return whether the standard module with this name is executed afresh for each run."""
+    """Return whether the standard module with this name is executed afresh for each run.
+
+    Such a module, for example ``queue``, then imports the simulated threads and clocks.
+    """
     package = name.partition(".")[0]
     return package in RELOADED_MODULES and not name.startswith("concurrent.interpreters")
 
@@ -66,7 +69,10 @@ def import_overrides(name: str) -> dict[str, ModuleType]:
     They keep it from leaving hooks behind in the process. They also keep logging from waiting or
     advancing the clock, so that adding a log line does not change a run.
     """
-    cpu_count = partial(int, _CPU_COUNT)  # a callable that returns the constant
+
+    def cpu_count() -> int:
+        return _CPU_COUNT
+
     os_names = {"register_at_fork": _ignore, "cpu_count": cpu_count, "process_cpu_count": cpu_count}
     overrides = {"os": overlay_module(os, os_names)}
     if name.partition(".")[0] == "logging":

@@ -340,6 +340,7 @@ class ActiveRun:
             context.__enter__()
 
     def __exit__(self, *error: object) -> None:
+        """Leave the contexts, hiding any exception from them, and reactivate the previous run."""
         for context in self._contexts:
             context.__exit__(None, None, None)
         emulator, scheduler = self._previous.pop()

@@ -23,7 +23,9 @@ _visited_modules: WeakSet[ModuleType] = WeakSet()
 def install_stand_ins(value: object) -> None:
     """Replace the globals of a provided program, and of those that it imports, with stand-ins.
 
-    `value` is the program's module, or one of its classes or functions. Anything else is ignored.
+    A provided program is one that comes with the course. A stand-in is the simulated version of a
+    module or function, such as ``time.sleep``. `value` is the program's module, or one of its
+    classes or functions. Anything else is ignored.
     """
     if isinstance(value, (type, FunctionType)):
         value = sys.modules.get(value.__module__)

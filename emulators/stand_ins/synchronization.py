@@ -106,7 +106,7 @@ def switch_point(deed: str) -> None:
     if scheduler is not None and scheduler.on_switch_point is not None:
         task = scheduler.current_task()
         if task is not None and task.alive:
-            scheduler.on_switch_point(task, deed)
+            scheduler.on_switch_point(task, deed)  # this may suspend the task
 
 
 def current_task() -> object:

@@ -211,6 +211,7 @@ class _ThreadsByTask(dict[Any, Thread]):
     """Maps living tasks to their threads. An entry is removed when its task ends."""
 
     def __setitem__(self, task: Task, thread: Thread) -> None:
+        """Store the thread of a task, and remove the entry again when the task ends."""
         super().__setitem__(task, thread)
         if task.alive:
             task.end_callbacks.append(lambda: self.pop(task, None))
