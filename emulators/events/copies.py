@@ -41,6 +41,7 @@ def is_deeply_immutable(value: Any) -> bool:
     """Return whether a value has an immutable type, or is a tuple of such values at any depth."""
     cls = type(value)
     # A subclass of tuple counts only if it has no `__dict__`, where attributes could change.
+    # The `__dictoffset__` of a class is 0 if its instances have none.
     is_frozen_tuple = cls is tuple or (isinstance(value, tuple) and not cls.__dictoffset__)
     if not is_frozen_tuple:
         return cls in IMMUTABLE_TYPES
@@ -179,26 +180,26 @@ def copy_fields(fields: dict[str, Any]) -> dict[str, Any]:
     """
     memo: Memo = {}
     copied = fields.copy()
-    for name, value in fields.items():
-        try:
+    try:  # around the whole loop, because this is the hot path
+        for name, value in fields.items():
             cls = type(value)
             if cls in IMMUTABLE_TYPES:
                 continue
-            is_unseen_set = cls is set and id(value) not in memo
-            if is_unseen_set and all_immutable(map(type, value)):
+            if cls is set and id(value) not in memo and all_immutable(map(type, value)):
                 # Recordings depend on the iteration order that `set.copy` gives.
-                copied[name] = value.copy()
-                memo[id(value)] = copied[name]
+                copied_set = value.copy()
+                copied[name] = copied_set
+                memo[id(value)] = copied_set
             elif cls in BUILTIN_BY_LEGACY_TYPE:
                 # Old exercises write `self.index()`, so such values are callable subclasses of int
                 # or list. They are sent as the built-in type.
                 copied[name] = BUILTIN_BY_LEGACY_TYPE[cls](value)
             else:
                 copied[name] = deep_copy(value, memo)
-        except StudentError:
-            raise
-        except Exception as error:
-            raise _uncopyable_field_error(name, value, error) from error
+    except StudentError:
+        raise
+    except Exception as error:  # `name` and `value` are those of the field that has failed
+        raise _uncopyable_field_error(name, value, error) from error
     return copied
 
 

@@ -188,7 +188,7 @@ Listeners = dict[str, list[Callable[[RawEvent], Any]]]
 
 
 def is_framework_class(kind: type) -> bool:
-    """Return whether a class is defined in the framework."""
+    """Return whether the class `kind` is defined in the framework's package, `emulators`."""
     return kind.__module__.startswith("emulators.")
 
 

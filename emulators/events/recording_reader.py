@@ -6,7 +6,6 @@ are all limited.
 
 from __future__ import annotations
 
-import errno
 import os
 import re
 from codecs import BOM_UTF8
@@ -82,7 +81,8 @@ def _finish_reading_line(file: BinaryIO, start_of_line: bytes) -> bytes | None:
 def _is_too_deep(text: bytes, value: Any) -> bool:
     """Return whether `value`, which was decoded from the JSON in `text`, is nested too deeply."""
     max_depth = input_limits.MAX_RECORDING_NESTING
-    # Walking the value is slow, and needless if the text has too few brackets.
+    # Walking the value is slow. Each level needs an opening bracket, so the walk is needless if the
+    # text is too short or has too few of them.
     if len(text) <= max_depth or text.count(b"[") + text.count(b"{") <= max_depth:
         return False
     return input_limits.is_nested_deeper_than(value, max_depth)
@@ -94,7 +94,7 @@ def _open_recording(path: Path) -> BinaryIO:
         # Opening a pipe or a device could block. For a folder, `open` has its own message.
         is_special_file = path.exists() and not (path.is_file() or path.is_dir())
         if is_special_file:
-            raise OSError(errno.EINVAL, "it is not a file")
+            raise OSError(0, "it is not a file")  # no system call has failed, so the errno is 0
         return path.open("rb")
     except OSError as error:
         raise UsageError(f"cannot read the recording {path}: {error.strerror}") from None

@@ -118,7 +118,7 @@ class Statistics(Observer):
         """Add the sizes of the messages that have not been measured yet to the total."""
         size = self._measured_bytes
         for fields in self._unsized:
-            size += _total_size(fields.values(), 0)
+            size += _total_size(fields.values(), depth=0)
         self._measured_bytes = size
         self._sampled_bytes = 0
         self._unsized.clear()

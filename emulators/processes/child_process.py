@@ -70,6 +70,7 @@ def raise_open_file_limit() -> None:
 def start_process(module: str) -> subprocess.Popen[bytes]:
     """Start a process that calls the function `main` of a module, with pipes to and from it."""
     raise_open_file_limit()
+    # With a fixed hash seed, a set of strings has the same order in every child.
     environment = {**os.environ, "PYTHONHASHSEED": "0", "PYTHONIOENCODING": "utf-8"}
     with blocking_ctrl_c():
         return subprocess.Popen(

@@ -280,6 +280,7 @@ class Codec:
         """Pack a container from `collections` as its class name, one option and its items.
 
         The option is the `maxlen` of a deque, or the name of the default factory of a defaultdict.
+        It is None if the container has neither.
         """
         option: Any = getattr(value, "maxlen", None)
         factory = getattr(value, "default_factory", None)
@@ -307,7 +308,9 @@ class Codec:
             if not issubclass(cls, MessageStub):
                 raise MalformedMessage(f"{class_name[:80]!r} is not a message")
             for name in fields:
-                if name[:2] == "__":  # hot path: this spares ordinary names a call
+                # Reject special names such as `__class__`. This is the hot path, so ordinary names
+                # are ruled out without a call.
+                if name[:2] == "__":
                     _check_attribute_name(name)
         except _DECODING_ERRORS as error:
             raise MalformedMessage(f"not a message: {error}") from None

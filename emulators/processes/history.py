@@ -279,7 +279,10 @@ class GlobalHistory:
                 yield HistoryEntry(time, device, incarnation.number, position, line=line)
 
     def _truncate_after_last_device(self, entries: list[HistoryEntry]) -> list[HistoryEntry]:
-        """Drop the entries that leftover threads added after the last device had ended."""
+        """Drop the entries that leftover threads added after the last device had ended.
+
+        The run is over at the first entry after which no device is running, and none will restart.
+        """
         running = {incarnation.device for incarnation in self.incarnations}
         for position, entry in enumerate(entries):
             if entry.event_kind in ("end", "crash"):

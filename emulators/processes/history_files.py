@@ -7,7 +7,6 @@ process is killed. A part holds the history of one machine in a run on several m
 from __future__ import annotations
 
 import contextlib
-import errno
 import os
 from collections.abc import Iterator
 from pathlib import Path
@@ -149,7 +148,7 @@ def _replace_journal(path: Path, header: RecordingHeader, history: GlobalHistory
         # The journal is the only copy of the run, so it must be replaced atomically or not at all.
         # In a read-only folder, `AtomicWriter` would overwrite it directly.
         if not os.access(path.parent, os.W_OK):
-            raise PermissionError(errno.EACCES, "its folder cannot be written")
+            raise PermissionError(0, "its folder cannot be written")  # only the text is used below
         with AtomicWriter(path) as writer:
             write_recording(writer.file, header, history.recording_lines("interrupted"))
             writer.commit()

@@ -109,7 +109,7 @@ def _read_key(path: Path) -> str:
     except UsageError as error:
         raise UsageError(f"{error}; generate keys with {command()} keys") from None
     except UnicodeDecodeError:
-        key = ""
+        key = ""  # fails the length check below
     if len(key) != _KEY_LENGTH:
         raise UsageError(f"{path} is not a key; generate keys with {command()} keys")
     return key

@@ -57,6 +57,7 @@ class ProcessTiming(EventTiming):
         number_of_devices = len(self.simulation.ports)
         while scheduler.ready:
             task: Any = scheduler.ready.popleft()
+            # Replace the immediate start of the task with a timer that wakes it.
             # A device acts only at ticks that equal its index modulo the number of devices.
             start_time = number_of_devices + task.owner.index
             scheduler.call_at(start_time, partial(scheduler.wake, task))

@@ -28,13 +28,13 @@ class DecisionLog(Protocol):
     """A log of everything that the program does not decide itself, such as the length of waits."""
 
     def log_decision(self, time: int, value: int | float) -> None:
-        """Log a decision that was taken at `time`."""
+        """Log the `value` of a decision, such as a random number, that was taken at `time`."""
 
     def log_open_decision(self, time: int) -> int:
         """Log that a wait begins. Return the number to pass to `log_duration` when it ends."""
 
     def log_duration(self, number: int, value: int) -> None:
-        """Log the length of a wait that has ended."""
+        """Log that a wait has lasted `value` ticks. `number` is from `log_open_decision`."""
 
 
 class _Pause:
@@ -97,7 +97,7 @@ class RealTimeScheduler(Scheduler):
 
     def progress(self) -> int:
         """Return a number that keeps growing unless a task hangs. Waiting counts as progress."""
-        if self.waiting:
+        if self.waiting:  # no task runs, so add the clock to keep the number growing
             return super().progress() + self.clock()
         return super().progress()
 
@@ -229,7 +229,7 @@ class RealTimeScheduler(Scheduler):
 
         Unlike the simulator's scheduler, this one ignores `once` and always returns False.
         """
-        self._halt = bool(self.stop_reason)
+        self._halt = bool(self.stop_reason)  # `stop` may have been called before the run
         while not self._halt:
             item = self.ready.popleft() if self.ready else self._wait_for_next_item()
             if item is not None:

@@ -251,7 +251,10 @@ class Pretender(Device):
                     self.lie_to(other, received[-1])
 
     def lie_to(self, other: int, message: MessageStub) -> None:
-        """Send a received message on to `other`, as this device's own and with a random value."""
+        """Send a received message on to `other`, as this device's own and with a random value.
+
+        This changes `message` in place.
+        """
         message.source = self.index
         message.destination = other
         random_bit = self.medium._emulator.draw(2)

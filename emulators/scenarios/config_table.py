@@ -296,15 +296,17 @@ def read_time(value: Any) -> TimeSpec:
 
 
 def _split_time(value: Any) -> tuple[float, str]:
-    """Split a time such as ``3r`` into its number and its unit, which is ``s``, ``r`` or empty.
+    """Split a time such as ``3r`` into its number and its unit.
 
-    Raises `ValueError` if the value is not a time, or is out of range.
+    The unit is ``s`` for seconds, ``r`` for rounds, or empty if the time has none. Raises
+    `ValueError` if the value is not a time, or is out of range.
     """
     unit = ""
     if isinstance(value, str):
         text = value.strip()
         if text.endswith(("s", "r")):
-            text, unit = text[:-1], text[-1]
+            unit = text[-1]
+            text = text.removesuffix(unit)
         number = float(text)
     elif _is_number(value):
         number = value

@@ -182,7 +182,7 @@ def to_network(given: object) -> Network:
     if isinstance(given, Network):
         return given
     if isinstance(given, Mapping):
-        return Network.parse(dict(given), "network=")
+        return Network.parse(dict(given), where="network=")  # errors name the keyword argument
     return Network.load(str(given))
 
 

@@ -302,7 +302,10 @@ class SuiteTimer:
 
 
 def _used_since(totals_then: list[float]) -> list[float]:
-    """Return the CPU time and the real time that suites have used since a copy of the totals."""
+    """Return the CPU time and the real time that test suites have used since an earlier time.
+
+    `totals_then` is a copy of `suite_totals` from that time.
+    """
     return [now - then for now, then in zip(suite_totals, totals_then, strict=True)]
 
 

@@ -199,7 +199,8 @@ class Watchdog:
             _monitor.add(self)
 
     def __exit__(self, *error: object) -> None:
-        with _monitor.lock:  # so an interrupt is either delivered to student code or never sent
+        # Interrupts are sent under the same lock, so none is sent once the last block is left.
+        with _monitor.lock:
             self._depth -= 1
             if self._depth == 0:
                 _monitor.watchdogs.pop(self, None)
@@ -300,7 +301,7 @@ class SuiteWatchdog:
 
     def __enter__(self) -> None:
         with _monitor.lock:
-            self._outer = _monitor.suite
+            self._outer = _monitor.suite  # `__exit__` restores it, so these blocks can be nested
             _monitor.suite = self
         _monitor.start_if_needed()
 
@@ -389,7 +390,7 @@ class _WatchdogMonitor:
             self._thread = thread
 
     def stop(self) -> None:
-        """Cancel the alarm, and end the thread if there is one."""
+        """Cancel the timer that ends an unresponsive process, and end the thread, if any."""
         with self.lock:
             thread = self._thread
             self._thread = None

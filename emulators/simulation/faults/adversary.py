@@ -128,7 +128,8 @@ class Adversary(Observer):
         index = self._checked_index(device)
         target = self.run.device_at(index)
         if cued_method(target, method) is None:
-            getattr(target, method)  # a misspelled name should raise the usual `AttributeError`
+            # The result is unused. A misspelled name should raise the usual `AttributeError`.
+            getattr(target, method)
             raise ValueError(f"cue takes a public method that a class adds to Device, not {method}")
         arguments = tuple(map(_to_builtin_types, arguments))
         if not all(map(is_recordable, arguments)):
@@ -208,7 +209,10 @@ class Adversary(Observer):
         return int(device)
 
     def _message_name(self, event: Any) -> MessageName:
-        """Return the name of the message in an event. Raises `TypeError` for any other value."""
+        """Return the name of the message in an event. Raises `TypeError` for any other value.
+
+        A name is like "the third Vote from device 0 to device 1".
+        """
         match event:
             # An event is a tuple of its kind, time, device and subject.
             case tuple((kind, _, _, envelope)) if kind in MESSAGE_KINDS:

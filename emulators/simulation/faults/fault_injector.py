@@ -141,7 +141,11 @@ class Channel:
             simulation.timing.put(self.target, envelope)
 
     def _apply_latency(self, envelope: RawEnvelope, behavior: ChannelBehavior) -> RawEnvelope:
-        """Return the envelope with its time of arrival on this channel, in an asynchronous run."""
+        """Return the envelope with its time of arrival on this channel, in an asynchronous run.
+
+        A channel without a latency of its own keeps the time that the envelope already has. On a
+        FIFO channel, a message never arrives before the previous one.
+        """
         # Hot path: the envelope is a plain tuple, whose first field is the time of arrival.
         if behavior.sample_latency is None:
             arrives = envelope[0]
@@ -556,7 +560,10 @@ class FaultInjector:
         heapify(port.inbox)
 
     def recover(self, port: Port, stable: bool = True) -> None:
-        """Carry out the planned restart of a device. `stable` restores its stable attributes."""
+        """Carry out the planned restart of a device.
+
+        With `stable`, the device gets back the attributes that it keeps in stable storage.
+        """
         lifecycle = self.simulation.lifecycle
         lifecycle.stop_expecting_restart()
         if port.ended:  # the user may have restarted it already

@@ -337,7 +337,7 @@ class Interventions:
         run = self._run
         device = run.port_at(action.subject).index
         other = run.port_at(action.destination or 0).index
-        injector = run.fault_injector
+        injector = run.fault_injector  # without one, there are no partitions
         groups = combine_partitions([] if injector is None else injector.partition_sides)
         if not any(other in group for group in groups):
             raise UsageError(f"device {other} is not on either side of a partition")

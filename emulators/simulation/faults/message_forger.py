@@ -114,7 +114,8 @@ class MessageForger(Observer):
     def forged_message_of(self, envelope: RawEnvelope) -> ForgedMessage:
         """Describe how to forge a message of this run, which may have been changed in transit.
 
-        Unless it can be guessed, it is described by how it differs from what was originally sent.
+        If a Byzantine device could guess all of its values, they are the description. Otherwise it
+        names the message that was originally sent, and lists the parts that differ from that.
         """
         from_scratch = forge_from_scratch(envelope)
         if from_scratch is not None:

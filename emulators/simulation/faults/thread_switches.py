@@ -100,8 +100,8 @@ class ThreadSwitches:
     def __call__(self, task: Task, next_action: str) -> None:
         """Let the running task pass a switch point, where other threads may run first.
 
-        A switch point is where a thread begins, starts another one, or uses a lock. `next_action`
-        is a phrase for what the task is about to do.
+        A switch point is where a thread begins, starts another one, or uses a lock or a semaphore.
+        `next_action` is a phrase for what the task is about to do.
         """
         scheduler = self._scheduler
         port = task.owner
@@ -141,7 +141,7 @@ class ThreadSwitches:
             for callback in self.on_planned:
                 callback(device, point, duration)
             return duration
-        may_switch_at_random = has_rivals and bool(self.probability)
+        may_switch_at_random = has_rivals and self.probability
         if may_switch_at_random and self._scheduler.choices.random() < self.probability:
             return 0
         return None

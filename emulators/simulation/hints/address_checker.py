@@ -73,7 +73,10 @@ class AddressChecker:
     def _report_wrong_destination(
         self, envelope: Envelope, address: str, device_exists: bool
     ) -> None:
-        """Report an undeliverable message at the line that sends it. `address` is for display."""
+        """Report an undeliverable message at the line that sends it.
+
+        `address` is its destination as text. If `device_exists`, that device is not a neighbor.
+        """
         if device_exists:
             reason, hint = self._explain_missing_channel(envelope)
         else:

@@ -36,7 +36,10 @@ def hint_from_code(error: BaseException) -> str:
     error_text = describe(error)
     if line is None:  # the framework has called a method, and the call itself has failed
         match = re.search(_METHOD_WITHOUT_PARAMETERS, error_text)
-        return _hint_for_missing_self(match[1], parameters=[]) if match else ""
+        if match is None:
+            return ""
+        method_name = match[1]
+        return _hint_for_missing_self(method_name, parameters=[])
 
     raising_frame, _ = list(walk_tb(error.__traceback__))[-1]
     if raising_frame is line.frame:

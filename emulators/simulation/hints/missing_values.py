@@ -154,7 +154,7 @@ def _is_never_none(origin: ValueOrigin) -> bool:
 
 def _hint_for_origin(origin: ValueOrigin) -> str:
     """Return a hint that explains why an expression has produced None, or ""."""
-    line, call, target = origin
+    line, call, target = origin  # `target` is the variable that gets the result, if any
     if not isinstance(call, ast.Call):
         return ""
     method = line.medium_method_name(call)
@@ -201,8 +201,8 @@ def _hint_for_empty_receive(origin: ValueOrigin) -> str:
                     f"message from the inbox, including the call in line {call.lineno}"
                 )
         follows_receive = condition.lineno >= receive_call.lineno
-        tests_result = bool(target) and _tests_for_none(condition, target)
-        if follows_receive and tests_result:
+        may_test_result = target and follows_receive  # `target` is empty if nothing is assigned
+        if may_test_result and _tests_for_none(condition, target):
             return (
                 f"use {target} only where it is not None: receive() in line {receive_call.lineno} "
                 f"found no message, and the test in line {condition.lineno} lets that through"

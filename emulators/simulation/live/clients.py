@@ -317,7 +317,8 @@ class ClientController(Observer):
             self._run_job(port, job)
         while not self._may_end:
             if self._workload.idle is None:
-                self._run.await_message(port.index, None)  # drops late answers, which nobody needs
+                # Wait without a timeout. This drops late answers, which nobody needs.
+                self._run.await_message(port.index, None)
             else:
                 self._workload.idle(port.device)
         self._finish(port)

@@ -211,7 +211,8 @@ class LiveRun:
         """Return whether a message is on its way, or has been in an inbox for less than a round."""
         one_round_ago = self._run.scheduler.now - ROUND
         for port in self._run.running_ports():
-            for arrival_time, *_ in [*port.inbox, *port.arriving]:
+            envelopes = [*port.inbox, *port.arriving]
+            for arrival_time, *_ in envelopes:
                 if arrival_time > one_round_ago:
                     return True
         return False

@@ -117,10 +117,11 @@ def suggest_values(request: ClientRequest, device: object, turn: int) -> tuple[R
 def complete_values(
     name: str, request: ClientRequest, device: object, given: Sequence[object], turn: int
 ) -> tuple[RequestValue, ...]:
-    """Return all values for a request: the `given` ones, converted, and suggestions for the rest.
+    """Return all values for a request: those that the user has `given`, and suggestions.
 
-    `turn` is how often the request has been made. Raises `UsageError` if a value does not fit, or
-    if the device refuses the request.
+    Each given value replaces a suggestion, and is converted to its type. `turn` is how often the
+    request has been made. Raises `UsageError` if a value does not fit, or if the device refuses the
+    request.
     """
     if len(given) > len(request.values):
         raise UsageError(f"{name} takes {listed(request.values) or 'no values'}")

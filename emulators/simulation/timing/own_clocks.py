@@ -301,8 +301,9 @@ class StepTiming(EventTiming):
     def _deliver_messages(self, step: AttackStep, port: Port) -> None:
         """Put the messages of a step into an inbox, a forged one first, and wake the device."""
         serials = step.messages
-        if step.invention is not None:
-            forged_serial = self._send_forged_message(step.invention)
+        forgery = step.invention
+        if forgery is not None:
+            forged_serial = self._send_forged_message(forgery)
             if forged_serial is not None:
                 serials = (forged_serial, *serials)
         # The inbox is ordered by time of arrival. Rising negative times keep the step's order, and

@@ -194,6 +194,7 @@ def create_untimed_emulator(
     The other arguments go to the emulator, and must include an `UntimedScheduler` as `scheduler`.
     """
     options["synchronous"] = False
+    # A schedule has no use for latencies, clocks, or faults that are random or timed.
     options["network"] = without_timing(options.get("network"))
     return SteppingEmulator(*arguments, timing=lambda run: UntimedTiming(run, plan), **options)
 
@@ -483,7 +484,7 @@ class UntimedTiming(EventTiming):
         Return False if neither is possible.
         """
         receiver = self.simulation.preferred()
-        if receiver is None:  # the pick has timed out
+        if receiver is None:  # the message is no longer picked
             return False
         actions = self._task_actions(receiver)
         deliveries = [
