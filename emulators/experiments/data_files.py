@@ -121,8 +121,9 @@ def _row_to_json(results: ExperimentResults, row: PointResults) -> Record:
     """Return one entry of ``rows``: a point's options, and the summary of each measure."""
     config = row.point.config
     summaries = {measure: row.summary(measure) for measure in results.measures}
-    measures_duration = ROUNDS in results.plan.measures or TIME in results.plan.measures
-    if measures_duration and config.type == "async":
+    is_duration_measured = ROUNDS in results.plan.measures or TIME in results.plan.measures
+    if is_duration_measured and config.type == "async":
+        # An asynchronous run has no rounds, but scripts expect the key.
         summaries[ROUNDS] = _NO_ROUNDS
 
     record: Record = {

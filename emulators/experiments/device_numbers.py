@@ -49,6 +49,7 @@ def read_device_numbers(device: Any, picture: Picture) -> dict[str, float]:
     takes precedence over an annotation of the same name.
     """
     values: dict[str, object] = {}
+    # Both the lecture's picture and the device's own class can annotate a device.
     for get_appearance in (picture.marks, type(device).appearance):
         if get_appearance:
             with _guarded_read(device):
@@ -67,7 +68,11 @@ def read_device_numbers(device: Any, picture: Picture) -> dict[str, float]:
 
 
 def _annotation_values(appearance: Any) -> dict[str, object]:
-    """Return the ``values`` of a device's appearance, and the counts of its pips and dots."""
+    """Return the ``values`` of a device's appearance, and a count for its pips and dots, by name.
+
+    Pips show progress such as "2 of 5", which counts as 2. Dots show a set of devices, which counts
+    as its size.
+    """
     declared_values = appearance.get("values") or {}
     values = {str(name): value for name, value in declared_values.items()}
     for mark in marks_of(appearance):

@@ -71,7 +71,7 @@ def _create_pool(plan: ExperimentPlan, options: ExecutionOptions) -> Pool:
     if options.cluster:
         max_workers = 1 if shares_files else None
         return ClusterPool(
-            options.cluster, _CLUSTER_ERROR_TEXT, lambda job: job.config, max_workers
+            options.cluster, _CLUSTER_ERROR_TEXT, config_of=lambda job: job.config, most=max_workers
         )
     if shares_files:
         return LocalPool(1)
@@ -130,7 +130,11 @@ class _SampleCollector:
                 raise _unknown_measure_error(name, samples)
 
     def _run_probes(self, pool: Pool) -> list[Sample]:
-        """Run each program's first point once, and its last too if all of them lack a measure."""
+        """Perform a few trial runs that show which measures exist, and return their samples.
+
+        Each program's first point is run once. If each of these runs has an unknown measure, each
+        program's last point is run as well.
+        """
         points = self._plan.points
         seed = self._plan.seeds[0]
         indices = list(first_point_per_program(points))

@@ -83,6 +83,10 @@ _MAX_UNROTATED_TICKS_WIDTH = 60
 
 _MAX_TICKS = 12
 _MAX_FULL_SIZE_MARKERS = 12
+_MAX_PANEL_COLUMNS = 3
+_MAX_TICK_LABELS_PER_AXIS = 25
+"""Tick labels are crowded if they are closer than this many evenly spaced ones would be."""
+_ROUND_TICK_STEPS = (1, 2, 5, 10)
 _LOG_SCALE_RATIO = 100
 """Values that differ by this factor may get a logarithmic scale."""
 _THEORY_SEGMENTS = 200
@@ -105,7 +109,8 @@ def draw_figure(results: ExperimentResults, findings: Sequence[GrowthFinding]) -
     names = dict.fromkeys(name for curves in panels.values() for name in curves)
     styles = {name: _curve_style(index) for index, name in enumerate(names)}
 
-    columns = 2 if len(panels) == 4 else min(len(panels), 3)
+    # Four panels form a square, so that the last one is not alone in its row.
+    columns = 2 if len(panels) == 4 else min(len(panels), _MAX_PANEL_COLUMNS)
     rows = math.ceil(len(panels) / columns)
     legend_width = _WIDE_LEGEND_WIDTH if columns == 1 else _NARROW_LEGEND_WIDTH
     legend_lines = max(len(curves) for curves in panels.values()) + 1
@@ -208,8 +213,9 @@ def _format_title(results: ExperimentResults, width: int) -> str:
     if failed := sum(row.failed_count for row in results.rows):
         total = len(results.plan.seeds) * len(results.rows)
         notes.append(f"{failed:,} of {total:,} runs failed")
-    if infinite := sum(NOT_FINITE_WARNING in sample.flaws.values() for sample in results.samples):
-        notes.append(f"the values of {infinite:,} runs are not finite, and are left out")
+    not_finite = sum(NOT_FINITE_WARNING in sample.flaws.values() for sample in results.samples)
+    if not_finite:
+        notes.append(f"the values of {not_finite:,} runs are not finite, and are left out")
     lines = (results.heading, "; ".join(notes))
     return "\n".join(textwrap.fill(replace_unprintable(line), width, max_lines=2) for line in lines)
 
@@ -400,14 +406,18 @@ class _Panel:
             is_crowded = False
         else:
             if all(type(value) is int for value in values):
-                axes.xaxis.set_major_locator(MaxNLocator(integer=True, steps=[1, 2, 5, 10]))
-            min_readable_gap = (values[-1] - values[0]) / 25
+                axes.xaxis.set_major_locator(MaxNLocator(integer=True, steps=_ROUND_TICK_STEPS))
+            min_readable_gap = (values[-1] - values[0]) / _MAX_TICK_LABELS_PER_AXIS
             is_crowded = any(gap < min_readable_gap for gap in gaps)
         if len(values) <= _MAX_TICKS and not is_crowded:
             axes.set_xticks(values, [format_option_value(value) for value in values])
 
     def _set_y_axis(self, curves: Sequence[MeasuredCurve]) -> None:
-        """Choose a scale: percent, logarithmic, or linear, from zero unless a mean is negative."""
+        """Choose a percent, logarithmic or linear scale.
+
+        A linear scale starts at zero unless a mean is negative. The limits leave a small margin, so
+        that markers at the ends are not cut off.
+        """
         axes = self._axes
         if curves[0].is_proportion:
             axes.set_ylim(-0.04, 1.04)
@@ -422,7 +432,9 @@ class _Panel:
             _, automatic_top = axes.get_ylim()
             top = max(automatic_top, 1.1 * max(means)) if max(means) > 0 else 1
             axes.set_ylim(-0.02 * top, top)
-            axes.yaxis.set_major_locator(MaxNLocator(7, steps=[1, 2, 5, 10], integer=top > 3))
+            has_enough_integers = top > 3
+            locator = MaxNLocator(nbins=7, steps=_ROUND_TICK_STEPS, integer=has_enough_integers)
+            axes.yaxis.set_major_locator(locator)
         axes.yaxis.set_major_formatter(_NUMBER_FORMATTER)
 
     def _needs_log_y_axis(self, curves: Sequence[MeasuredCurve]) -> bool:

@@ -80,7 +80,8 @@ def analyze_curve(curve: MeasuredCurve, fits: bool) -> GrowthFinding:
         return finding
 
     theory, agrees = _compare_with_law(law, curve, usable, fit)
-    if finding.growth and agrees and law.kind != AT_MOST:
+    is_confirmed = agrees and law.kind != AT_MOST  # An upper bound confirms no growth rate.
+    if finding.growth and is_confirmed:
         # The theory confirms the fit, which rules out whatever else the noise might hide.
         finding = finding._replace(doubt="")
     return finding._replace(theory=theory, agrees=agrees)
@@ -118,7 +119,11 @@ def _describe_omissions(curve: MeasuredCurve, usable_count: int) -> str:
 def _compare_with_law(
     law: CostLaw, curve: MeasuredCurve, measured: _MeasuredRows, fit: GrowthFit | None
 ) -> tuple[str, bool | None]:
-    """Return a phrase that compares the rows with a law, and whether they agree (None if open)."""
+    """Return a phrase that compares the rows with a declared cost, and whether they agree.
+
+    A `law` without a formula only names a growth rate, and is compared with the `fit`. The verdict
+    is None if the data is inconclusive.
+    """
     if law.formula is None and fit is not None:
         agrees = _has_growth_rate(fit, law.text)
         detail = ""
@@ -138,24 +143,27 @@ def _has_growth_rate(fit: GrowthFit, growth: str) -> bool | None:
     """Return whether a fit has this growth rate, or None if the fit leaves that open."""
     if growth not in fit.possible_growths:
         return False
-    return True if fit.growth else None
+    if not fit.growth:  # The fit has not settled on one rate.
+        return None
+    return True
 
 
 def _compare_with_formula(
     law: CostLaw, curve: MeasuredCurve, measured: _MeasuredRows
 ) -> tuple[bool | None, str]:
-    """Return whether the means follow a law's formula (None if open), and a note to append.
+    """Return whether the means follow a law's formula, and a note to append to the verdict.
 
     They disagree if any mean is too far off. To agree, at least half of them must also be precise
-    enough to confirm the formula.
+    enough to confirm the formula. The verdict is None if the data is inconclusive.
     """
     comparable = [(row, summary) for row, summary in measured if _expected(law, row) is not None]
     if not comparable:
         return None, ""
 
     excesses = [_excess(law, row, summary, _ALLOWED_MARGINS) for row, summary in comparable]
-    if max(excesses) > 0:
-        row, summary = comparable[excesses.index(max(excesses))]
+    worst_excess = max(excesses)
+    if worst_excess > 0:
+        row, summary = comparable[excesses.index(worst_excess)]
         where = f"n = {row.point.config.devices}"
         if curve.axis != DEVICES:
             where += f", {curve.axis} {format_option_value(curve.axis_value(row))}"
@@ -176,7 +184,8 @@ def _expected(law: CostLaw, row: PointResults) -> float | None:
 def _excess(law: CostLaw, row: PointResults, summary: Summary, margins: float) -> float:
     """Return how far a mean deviates from a law beyond what is allowed; positive means too far.
 
-    The allowance is the law's tolerance plus `margins` times the margin of error of the mean.
+    The allowance is the law's tolerance plus `margins` times the margin of error of the mean. If
+    the law is an upper bound, only a mean above it deviates.
     """
     expected = _expected(law, row) or 0.0
     deviation = summary.mean - expected
@@ -192,5 +201,6 @@ def _confirms_law(law: CostLaw, row: PointResults, summary: Summary) -> bool:
     Merely overlapping is no evidence, because a wide interval overlaps with any law.
     """
     expected = _expected(law, row) or 0.0
+    # Taking one margin of error off the allowance tests the end of the interval that is worst off.
     excess_at_far_end = _excess(law, row, summary, margins=-1)
     return excess_at_far_end <= _ABOUT_TOLERANCE * abs(expected)

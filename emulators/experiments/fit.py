@@ -171,7 +171,7 @@ def _too_few_sizes(count: int) -> GrowthFit:
 
 def _too_narrow_range(sizes: Array) -> GrowthFit:
     """Return the result for sizes that are too close together, with a range that would do."""
-    target = _round_sizes_from(2 * MIN_SIZE_RATIO * sizes[0])[0]
+    target = _round_sizes_from(2 * MIN_SIZE_RATIO * sizes[0])[0]  # twice the minimum ratio
     advice = f"up to {target}"
     if len(sizes) < MIN_SIZES:
         advice = f"{MIN_SIZES} sizes or more, {advice}"
@@ -206,11 +206,13 @@ def _fit_inexact_means(sample: NoisyMeans) -> GrowthFit:
         return _cannot_tell(doubt, [CONSTANT])
 
     fit = _fit_statistically(sample)
-    if GROWTH_SYMBOLS[CONSTANT] in fit.doubt and _moves_steadily(sample, sign=1):
+    doubt_mentions_constant = GROWTH_SYMBOLS[CONSTANT] in fit.doubt
+    if doubt_mentions_constant and _moves_steadily(sample, sign=1):
         # "Cannot tell a constant from ..." would be misleading for means that plainly rise.
         rates = _GROWING_RATES if sample.is_repeated else RATE_INDICES
         fit = _cannot_tell(f"how fast it grows: {_advise_more_data(sample)}", rates)
-    if fit.growth or sample.is_noisy or not sample.granularity:
+    are_noise_free_integers = not sample.is_noisy and sample.granularity != 0
+    if fit.growth or not are_noise_free_integers:
         return fit
 
     formula = find_rounded_formula(sample.sizes, sample.means, sample.granularity)
@@ -295,9 +297,10 @@ def _best_power_decoy(sample: NoisyMeans) -> Decoy:
 
 
 def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDecoy) -> str:
-    """Return why none of the growth rates fits, or an empty string unless that is beyond doubt.
+    """Return why no growth rate fits the means, or an empty string if one still might.
 
-    `best` is the best fit among the growth rates, and `closest` is the best among the decoys.
+    `best` is the best fit among the growth rates. `closest` is the best among the decoys, the
+    curves that have none of these rates.
     """
     sizes = sample.sizes
     falling_fits = [sample.fit([curve]) for curve in (1 / sizes, -np.log(sizes), -sizes)]
@@ -310,7 +313,8 @@ def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDeco
     is_perfect = np.allclose(
         closest.curve.values, sample.weighted_means, rtol=PERFECT_FIT_TOLERANCE, atol=EPSILON
     )
-    if reason.startswith(GROWS_LIKE) and not is_perfect:
+    lies_between_rates = reason.startswith(GROWS_LIKE)
+    if lies_between_rates and not is_perfect:
         return ""
     # No rate is the favorite here. Passing `CONSTANT` gives each rate its widest family.
     families = (_rival_family(rate, CONSTANT, sizes) for rate in RATE_INDICES)
@@ -321,7 +325,9 @@ def _find_refutation(sample: NoisyMeans, best: FittedCurve, closest: _FittedDeco
 
 def _shows_no_trend(sample: NoisyMeans, closest_decoy: FittedCurve) -> bool:
     """Return whether no growing term, and no decoy, fits significantly better than a constant."""
-    trends = [sample.fit([term.evaluate(sample.sizes)]) for term in BASIC_TERMS[1:]]
+    growing_terms = BASIC_TERMS[LOGARITHMIC:]
+    trends = [sample.fit([term.evaluate(sample.sizes)]) for term in growing_terms]
+    # An empty rival family stands for a constant.
     trend_p_value = min(sample.p_value(trend, rival=[]) for trend in trends)
     return trend_p_value > P_TREND and sample.p_value(closest_decoy, rival=[]) > P_REFUTED
 
@@ -407,7 +413,8 @@ def _fit_with_free_lower_term(sample: NoisyMeans, rate: int) -> FittedCurve:
     """Return the best fit of a growth rate plus any multiple of one slower-growing term."""
     sizes = sample.sizes
     family = curve_family(rate, sizes)
-    lower_curves = [1 / sizes] + [term.evaluate(sizes) for term in BASIC_TERMS[1:rate]]
+    slower_terms = BASIC_TERMS[LOGARITHMIC:rate]  # The terms are indexed by their growth rate.
+    lower_curves = [1 / sizes] + [term.evaluate(sizes) for term in slower_terms]
     # Coefficients are non-negative, so a term needs both signs to be unconstrained.
     fits = [sample.fit([*family, lower, -lower]) for lower in lower_curves]
     return min(fits, key=lambda curve: curve.misfit)
@@ -435,16 +442,14 @@ def _fit_constant(sample: NoisyMeans, best: FittedCurve) -> GrowthFit:
     flat = sample.fit([])
     level = float(flat.values[0] / sample.weights[0])
     if _has_large_ripples(sample, flat, scale=abs(level)):
-        if (
-            sample.is_repeated
-            and sample.has_lack_of_fit(best, P_REFUTED)
-            and not sample.is_correlated
-        ):
+        has_independent_repeats = sample.is_repeated and not sample.is_correlated
+        if has_independent_repeats and sample.has_lack_of_fit(best, P_REFUTED):
             return _no_rate_fits("it goes up and down")
         return _cannot_tell("a constant from an irregular curve: use more seeds", RATE_INDICES)
 
     advice = _advise_more_data(sample)
-    if hidden := _rates_hidden_by_noise(sample, flat, FLATNESS_BOUNDS[-1] * abs(level)):
+    loosest_bound = FLATNESS_BOUNDS[-1]
+    if hidden := _rates_hidden_by_noise(sample, flat, loosest_bound * abs(level)):
         return _cannot_tell(f"a constant from slow growth: {advice}", [CONSTANT, *hidden])
     if sample.p_value(sample.fit([1 / sample.sizes]), rival=[]) < P_SUSPECT:
         return _cannot_tell(f"a constant from a decreasing curve: {advice}", [CONSTANT])
@@ -496,12 +501,13 @@ def _approximate_formula(sample: NoisyMeans, rate: int, best: FittedCurve) -> fo
     while True:
         design = np.array([term.evaluate(sample.sizes) * sample.weights for term in terms]).T
         # Row i of the pseudoinverse is the direction in which the means determine coefficient i.
+        # Row 0 is skipped, because the leading term is never dropped.
         inverse = np.linalg.pinv(design)
         directions = inverse[1:] / np.linalg.norm(inverse[1:], axis=1, keepdims=True)
-        p_values = [
-            sample.tail_probability(float(abs(direction @ sample.weighted_means)), direction, best)
-            for direction in directions
-        ]
+        p_values = []
+        for direction in directions:
+            distance = float(abs(direction @ sample.weighted_means))
+            p_values.append(sample.tail_probability(distance, direction, best))
         if max(p_values, default=0) < P_SUSPECT:
             coefficients = inverse @ sample.weighted_means
             return list(zip(coefficients.tolist(), terms, strict=True))
@@ -524,6 +530,15 @@ def _advise_separating_size(sample: NoisyMeans, contenders: dict[int, FittedCurv
     return _advise_more_data(sample)
 
 
+def _stretch_sizes(sizes: Array, max_size: int) -> Array:
+    """Return equally many sizes that reach up to `max_size`, with a similar kind of spacing."""
+    # Even spacing puts the median near half the largest size, and geometric spacing far below it.
+    is_evenly_spaced = np.median(sizes) > sizes[-1] / 3
+    spread = np.linspace if is_evenly_spaced else np.geomspace
+    stretched: Array = spread(sizes[0], max_size, len(sizes)).round()
+    return stretched
+
+
 def _would_reject_rival(
     sample: NoisyMeans, max_size: int, rate: int, curve: FittedCurve, rival: int
 ) -> bool:
@@ -533,10 +548,9 @@ def _would_reject_rival(
     new experiment has the same number of sizes, similar spacing and the same relative noise.
     """
     sizes = sample.sizes
-    is_evenly_spaced = np.median(sizes) > sizes[-1] / 3
-    spread = np.linspace if is_evenly_spaced else np.geomspace
-    new_sizes = spread(sizes[0], max_size, len(sizes)).round()
+    new_sizes = _stretch_sizes(sizes, max_size)
 
+    # Extrapolate the fitted curve to the new sizes.
     old_values = curve.values / sample.weights
     term_changes = np.subtract(curve_family(rate, new_sizes, sizes), curve_family(rate, sizes))
     new_values = old_values + curve.factors @ term_changes
@@ -544,6 +558,7 @@ def _would_reject_rival(
     floor = np.abs(old_values).max() / MAX_ADVICE_FACTOR
     weights = sample.weights * (np.abs(old_values) + floor) / (np.abs(new_values) + floor)
 
+    # Test whether the rival's best imitation would miss it by more than the noise explains.
     imitation = fit_nonnegative(
         new_values * weights, _rival_family(rival, rate, new_sizes), weights
     )

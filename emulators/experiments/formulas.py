@@ -37,6 +37,8 @@ EXACT_TOLERANCE = 1e-10
 """The error that an exact fit may have, as a fraction of the range of the values."""
 FLOAT_TOLERANCE = 1e-14
 """The relative error that floating-point arithmetic may have introduced into a value."""
+_COEFFICIENT_TOLERANCE = 100 * FLOAT_TOLERANCE
+"""The error that a fitted summand may have, as a fraction of the largest summand."""
 SPARE_SIZES = 2
 """An exact fit needs this many more sizes than parameters, plus one for each rounded term."""
 MIN_STAIRCASE_LEVELS = 3
@@ -64,7 +66,7 @@ def find_exact_formula(sizes: Array, values: Array, grain: float) -> Formula:
     The result is empty if there is none, or if equally simple formulas have different growth rates.
     The values differ by multiples of `grain`, which is 0 if they are not integers.
     """
-    height = float(np.ptp(values)) / grain if grain else np.inf
+    height = float(np.ptp(values)) / grain if grain else np.inf  # their range, in steps of `grain`
     constant = BASIC_TERMS[CONSTANT]
     term_values = {
         term: term.evaluate(sizes) for term in (*HIGHER_TERMS, *TERMS, *RARE_TERMS, constant)
@@ -113,8 +115,10 @@ def _is_testable(shape: _Shape, term_values: dict[GrowthTerm, Array], height: fl
     if spare_sizes < SPARE_SIZES + rounded_count:
         return False
     is_flexible = rounded_count > 0 or len(shape) > 1
-    if is_flexible and spare_sizes * height**2 < MIN_EVIDENCE * len(shape) ** 2:
+    evidence = spare_sizes * height**2  # A short, low staircase could match by chance.
+    if is_flexible and evidence < MIN_EVIDENCE * len(shape) ** 2:
         return False
+    # A term that takes too few distinct values cannot be told from a single jump.
     level_counts = (np.count_nonzero(np.diff(term_values[term])) + 1 for term in shape)
     return all(count >= MIN_STAIRCASE_LEVELS for count in level_counts)
 
@@ -154,14 +158,7 @@ def format_formula(formula: Formula, unit: float, sizes: Array, *, exactly: bool
     ``2# - 2``. Otherwise they are rounded, as in ``about 5.8√# - 2.9``. Lower terms that are only
     floating-point error at these `sizes` are left out.
     """
-    peaks = {term: float(term.evaluate(sizes).max()) for _, term in formula}
-    largest_contribution = max(abs(coefficient) * peaks[term] for coefficient, term in formula)
-    summands: list[tuple[float, Fraction | None, GrowthTerm]] = []
-    for unscaled, term in formula:
-        coefficient = float(np.nan_to_num(unscaled * unit))
-        tolerance = 100 * FLOAT_TOLERANCE * largest_contribution / peaks[term] * unit
-        if abs(coefficient) > tolerance or not summands:
-            summands.append((coefficient, _as_simple_fraction(coefficient, tolerance), term))
+    summands = _significant_summands(formula, unit, sizes)
     is_exact = exactly and all(fraction is not None for _, fraction, _ in summands)
 
     text = ""
@@ -175,6 +172,25 @@ def format_formula(formula: Formula, unit: float, sizes: Array, *, exactly: bool
         else:
             text += _format_product(_format_rounded(abs(coefficient)), term)
     return text if is_exact else f"about {text}"
+
+
+def _significant_summands(
+    formula: Formula, unit: float, sizes: Array
+) -> list[tuple[float, Fraction | None, GrowthTerm]]:
+    """Return the leading term, and each lower term that is more than floating-point error.
+
+    An entry has the coefficient times `unit`, the same as a simple fraction or None, and the term.
+    """
+    peaks = {term: float(term.evaluate(sizes).max()) for _, term in formula}
+    largest_contribution = max(abs(coefficient) * peaks[term] for coefficient, term in formula)
+    summands: list[tuple[float, Fraction | None, GrowthTerm]] = []
+    for index, (unscaled, term) in enumerate(formula):
+        coefficient = float(np.nan_to_num(unscaled * unit))
+        tolerance = _COEFFICIENT_TOLERANCE * largest_contribution / peaks[term] * unit
+        is_leading = index == 0
+        if is_leading or abs(coefficient) > tolerance:
+            summands.append((coefficient, _as_simple_fraction(coefficient, tolerance), term))
+    return summands
 
 
 def _as_simple_fraction(number: float, tolerance: float) -> Fraction | None:

@@ -108,7 +108,7 @@ HIGHER_TERMS = (
 
 
 def lower_term(law: int) -> GrowthTerm:
-    """Return the lower term that may accompany the growth rate `law`, a key of `LOWER_TERMS`."""
+    """Return the slower term that may accompany the growth rate `law`: log n for n, otherwise n."""
     return BASIC_TERMS[LOGARITHMIC if law == LINEAR else LINEAR]
 
 
@@ -131,6 +131,7 @@ def curve_family(law: int, sizes: Array, measured: Array | None = None) -> list[
     lower = lower_term(law)
     leading_growth = np.ptp(BASIC_TERMS[law].evaluate(measured))
     lower_growth = np.ptp(lower.evaluate(measured))
+    # Solves leading_growth / (leading_growth + max_added * lower_growth) = min_leading_share.
     max_added = (1 / min_leading_share - 1) * leading_growth / lower_growth
     lower_values = lower.evaluate(sizes)
     return [
@@ -168,7 +169,10 @@ MAX_DECOY_POSITIONS = 24
 
 
 def decoy_curves(n: Array) -> list[Decoy]:
-    """Return all decoys, evaluated at the ascending sizes `n`."""
+    """Return the curves that have none of the growth rates, evaluated at the ascending sizes `n`.
+
+    In their texts, ``#`` stands for the variable.
+    """
     inner_indices = np.linspace(1, len(n) - 2, MAX_DECOY_POSITIONS).astype(int)
     breakpoints = n[np.unique(inner_indices)]
     between_rates = [
@@ -198,6 +202,7 @@ def _plateau_decoy(sizes: Array, knee: float) -> Decoy:
     """Return a curve that rises linearly up to the size `knee`, and is flat from there on."""
     # Beyond two thirds of the logarithmic range, too little of the curve is flat to reject it.
     last_testable_knee = np.cbrt(sizes[0] * sizes[-1] ** 2)
+    # At a significance level of 1, a decoy need not be rejected.
     significance = DISTANT_DECOY_LEVEL if knee <= last_testable_knee else 1
     return Decoy("a curve that levels off", "it levels off", np.minimum(sizes, knee), significance)
 
@@ -205,6 +210,8 @@ def _plateau_decoy(sizes: Array, knee: float) -> Decoy:
 def _jump_decoy(sizes: Array, threshold: float) -> Decoy:
     """Return a curve that is 0 up to the size `threshold`, and 1 above it."""
     longest_flat_ratio = max(threshold / sizes[0], sizes[-1] / threshold)
-    # If both flat stretches are short, the jump may be one step of a rounded logarithm.
-    reason = "it jumps" if longest_flat_ratio > MAX_STEP_RATIO else ""
-    return Decoy("a jump", reason, (sizes > threshold).astype(float), DISTANT_DECOY_LEVEL)
+    # If both flat stretches are short, the jump may be one step of a rounded logarithm. It is then
+    # no reason to reject all growth rates.
+    rejection_reason = "it jumps" if longest_flat_ratio > MAX_STEP_RATIO else ""
+    curve = (sizes > threshold).astype(float)
+    return Decoy("a jump", rejection_reason, curve, DISTANT_DECOY_LEVEL)

@@ -29,7 +29,11 @@ class SampleJob:
 
 
 def collect_samples(pool: Pool, jobs: Iterable[SampleJob]) -> Iterator[CompletedSample]:
-    """Run jobs in a pool, and yield their samples as they finish. Raises `UsageError`."""
+    """Run jobs in a pool, and yield the point index, seed and sample of each as it finishes.
+
+    A lost worker counts as a failed run. Raises `UsageError` for a mistake in the options or the
+    course, and `FrameworkFault` for a bug in the framework.
+    """
     sampler = Sampler()
 
     def run_inline(job: SampleJob) -> Sample | Failure:
@@ -54,7 +58,7 @@ def _run_in_worker(job: SampleJob) -> Sample | Failure:
     """
     try:
         sample = _sample_with_worker_paths(job)
-    except UsageError as error:
+    except UsageError as error:  # Only its message is passed on to the main process.
         raise UsageError(str(error)) from None
     except KeyboardInterrupt:
         sample = Sample(failure="Failed: the program raised KeyboardInterrupt")

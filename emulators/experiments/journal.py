@@ -43,7 +43,10 @@ class ExperimentJournal:
         self.is_saved = False
 
     def begin(self, anew: bool) -> list[CompletedSample]:
-        """Prepare the file, and return the saved runs that are still valid; none if `anew`."""
+        """Prepare the file for appending, and return the runs that an earlier attempt has saved.
+
+        These runs are discarded if `anew` is true, or if a file that they used has changed.
+        """
         finished = [] if anew else list(self._read_runs())
         self._recorded_uses = {use for _, _, sample in finished for use in sample.uses}
         if not self._recorded_uses or changed_paths(self._recorded_uses):
@@ -60,7 +63,11 @@ class ExperimentJournal:
         return finished
 
     def add(self, done: CompletedSample) -> None:
-        """Save a finished run, unless its worker died before it could report the files it used."""
+        """Append a finished run, with the files that it used and that no earlier run has listed.
+
+        A run without any used files is skipped: its worker died before it could report them. If the
+        journal cannot be written, `is_saved` becomes false and later runs are skipped too.
+        """
         point_index, seed, sample = done
         if not self.is_saved or not sample.uses:
             return
@@ -77,8 +84,12 @@ class ExperimentJournal:
             self._has_runs = True
 
     def end(self, is_needed: bool) -> None:
-        """Remove the file, unless it contains runs and `is_needed` for resuming later."""
-        self.is_saved = self.is_saved and self._has_runs and is_needed
+        """Keep the file if it has runs and `is_needed` for resuming, and otherwise remove it.
+
+        Afterward, `is_saved` says whether the file was kept.
+        """
+        is_worth_keeping = self._has_runs and is_needed
+        self.is_saved = self.is_saved and is_worth_keeping
         if not self.is_saved:
             with contextlib.suppress(OSError):
                 self._path.unlink()

@@ -128,6 +128,7 @@ class MeasureReader:
     chains: CausalChainMeter
 
     def __init__(self, measures: Sequence[str], own: Mapping[str, Measure]) -> None:
+        """Prepare the observers and checks that the `measures` need."""
         self._measures = measures
         self._lecture_measures = own
         self._trace = Trace()
@@ -150,7 +151,11 @@ class MeasureReader:
             self.observers.append(self._trace)
 
     def read(self, result: Result) -> dict[str, float]:
-        """Return the value of each requested measure for which the run has a finite one."""
+        """Return the value of each requested measure for which the run has a finite one.
+
+        This also stores `result` for the other methods, and fills in `warnings` and
+        `unknown_measures`.
+        """
         self.result = result
         self.totals = result.statistics
         values: dict[str, float | None] = {}
@@ -159,8 +164,7 @@ class MeasureReader:
                 for class_name, sent in self.totals.by_type().items():
                     values[MESSAGE_CLASS_PREFIX + class_name] = sent
             else:
-                operands = [self._read_measure(name) for name in split_ratio(measure)]
-                values[measure] = _divide(*operands)
+                values[measure] = self._read_ratio(measure)
 
         finite_values = {}
         for measure, value in values.items():
@@ -193,13 +197,26 @@ class MeasureReader:
         score = layout.score(self.result.devices)
         return None if score is None else score.points
 
+    def _read_ratio(self, measure: str) -> float | None:
+        """Return the value of a ratio such as ``messages/operations``, or of a single measure.
+
+        The result is None if an operand has no value or the divisor is zero.
+        """
+        operands = [self._read_measure(name) for name in split_ratio(measure)]
+        dividend = operands[0]
+        divisor = operands[1] if len(operands) > 1 else 1
+        if dividend is None or divisor is None or divisor == 0:
+            return None
+        return dividend / divisor
+
     def _read_measure(self, measure: str) -> float | None:
         """Look up a measure that is not a ratio, and return its value.
 
         The name is tried as a message class, a public device attribute, a measure of the lecture,
-        a built-in measure, and finally as any other number that the devices have.
+        a built-in measure, and finally as any other number that the devices have. A name that is
+        none of these is added to `unknown_measures`, and has the value None.
         """
-        aggregate, _, name = measure.rpartition(":")
+        aggregate, _, name = measure.rpartition(":")  # as in "max:term"
         if measure.startswith(MESSAGE_CLASS_PREFIX):
             name = measure.removeprefix(MESSAGE_CLASS_PREFIX)
             if name in self._message_class_names():
@@ -221,6 +238,7 @@ class MeasureReader:
         if not values or aggregate not in _AGGREGATES:
             self.unknown_measures.append(measure)
             return None
+        # Warn if some devices have not contributed a value.
         if self._count_devices_with_attribute(bare_name) > len(values):
             self.warnings[measure] = "leaves out devices whose value is not a number"
         elif aggregate != "sum" and len(values) < len(self._devices):
@@ -301,13 +319,3 @@ def _aggregate(combine: Callable[[Sequence[float]], float], numbers: Sequence[fl
 def _round_off_float_error(number: float) -> float:
     """Round to 13 digits, so that floating-point error does not look like noise between seeds."""
     return number if number.is_integer() else float(f"{number:.13g}")
-
-
-def _divide(dividend: float | None, divisor: float | None = 1) -> float | None:
-    """Return the quotient, or None if an operand is missing or the divisor is zero.
-
-    A measure that is not a ratio has only a dividend.
-    """
-    if dividend is None or divisor is None or divisor == 0:
-        return None
-    return dividend / divisor

@@ -48,8 +48,9 @@ class RequestMeter(Observer):
     def on_refuse(self, event: RawEvent) -> None:
         """Count a refused operation. It does not contribute to the waiting time."""
         _, _, device, _ = event
-        is_operation = True
-        if self._start_times.pop((device, is_operation), None) is not None:
+        operation_key = (device, True)  # The flag tells an operation from a request to enter.
+        start_time = self._start_times.pop(operation_key, None)
+        if start_time is not None:
             self.refusals += 1
 
     def _record_wait(self, event: RawEvent) -> None:
@@ -79,7 +80,12 @@ class EntryCostMeter(Observer):
         self._longest_window = (0, 0)  # (entries, sent)
 
     def messages_per_entry(self, has_ended: bool) -> float | None:
-        """Return the mean cost, if there is one. `has_ended` says that the run ended by itself."""
+        """Return the mean number of messages per entry, or None if no entry can be counted.
+
+        `has_ended` says that the run ended by itself. Otherwise its open requests would inflate the
+        mean, so only the longest window between two entries with equally many waiting devices
+        counts.
+        """
         if has_ended:
             entries = self._entries
             sent = self._sent
@@ -97,12 +103,16 @@ class EntryCostMeter(Observer):
         self._waiting.add(device)
 
     def on_enter(self, event: RawEvent) -> None:
-        """Count an entry, and keep the window that ends here if it is the longest so far."""
+        """Count an entry, and keep the window that ends here if it has the most entries so far.
+
+        The window starts at the first entry at which as many devices were waiting as now.
+        """
         _, _, device, _ = event
         self._waiting.discard(device)
         self._entries += 1
         totals = (self._entries, self._sent)
-        entries_before, sent_before = self._window_starts.setdefault(len(self._waiting), totals)
+        window_start = self._window_starts.setdefault(len(self._waiting), totals)
+        entries_before, sent_before = window_start
         window = (self._entries - entries_before, self._sent - sent_before)
         self._longest_window = max(self._longest_window, window)
 
@@ -125,7 +135,7 @@ class CausalChainMeter(Observer):
         self._length_by_serial[serial] = self._length_by_device.get(device, 0) + 1
 
     def on_duplicate(self, event: RawEvent) -> None:
-        """Give a duplicated message the chain length of its original."""
+        """Give a duplicated message the chain length of its original, or 1 if that is unknown."""
         _, _, _, duplicate = event
         original_serial = getattr(duplicate, "original", 0)
         length = self._length_by_serial.get(original_serial, 1)

@@ -128,10 +128,11 @@ class NoisyMeans:
     """
 
     def __init__(self, sizes: Array, runs: Array) -> None:
+        """Model the noise of `runs`, which has a row per size, a column per seed, and NaN gaps."""
         self.sizes = sizes
         self.unit = float(np.nanmax(np.abs(runs))) or 1.0
         self.granularity = _find_granularity(np.nanmean(runs, axis=1)) / self.unit
-        counts = np.isfinite(runs).sum(axis=1)
+        counts = np.isfinite(runs).sum(axis=1)  # the number of runs at each size
         self.is_repeated = bool(counts.max() > 1)
 
         runs = runs / self.unit
@@ -139,7 +140,8 @@ class NoisyMeans:
         deviations = np.nan_to_num(runs - self.means[:, None])
         deviations[np.abs(deviations) < EPSILON] = 0
         self.is_noisy = bool(deviations.any())
-        self.seeds = int(np.median(counts[counts > 1])) if self.is_noisy else 1
+        repeated_counts = counts[counts > 1]
+        self.seeds = int(np.median(repeated_counts)) if self.is_noisy else 1
         self.degrees_of_freedom = np.maximum(counts - 1, 1)
 
         # With few seeds the variance at a single size is unreliable, so the weights use a model.

@@ -108,14 +108,15 @@ class ExperimentPlan:
         """The option on the x axis: the requested one, or else the most suitable varied option."""
 
         def suitability(name: str) -> tuple[bool, bool, int, bool]:
-            """Prefer ordered values, then options within a program, more values, and `devices`."""
+            """Return the criteria for a good axis, the most important one first."""
+            keeps_program = name not in PROGRAM_OPTIONS
             value_count = len(self.values[name])
-            return self.is_ordered(name), name not in PROGRAM_OPTIONS, value_count, name == DEVICES
+            return self.is_ordered(name), keeps_program, value_count, name == DEVICES
 
         return self.requested_axis or max(self.varied_options, key=suitability, default=DEVICES)
 
     def is_numeric(self, name: str) -> bool:
-        """Return whether an option's values are quantities, which lecture numbers are not."""
+        """Return whether an option's values are quantities. A lecture's number is only a label."""
         return name not in PROGRAM_OPTIONS and all(map(is_number, self.values[name]))
 
     def is_ordered(self, name: str) -> bool:

@@ -205,7 +205,8 @@ def warning_lines(results: ExperimentResults) -> Iterator[str]:
         yield from _absent_measure_warnings(results, already_explained)
     for measure in results.measures:
         missing = sum(row.count_missing(measure) for row in results.rows)
-        if missing > warning_counts[measure, NOT_FINITE_WARNING]:
+        already_reported = warning_counts[measure, NOT_FINITE_WARNING]
+        if missing > already_reported:
             yield (
                 f"{missing:,} of {runs:,} runs have no {measure}, and do not count toward its mean"
             )
@@ -237,14 +238,18 @@ def _absent_measure_warnings(
 
 
 def _load_warnings(results: ExperimentResults) -> Iterator[str]:
-    """Warn if ``--load`` has no effect, or if one measure has implied low load for the others."""
+    """Warn if ``--load`` has no effect, or if the load is low without the user asking for that.
+
+    Measuring the messages per entry implies low load, which affects all other columns too.
+    """
     plan = results.plan
     if "load" in plan.values:
         if not results.has_load:
             yield "--load makes no difference: no device called has_work"
         return
     column_count = len(results.measures) + len(results.properties)
-    if plan.points[0].config.load == "low" and results.has_load and column_count > 1:
+    is_at_low_load = plan.points[0].config.load == "low" and results.has_load
+    if is_at_low_load and column_count > 1:
         yield (
             f"All columns are at low load, because of {MESSAGES_PER_ENTRY}; "
             "--load high changes that"

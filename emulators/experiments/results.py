@@ -129,7 +129,10 @@ class PointResults:
         ]
 
     def _property_values(self, name: str) -> list[float | None]:
-        """Return 1 for each run where a property holds, and else 0; all None if never checked."""
+        """Return 1 for each run in which a property holds, and 0 for each other run.
+
+        If no run has checked the property, all values are None.
+        """
         outcomes = []
         for sample in self.samples.values():
             outcome_by_name = {vote.name: vote.outcome for vote in sample.votes}
@@ -220,7 +223,8 @@ class MeasuredCurve:
         limits then distort only the measures of its duration.
         """
         limits = [sample.limit for sample in row.samples.values() if sample.limit]
-        if not limits or self.measure in _AVERAGES or self.is_proportion:
+        is_unaffected_by_limits = self.measure in _AVERAGES or self.is_proportion
+        if not limits or is_unaffected_by_limits:
             return ""
         if self._should_terminate or self.measure in (ROUNDS, TIME):
             return limits[0]
@@ -274,9 +278,10 @@ class ExperimentResults:
         return [run for row in self.rows for run in row.bad_runs]
 
     def select_bad_runs(self, most: int) -> list[BadRun]:
-        """Return at most `most` bad runs, spread evenly over the rows and in the table's order."""
+        """Return up to `most` bad runs, spread evenly over the rows and in the table's order."""
         runs_by_row = [row.bad_runs for row in self.rows]
-        # Sorting by rank takes the first run of each row, then the second, and so on.
+        # A run's rank is its index in its row. Sorting by rank takes the first run of each row,
+        # then the second, and so on.
         candidates = sorted(
             (rank, row_index)
             for row_index, runs in enumerate(runs_by_row)
@@ -355,6 +360,7 @@ class ExperimentResults:
         headings = list(dict.fromkeys(point.config.heading for point in points))
         if len(headings) == 1:
             return headings[0]
+        # A heading such as "Lecture 42, Largest" ends with the algorithm.
         without_algorithm = (heading.rpartition(", ")[0] for heading in headings)
         return ", ".join(dict.fromkeys(without_algorithm))
 

@@ -30,7 +30,8 @@ MIN_RIVAL_ERROR = 0.6
 def find_rounded_formula(sizes: Array, values: Array, grain: float) -> Formula:
     """Return the formula that gives the values when rounded to multiples of `grain`.
 
-    The result is empty unless exactly one growth rate fits, and no decoy does.
+    The result is empty if no growth rate fits, or if several do. It is also empty if a decoy fits,
+    which is a curve that has none of the rates.
     """
     steps = (values - values.min()) / grain
     spare_sizes = len(sizes) - 2  # The formula has a coefficient and a constant.

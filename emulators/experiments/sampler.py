@@ -92,6 +92,7 @@ def _build_sample(result: Result, reader: MeasureReader, property_count: int) ->
         todos=list(result.todos),
         unknown=reader.unknown_measures,
         flaws=reader.warnings,
+        # Only the error message for an unknown measure needs the list of alternatives.
         offers=reader.available_measures() if reader.unknown_measures else [],
         limit=emulator.stopped_by if result.ended.startswith("limit") else "",
         has_load=emulator.critical_section.has_drawn_work,
@@ -101,6 +102,7 @@ def _build_sample(result: Result, reader: MeasureReader, property_count: int) ->
         verdict = verdict_of(result)
         if has_failed:
             sample.failure = verdict.headline
+        # `zip` stops after these guards, which leaves out the checks that only a measure needs.
         guards = emulator.properties[:property_count]
         sample.votes = [
             TallyEntry.from_verdict(property_verdict, guard.error is not None)

@@ -49,6 +49,10 @@ _STRATEGIES = ("split",) * 3 + ("withhold",) * 3 + ("both",) * 2 + ("random",)
 """The strategies, each repeated by its weight. `_draw_audience` explains them."""
 _MAX_REACTIONS = 24
 """How many messages of honest devices are answered out of turn in one run."""
+_LEADERS_FIRST_RATE = 0.6
+"""The share of runs in which likely leaders are the first to be made Byzantine."""
+_TRUTH_FIRST_RATE = 0.6
+"""How often the true value of a field is moved to the front of its shuffled values."""
 
 
 class _Audience(NamedTuple):
@@ -76,6 +80,7 @@ def add_byzantine_devices(config: RunConfig, devices: Sequence[int]) -> RunConfi
     if not devices:
         return config
     network = config.network or Network()
+    # The behavior "silent" is only a placeholder. With probability 0, it never takes effect.
     added = [Byzantine(device, "silent", probability=0.0) for device in devices]
     return replace(config, network=replace(network, byzantine=(*network.byzantine, *added)))
 
@@ -96,8 +101,9 @@ class CollusionStrategy:
         self.rng = rng
         self.byzantine_devices = sorted(byzantine_devices)
 
-        # The honest victims, which are taken to be the voters, come first in the order. Each other
-        # device is treated like the voter at some relative position.
+        # The honest devices get a random order, in which the voters come first. A voter is an
+        # honest device that the model allows to fail (a victim). Each other device is treated like
+        # the voter at some relative position.
         honest = [
             device for device in range(model.config.devices) if device not in byzantine_devices
         ]
@@ -108,11 +114,13 @@ class CollusionStrategy:
         self._non_voter_positions = {device: rng.random() for device in non_voters}
 
         self._strategy = rng.choice(_STRATEGIES)
-        self._has_fixed_values = rng.random() < (0.1 if self._strategy == "withhold" else 0.7)
+        fixed_values_rate = 0.1 if self._strategy == "withhold" else 0.7
+        self._has_fixed_values = rng.random() < fixed_values_rate
+        """Whether each of the two versions of a message keeps its value throughout the run."""
         self._audiences: dict[Hashable, _Audience] = {}  # by topic
         self._field_priorities: dict[Hashable, float] = {}
         self._values_by_field: dict[Hashable, list[Scalar]] = {}
-        self._answered: set[Hashable] = set()
+        self._answered: set[Hashable] = set()  # the statements that they have reacted to
         self._is_kind_forged: dict[str, bool] = {}
 
         self.sends_first = False
@@ -135,7 +143,7 @@ class CollusionStrategy:
         """Return the strategy of the run with this seed, or None if its devices do not collude.
 
         If the model allows further Byzantine devices, they collude with the given `probability`.
-        There are then as many as possible, and likely leaders are often among them.
+        As many as possible are then chosen from the model's victims, the devices that may fail.
         """
         already_byzantine = calibration.byzantine_devices
         candidates = [victim for victim in model.victims if victim not in already_byzantine]
@@ -146,7 +154,7 @@ class CollusionStrategy:
         if rng.random() >= probability:
             return None
         rng.shuffle(candidates)
-        if rng.random() < 0.6:
+        if rng.random() < _LEADERS_FIRST_RATE:
             leaders = calibration.message_catalog.likely_leaders(model.victims)
             candidates.sort(key=lambda device: device not in leaders)
         return cls(model, calibration, rng, candidates[:count])
@@ -158,11 +166,12 @@ class CollusionStrategy:
     ) -> list[FieldChanges]:
         """Return the versions that a device gets in place of a Byzantine device's message.
 
-        `kind` is the name of the message's class. The result is empty if the device gets nothing.
-        Byzantine devices tell each other the truth.
+        `kind` is the name of the message's class. Each version is a set of changes to its `fields`.
+        The result is empty if the device gets nothing. For each topic, the honest devices are
+        divided into a front group and the rest, which may get different versions.
         """
         if destination in self.byzantine_devices:
-            return [{}]
+            return [{}]  # One unchanged version: Byzantine devices tell each other the truth.
         field, parts = self._choose_target(kind, fields)
         target_path = parts[0].path if parts else ()
         topic = message_topic(kind, iter_message_parts(fields), ignored_path=target_path)
@@ -176,15 +185,19 @@ class CollusionStrategy:
         return [self._changes_for_version(version, field, parts) for version in versions]
 
     def _position_of(self, device: int) -> int:
-        """Return the position among the voters that decides what an honest device gets."""
+        """Return an honest device's position in the order that decides which versions it gets.
+
+        A device that does not vote borrows a voter's position, stored as a fraction from 0 to 1.
+        """
         if device in self._non_voter_positions:
             return int(self._non_voter_positions[device] * self._voter_count)
         return self._order.index(device)
 
     def are_on_opposite_sides(self, device: int, other: int) -> bool:
-        """Return whether two honest voters are treated differently in the run's first topic.
+        """Return whether the run's first lie puts two honest voters into different groups.
 
-        That is the case if exactly one of them belongs to the front of the order.
+        Each lie divides the ordered voters into a front group and the rest. Before the first lie,
+        and for devices that do not vote, the answer is no.
         """
         voters = self._order[: self._voter_count]
         if not self._audiences or device not in voters or other not in voters:
@@ -194,7 +207,10 @@ class CollusionStrategy:
         return (device in front) != (other in front)
 
     def _draw_audience(self) -> _Audience:
-        """Draw who gets which versions of a new topic, according to the run's strategy.
+        """Draw who gets which of the two versions of a new kind of message (a topic).
+
+        The ordered honest devices are divided into a front group and the rest. The run's strategy
+        decides how:
 
         - split: two sides get different versions, and the sides are the same for all topics.
         - withhold: the front gets the first version, and the rest gets nothing.
@@ -257,7 +273,10 @@ class CollusionStrategy:
     def _changes_for_version(
         self, version: int, field: Hashable, parts: list[_TargetPart]
     ) -> FieldChanges:
-        """Return the changes that turn a message into version 0 or 1."""
+        """Return the changes that give the `parts` of a field their values in one version.
+
+        Byzantine devices tell two stories about each message, so `version` is 0 or 1.
+        """
         changes = {}
         for part in parts:
             value = self._value_in_version(version, field, part)
@@ -269,23 +288,27 @@ class CollusionStrategy:
         """Return the value that a part of a message has in version 0 or 1.
 
         In some runs, each version has one fixed value for the field throughout. In the others,
-        version 0 is the truth and version 1 is some other value.
+        version 0 is the truth and version 1 is some other value. A value that is not among this
+        part's candidates is replaced with the truth.
         """
         true_value: Scalar = part.value
         if field not in self._values_by_field:
-            shuffled = self.rng.sample(part.candidates, len(part.candidates))
-            if self.rng.random() < 0.6:
-                shuffled.sort(key=lambda value: value != true_value)  # the truth comes first
-            self._values_by_field[field] = shuffled
+            self._values_by_field[field] = self._shuffle_candidates(part)
         values = self._values_by_field[field]
         if not self._has_fixed_values:
-            false_values = [
-                value
-                for value in values + part.candidates
-                if value != true_value and value in part.candidates
-            ]
+            # Prefer the order that was drawn for the field. The part may have other candidates too.
+            by_preference = [value for value in values if value in part.candidates]
+            by_preference += part.candidates
+            false_values = [value for value in by_preference if value != true_value]
             values = [true_value, *false_values]
         return values[version] if values[version] in part.candidates else true_value
+
+    def _shuffle_candidates(self, part: _TargetPart) -> list[Scalar]:
+        """Return the values that a part may take in random order, often with the true one first."""
+        shuffled = self.rng.sample(part.candidates, len(part.candidates))
+        if self.rng.random() < _TRUTH_FIRST_RATE:
+            shuffled.sort(key=lambda value: value != part.value)
+        return shuffled
 
     # -- messages out of turn
 
@@ -294,6 +317,7 @@ class CollusionStrategy:
         if not self.sends_first:
             return
         for pattern in self._catalog.patterns.values():
+            # The first step of a path is the name of a field.
             fields = {str(path[0]): value for path, value in pattern.parts}
             yield from self._imitate(pattern, fields, run)
 
@@ -322,11 +346,11 @@ class CollusionStrategy:
         if run.in_rounds:
             return (topic, run.number_of_rounds)
         address_fields = self._catalog.address_fields(kind, fields)
-        content = [
-            value
-            for path, value in iter_message_parts(fields)
-            if type(value) in (int, str) and len(path) == 1 and path not in address_fields
-        ]
+        content = []
+        for path, value in iter_message_parts(fields):
+            is_top_level_scalar = len(path) == 1 and type(value) in (int, str)
+            if is_top_level_scalar and path not in address_fields:
+                content.append(value)
         return (topic, *content)
 
     def _imitate(
@@ -337,8 +361,9 @@ class CollusionStrategy:
         `fields` has the content of `pattern`. Some runs imitate only some kinds of messages.
         """
         kind = pattern.kind
-        is_forged_if_new = self.rng.random() < self._forged_kind_rate
-        if not self._is_kind_forged.setdefault(kind, is_forged_if_new):
+        # Only the first draw for a kind counts. Skipping the later ones would change every run.
+        self._is_kind_forged.setdefault(kind, self.rng.random() < self._forged_kind_rate)
+        if not self._is_kind_forged[kind]:
             return
         address_fields = self._catalog.address_fields(kind, fields)
         for sender, destination in self._iter_routes(kind, run):

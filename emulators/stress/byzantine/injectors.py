@@ -22,6 +22,10 @@ TIMED_COLLUSION_RATE = 0.7
 """The share of timed runs in which devices collude, if the model has Byzantine devices."""
 STEP_COLLUSION_RATE = 0.8
 """The same for the runs of the step adversary."""
+_PROMPT_DELIVERY_RATE = 0.9
+"""The probability that the step adversary delivers the next forged message without waiting."""
+_DELAYED_DELIVERY_RATE = 0.2
+"""The same if the strategy delays its reactions."""
 
 
 class TimedCollusionInjector:
@@ -38,6 +42,7 @@ class TimedCollusionInjector:
         injector: AttackInjector,
         timeout: float,
     ) -> None:
+        """Plan the strategy's opening messages. Delays scale with `timeout`, in seconds."""
         self._strategy = strategy
         self._run = run
         self._injector = injector
@@ -58,7 +63,11 @@ class TimedCollusionInjector:
             self._react_to_honest_message(name, envelope)
 
     def _react_to_honest_message(self, name: MessageName, envelope: RawEnvelope) -> None:
-        """Send imitations of a message, and hold it back if it would connect the two sides."""
+        """Send imitations of an honest message, and delay it if it could expose a lie.
+
+        It could if its sender and its destination are on opposite sides, which are told different
+        things.
+        """
         strategy = self._strategy
         delay = self._reaction_delay
         if delay and self._run.in_rounds:
@@ -114,31 +123,32 @@ class StepCollusionInjector(Observer):
         strategy = self._strategy
         forgeries = deque(strategy.opening_messages(run))
         # Steps have no common clock, so a delayed reaction is one that waits for more steps.
-        delivery_rate = 0.2 if strategy.reaction_delay_share else 0.9
+        is_delayed = bool(strategy.reaction_delay_share)
+        delivery_rate = _DELAYED_DELIVERY_RATE if is_delayed else _PROMPT_DELIVERY_RATE
         started_devices: set[int] = set()
         for step in steps:
             started_devices.add(step.device)
             yield from self._replace_with_versions(step, run)
             while self._new_honest_messages:
                 forgeries.extend(strategy.react_to(self._new_honest_messages.popleft(), run))
-            while (
-                forgeries
-                and forgeries[0].destination in started_devices
-                and strategy.rng.random() < delivery_rate
-            ):
+            while forgeries and forgeries[0].destination in started_devices:
+                if strategy.rng.random() >= delivery_rate:
+                    break  # The remaining forgeries wait for a later step.
                 forgery = forgeries.popleft()
                 yield AttackStep("receive", forgery.destination, invention=forgery)
 
     def _replace_with_versions(self, step: AttackStep, run: Simulation) -> Iterator[AttackStep]:
         """Yield a step as it is, or one step per version if it delivers a Byzantine message."""
-        if len(step.messages) != 1 or step.messages[0] not in self._byzantine_messages:
+        serials = step.messages
+        envelope = self._byzantine_messages.get(serials[0]) if len(serials) == 1 else None
+        if envelope is None:
             yield step
             return
-        envelope = self._byzantine_messages[step.messages[0]]
         _, _, _, _, message_class, fields, _, _ = envelope
         for changes in self._strategy.versions_for(message_class.__name__, fields, step.device):
             if changes:
                 pattern = MessageForger.of(run).forged_message_of(envelope)
-                yield step._replace(messages=(), invention=apply_field_changes(pattern, changes))
+                forgery = apply_field_changes(pattern, changes)
+                yield step._replace(messages=(), invention=forgery)
             else:
                 yield step

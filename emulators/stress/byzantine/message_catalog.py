@@ -55,18 +55,23 @@ class MessageCatalog:
         self._routes: set[tuple[str, str, str]] = set()  # kind, and the classes of both ends
         self._senders_by_topic: dict[Hashable, set[int]] = defaultdict(set)
         self._send_counts: Counter[int] = Counter()
-        # By kind, field and end: the device indices that the field has held while it was equal to
-        # that end of its message, or None once it has differed.
+        # Finds the fields that always repeat the sender or the destination of their message. A key
+        # is (kind, field, "sender" or "destination"). Its value has the addresses seen in the field
+        # so far, or is None once the field has held anything else.
         self._address_values: dict[tuple[str, PartPath, str], set[int] | None] = {}
 
     def learn(self, envelope: RawEnvelope, run: Simulation) -> None:
-        """Add a message that is being sent in `run`."""
+        """Record a message's route, its sender, and which of its fields hold addresses.
+
+        The first message of each topic that can be forged is also kept as a pattern to imitate.
+        """
         _, _, sender, destination, message_class, fields, _, _ = envelope
         kind = message_class.__name__
         destination_class = device_class_name(run, destination)
         self._routes.add((kind, device_class_name(run, sender), destination_class))
         self._routes.add((kind, ANY_CLASS, destination_class))
 
+        # A part is a path and a value. The path of a top-level field is just its name.
         parts = [((name,), value) for name, value in fields.items()]
         topic = message_topic(kind, parts)
         self._senders_by_topic[topic].add(sender)
@@ -80,9 +85,12 @@ class MessageCatalog:
             self._track_address((kind, path, "destination"), value, destination)
 
     def _track_address(self, key: tuple[str, PartPath, str], value: object, address: int) -> None:
-        """Record whether a field's `value` again equals the `address` of one end of its message."""
+        """Track whether a field always holds the `address` of its message's sender or destination.
+
+        `key` is the kind of message, the field's path, and "sender" or "destination".
+        """
         addresses = self._address_values.setdefault(key, set())
-        if addresses is None:
+        if addresses is None:  # An earlier message has ruled the field out.
             return
         if type(value) is int and value == address:
             addresses.add(address)
@@ -112,16 +120,20 @@ class MessageCatalog:
         return ends
 
     def likely_leaders(self, victims: tuple[int, ...]) -> list[int]:
-        """Return the victims that send more than the median, or a topic that few devices send."""
+        """Guess which of the `victims`, the devices that may fail, lead the protocol.
+
+        A likely leader sends more messages than the median victim, or sends messages of a topic
+        that has fewer senders than half the number of victims.
+        """
         if not victims:
             return []
         median_count = median(self._send_counts[victim] for victim in victims)
-        special_senders: set[int] = set()
+        rare_topic_senders: set[int] = set()
         for senders in self._senders_by_topic.values():
             if 2 * len(senders) < len(victims):
-                special_senders |= senders
+                rare_topic_senders |= senders
         return [
             victim
             for victim in victims
-            if self._send_counts[victim] > median_count or victim in special_senders
+            if self._send_counts[victim] > median_count or victim in rare_topic_senders
         ]

@@ -24,7 +24,11 @@ FieldKey = tuple[Hashable, ...]
 
 
 def iter_keyed_parts(kind: str, fields: dict[str, Any]) -> Iterator[tuple[FieldKey, PartPath, Any]]:
-    """Yield the key, the path and the value of each part of a message of the class `kind`."""
+    """Yield the key, the path and the value of each part of a message of the class `kind`.
+
+    The key is the class name followed by the path, with None in place of each list index. So all
+    items of a list share a key.
+    """
     for path, value in islice(iter_message_parts(fields), _MAX_PARTS_PER_MESSAGE):
         names = (step if isinstance(step, str) else None for step in path)
         yield (kind, *names), path, value
@@ -46,19 +50,21 @@ class ObservedValues(dict[FieldKey, list[Scalar]]):
     def candidates_for(self, key: FieldKey, value: Any, plausible: bool) -> list[Scalar]:
         """Return what a Byzantine device may send in place of `value`, possibly including that.
 
-        If only one value has been seen in the field, another one is made up, unless the lie must be
-        `plausible`.
+        These are normally the values that have been seen in the field `key`. If there is only one,
+        a similar one is made up. A `plausible` lie never uses a made-up value.
         """
         if type(value) is bool:
             return [False, True]
         if type(value) not in SCALAR_TYPES:
             return []
         known = self.get(key, [value])
-        if plausible or len(known) > 1 or value is None:
+        can_make_up_value = not plausible and value is not None
+        if len(known) > 1 or not can_make_up_value:
             return known
         if type(value) is str:
             return [value, f"{value}?"]
-        return [value, value - 1 if value > 0 else value + 1]
+        neighbor = value - 1 if value > 0 else value + 1
+        return [value, neighbor]
 
 
 class _Tampering(NamedTuple):
@@ -78,18 +84,20 @@ class MessageTamperer:
 
     Depending on the run, they treat all messages to one destination alike, or those of one class,
     or those sent at one time, or they decide anew for each message.
-
-    `luck` is the random number generator, `words` has the values from calibration, and `devices` is
-    the number of devices. `plausible` lies use only values that an honest device has sent in the
-    same field.
     """
 
     def __init__(self, luck: Random, words: ObservedValues, devices: int, plausible: bool) -> None:
+        """Draw the run's style of tampering with the random number generator `luck`.
+
+        `words` has the field values seen during calibration, and `devices` is the number of
+        devices. `plausible` restricts lies to values that an honest device has sent in that field.
+        """
         self._rng = luck
         self._device_count = devices
         self._is_plausible = plausible
         self.observed_values = ObservedValues(words)
-        self._consistent_per = luck.choice(("device", "device", "kind", "time", "message"))
+        # An option that is listed several times is that much more likely.
+        self._group_messages_by = luck.choice(("device", "device", "kind", "time", "message"))
         self._drop_rate = luck.choice((0, 0, 0.2, 0.6))
         self._change_rate = luck.choice((0.5, 1, 1, 1))
         self._duplicate_rate = luck.choice((0, 0, 0.5, 1))
@@ -102,7 +110,7 @@ class MessageTamperer:
         _, serial, _, _, _, fields, _, sent_at = envelope
         # Messages to one destination are treated alike if they agree in the run's chosen trait.
         traits = {"device": None, "kind": name.kind, "time": sent_at, "message": serial}
-        key = (name.destination, traits[self._consistent_per])
+        key = (name.destination, traits[self._group_messages_by])
         if key not in self._tamperings:
             self._tamperings[key] = self._draw_tampering()
         tampering = self._tamperings[key]
@@ -110,11 +118,11 @@ class MessageTamperer:
         if tampering.is_dropped:
             yield Fault("lose", message=name)
             return
-        if tampering.salt is not None:
+        if tampering.salt is not None:  # a random number that selects the change
             yield from self._change_message(name, fields, tampering.salt)
         for _ in range(tampering.copies):
             yield Fault("repeat", message=name)
-        if tampering.is_echoed:
+        if tampering.is_echoed:  # sent again a round later
             yield Fault("repeat", at=sent_at + ROUND, message=name)
 
     def _draw_tampering(self) -> _Tampering:
