@@ -32,7 +32,10 @@ class GuardInterface(Protocol):
     """Whether the handlers take an `Event` rather than a plain tuple."""
 
     def record_error(self, error: BaseException, method: object) -> None:
-        """Store an exception from a method of the property, or from the watcher if it is None."""
+        """Store an exception that was raised while an event was being handled.
+
+        `method` is the property's method to blame, or None if the exception is the watcher's.
+        """
 
     def note_violation(self, changed: int | None = None) -> None:
         """React to the property's violation. `changed` is the device whose change caused it."""
@@ -95,7 +98,11 @@ class _SharingGroup(dict[str, list[_Subscription]]):
         self.clear()  # The cached methods are out of date.
 
     def dispatch(self, event: Event) -> None:
-        """Let the leader follow an event, and make each call that it yields on every member."""
+        """Update the shared records with an event, and tell every member of the group.
+
+        The leader's `follow` does the update, and yields the methods to call, with their arguments.
+        `self[name]` has the members' methods of that name.
+        """
         for name, arguments in self._leader.follow(event):
             for method, checker, guard in self[name]:
                 try:
@@ -241,7 +248,7 @@ class Dispatcher:
                 guard.note_violation()
 
     def _after_step(self, item: Resumable | None) -> None:
-        """Let the watcher inspect the device that the scheduler has just run."""
+        """Let the watcher inspect the device of `item`, which the scheduler has just run."""
         if self._is_watching:
             try:
                 self.watcher.after_step(item)

@@ -72,7 +72,10 @@ class EventLocator(Observer):
         self._origins[_event_key(event)] = (self._round, ())
 
     def _record_call_stack(self, event: RawEvent) -> None:
-        """Record the round of an event, and the program's frames on the current call stack."""
+        """Record the round of an event, and the program's frames on the current call stack.
+
+        A frame is stored as its code and the offset of its current instruction, innermost first.
+        """
         calls: list[tuple[CodeType, int]] = []
         frame: FrameType | None = sys._getframe(1)
         while frame is not None and len(calls) < _MAX_STACK_DEPTH:

@@ -293,4 +293,4 @@ def exempt_byzantine(properties: Iterable[Property], faulty: Iterable[int]) -> N
     for checker in properties:
         exempt_devices = getattr(checker, "faulty", None)
         if isinstance(exempt_devices, set):
-            exempt_devices.update(faulty)
+            exempt_devices |= set(faulty)  # This changes the property's own set.

@@ -66,9 +66,10 @@ def _position_key(task: Task) -> Hashable | None:
     Return None if the task has not entered the program's code yet.
     """
     assert task.coroutine is not None
+    # The code and the offset of the current instruction (`f_lasti`) identify a position.
     frames = [
         (id(frame.f_code), frame.f_lasti, dict(frame.f_locals))
         for frame in task.coroutine.frames()
         if not is_framework_file(frame.f_code.co_filename)
     ]
-    return snapshot_of(frames, "a local variable").key if frames else None
+    return snapshot_of(frames, what="a local variable").key if frames else None

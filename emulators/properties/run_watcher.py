@@ -178,7 +178,8 @@ class RunWatcher:
         scheduled_reason: str = getattr(scheduler, "wait_reasons", {}).get(task, "")
         if scheduled_reason:
             return scheduled_reason.startswith("listen")
-        return bool(task.wait_reason) and task not in scheduler.ready
+        is_waiting = bool(task.wait_reason)
+        return is_waiting and task not in scheduler.ready
 
     def _is_paused_or_slowed(self, index: int) -> bool:
         """Return whether a fault holds a device back, so that its waits are no sign of polling."""

@@ -58,7 +58,10 @@ class PropertyTally:
         return bool(self.violated or self.undecided)
 
     def add(self, vote: TallyEntry, run: str) -> None:
-        """Count the verdict `vote` of a finished run. `run` has the options that repeat the run."""
+        """Count the verdict of a finished run, and keep it as an example if it is the first such.
+
+        `vote` is the verdict, and `run` has the command-line options that repeat the run.
+        """
         example = f"{run}: {vote.detail}"
         if vote.outcome == VIOLATED:
             self.violated += 1
@@ -67,7 +70,7 @@ class PropertyTally:
             self.held += 1
             if vote.detail and not self.first_held:
                 self.first_held = example
-        else:
+        else:  # The run has shown neither that the property holds nor that it is violated.
             if vote.has_error:
                 self.undecided += 1
             else:

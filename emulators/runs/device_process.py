@@ -335,6 +335,7 @@ class DeviceProcess:
 
     def _report_stuck_code(self, location: SourceLocation) -> None:
         """Report that the student's code cannot be interrupted. The watchdog then exits."""
+        # `_timing` is set only once the device has been built.
         when = self._timing.describe_time() if self._timing is not None else "in its constructor"
         failure = Failure(
             device=self._index,

@@ -150,7 +150,10 @@ def _with_network_defaults(config: RunConfig, defaults: Mapping[str, Any]) -> Ru
 
 
 def _with_limits_at_least(config: RunConfig, needed: Limits) -> RunConfig:
-    """Return a configuration whose explicit limits are at least those that an edge case needs."""
+    """Return a configuration whose explicit limits are at least those that an edge case needs.
+
+    A limit that is not set in `needed` makes no demand.
+    """
     # The length of a run is limited in rounds if it has such a limit, and otherwise in time.
     if needed.rounds and config.limits.rounds:
         config = replace(config, max_rounds=max(needed.rounds, config.max_rounds or 0))

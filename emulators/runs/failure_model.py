@@ -70,8 +70,10 @@ class FailureModel:
     @property
     def is_asynchronous(self) -> bool:
         """Whether nothing bounds delays and speeds, so that each device may have its own clock."""
-        is_unbounded = self.longest_delay is None and self.faults_until is None
-        return "delay" in self.faults and is_unbounded and self.config.type == "async"
+        if self.config.type != "async" or "delay" not in self.faults:
+            return False
+        # Delays may be of any length, and there is no time after which they stop.
+        return self.longest_delay is None and self.faults_until is None
 
 
 def build_failure_model(

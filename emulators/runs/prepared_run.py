@@ -150,7 +150,8 @@ class Run:
         incomplete, and gets no final checks.
         """
         emulator = self.emulator
-        ended = self._describe_end(interrupted or emulator.stopped_by == "interrupted")
+        was_interrupted = interrupted or emulator.stopped_by == "interrupted"
+        ended = self._describe_end(was_interrupted)
         if ended != "interrupted" and not departure:
             emulator.run_final_checks()
 

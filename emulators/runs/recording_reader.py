@@ -135,9 +135,10 @@ def _limit_to_recording(config: RunConfig, recorded: Recorded) -> RunConfig:
     The limits in the header cannot be trusted, because they may be damaged too.
     """
     limits = config.limits
-    max_time = seconds(recorded.duration) + 1
+    max_time = seconds(recorded.duration) + 1  # a second to spare
     if limits.time:
         max_time = min(max_time, limits.time)
+    # Each message is at least one event, so the recorded run has stayed below this limit.
     max_messages = recorded.event_count + 1
     if limits.messages:
         max_messages = min(max_messages, limits.messages)

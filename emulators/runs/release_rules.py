@@ -83,8 +83,7 @@ def _candidate_options(recorded: Recorded) -> list[str]:
     # Byzantine devices changed only the field `value`, and the text of a message had no fields.
     has_long_round = header.type == "sync" and recorded.longest_round >= LONG_SLEEP
     has_byzantine_class = _OLD_BYZANTINE_MODULE in str(header.options.get("network"))
-    has_text_without_fields = recorded.has_bare_message
-    if has_steps or has_long_round or has_byzantine_class or has_text_without_fields:
+    if has_steps or has_long_round or has_byzantine_class or recorded.has_bare_message:
         candidates.append("first_release")
 
     # The second release inferred from the name of a class that its devices must end, and then

@@ -60,8 +60,9 @@ class Replay(Observer):
         self._is_over = False
 
     def decision_source(self) -> DecisionSource:
-        """Return a source that yields the recorded decisions."""
-        return InterceptedDecisions(Replayed(self.next_decision), self._draw_or_diverge)
+        """Return a source of the recorded decisions, which stops the replay if one does not fit."""
+        recorded_decisions = Replayed(self.next_decision)
+        return InterceptedDecisions(recorded_decisions, self._draw_or_diverge)
 
     def _draw_or_diverge(self, draw: Callable[[], Decision]) -> Decision:
         """Return the decision from `draw`. Stop the replay if the run needs another kind."""
@@ -167,7 +168,10 @@ class Replay(Observer):
         return outcome
 
     def _skip_to_last_line(self) -> None:
-        """Read on to learn how the recording ends, without piling up its events in memory."""
+        """Read on to learn how the recording ends, without piling up its events in memory.
+
+        `_read_line` queues the decisions and the event of each line, so they are dropped here.
+        """
         while self._read_line():
             self._decisions.clear()
             if len(self._expected_events) > 1:  # only the first unmatched event is needed

@@ -77,7 +77,10 @@ class RealRunStatistics(Statistics):
         self._sent_by_type: Counter[str] = Counter()
 
     def add(self, index: int, counted: dict[str, Any], dropped: dict[str, int]) -> None:
-        """Add what device `index` has reported: its statistics, and its dropped frames."""
+        """Add what the process of device `index` has reported to the totals.
+
+        `counted` has its statistics, and `dropped` the number of frames it dropped, by reason.
+        """
         self.sent += counted["messages"]
         self.received += counted["received"]
         self.undeliverable += counted["undeliverable"]
@@ -418,6 +421,7 @@ class RealRun:
 
     def _sort_failures_like(self, replay: Result) -> None:
         """Put the failures in the order of a replay, not that in which their reports arrived."""
+        # `index` finds the first occurrence, so devices that did not fail in the replay come last.
         device_order = [failure.device for failure in replay.failures + self.failures]
         self.failures.sort(key=lambda failure: device_order.index(failure.device))
 
@@ -469,7 +473,8 @@ def prepared_in_processes(
     if _has_checks(config, here) and not config.uses_default_checks:
         # Load the run once in the simulator, to report a bad property now and not after the run.
         with suppress_output():
-            LoadedRun(replace(config, type="async"), Scheduler(Seeded(0)))
+            simulated_config = replace(config, type="async")
+            LoadedRun(simulated_config, Scheduler(Seeded(0)))  # nothing runs, so any seed will do
 
     with contextlib.ExitStack() as stack:
         stack.enter_context(_ignore_sigpipe())

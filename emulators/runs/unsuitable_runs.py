@@ -20,7 +20,7 @@ def describe_role_only(config: RunConfig) -> str:
         system = roles_in(lecture, path).get(config.algorithm)
     except (OSError, SyntaxError, ValueError, UsageError):  # reported when the file is loaded
         return ""
-    if system is None:
+    if system is None:  # `system` names the algorithm to which the role belongs
         return ""
     if system in role_tables(path) or config.algorithm in lecture.algorithms[system].roles:
         return f"a role: run {system}"

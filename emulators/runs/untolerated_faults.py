@@ -93,7 +93,7 @@ def _faults_in_run(
         "restart": statistics.restarts,
     }
     faults = {name for name, count in counts.items() if count and name in requested}
-    if "partition" in user_faults:
+    if "partition" in user_faults:  # the user's cuts count whatever the statistics show
         faults.add("partition")
     if any(action.kind == "timeout" for action in config.actions):
         faults.add("timeout")

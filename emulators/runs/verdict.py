@@ -568,7 +568,7 @@ def _without_limit_hint(outcome: str) -> str:
 def _describe_failure(result: Result) -> str:
     """Return the headline for a run that has at least one failure."""
     emulator = result.emulator
-    if emulator.stopped_by == "fault":
+    if emulator.stopped_by == "fault":  # an internal error, not an injected fault
         return "Stopped by a bug in the framework: this says nothing about your program"
 
     failed_devices = _failed_devices(result)
@@ -578,7 +578,7 @@ def _describe_failure(result: Result) -> str:
 
     failure = result.failures[0]
     if failure.problem == DEADLOCK_PROBLEM:
-        if is_deadlock(result) and emulator.standing:
+        if is_deadlock(result) and emulator.standing:  # `standing` has the unfinished devices
             return f"Deadlock: {_describe_waiting_devices(result)}"
         return "Deadlock: the devices wait forever"
     where = "" if failure.device is None else f" at device {failure.device}"

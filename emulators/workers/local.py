@@ -87,7 +87,7 @@ class WorkerSupervisor:
             if worker is None:
                 return JobReply.from_error(CancelledError())
             reply = self._run_on_worker(worker, order, initializer)
-            if reply is not None:
+            if reply is not None:  # None means that the worker has died
                 return reply
 
         # Both workers have died. The job is to blame only if the last one got as far as starting.
@@ -145,15 +145,15 @@ class WorkerSupervisor:
     def _acquire_worker(self, number: int, group: Hashable, must_be_new: bool) -> _Worker | None:
         """Reserve a worker of `group` for the job with this number, starting one if none is idle.
 
-        Returns None if the job has been stopped, or the pool has been closed.
+        With `must_be_new`, a worker is started in any case. Returns None if the job has been
+        stopped, or the pool has been closed.
         """
         with self._lock:
             if self._is_closed or number in self._stopped_jobs:
                 return None
             self._discard_dead_workers()
-            reusable = [
-                worker for worker in self._workers if worker.job is None and worker.group == group
-            ]
+            idle_workers = [worker for worker in self._workers if worker.job is None]
+            reusable = [worker for worker in idle_workers if worker.group == group]
             if reusable and not must_be_new:
                 worker = reusable[-1]
             else:
@@ -325,7 +325,7 @@ class ElasticPool(LocalPool):
             return 0
         startup_seconds = _COST_OF_FORK if CAN_FORK else _COST_OF_START
         doublings = min(int(elapsed / startup_seconds), self._size)  # keeps the power small
-        return min(self._size, 1 << doublings)  # 2 to the power of `doublings`
+        return min(self._size, 1 << doublings)
 
     def fall_back(self, error: BaseException) -> None:
         """Stop using workers after a job has failed only on one. The caller does the rest."""

@@ -231,7 +231,10 @@ class PoolWorker:
         self._send_report(reply)
 
     def _send_report(self, *replies: JobReply) -> None:
-        """Send the number of checkpoints since the last report, followed by any replies."""
+        """Tell the parent about the job's progress, and then send any replies.
+
+        The progress is the number of calls of `checkpoint` since the last report.
+        """
         write_pickled(self._replies, self._unreported_checkpoints, *replies)
         self._unreported_checkpoints = 0
         self._last_report_time = time.monotonic()

@@ -35,7 +35,8 @@ def explain(
     """
     specification = specification or Register()
     # Pending operations sort first, so the last one has the response that does not fit.
-    shown = sorted(conflict, key=lambda operation: operation.end or 0)[-_MAX_SHOWN:]
+    in_order_of_response = sorted(conflict, key=lambda operation: operation.end or 0)
+    shown = in_order_of_response[-_MAX_SHOWN:]
     last = shown[-1]
 
     specific_reason = ""

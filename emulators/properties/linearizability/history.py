@@ -107,7 +107,7 @@ class History(Observer):
         self.respond(client, result, time)
 
     def on_refuse(self, event: AnyEvent) -> None:
-        """Note that a client's operation has had no effect."""
+        """Note that a client's operation has been refused, and so has had no effect."""
         _, time, client, _ = event
         self.refuse(client, time)
 

@@ -285,6 +285,9 @@ class Linearizable(Property):
         return copied
 
     def state(self) -> Hashable:
-        """Return the history without its times, so that a search can compare states."""
+        """Return the history without its times, so that a search can compare states.
+
+        `invoked` and `returned` are the times. The order of events is kept, in `start` and `end`.
+        """
         operations = self._history.operations
         return tuple(operation._replace(invoked=0, returned=None) for operation in operations)

@@ -103,6 +103,7 @@ class _RegisterCheck:
     def __init__(self, operations: Sequence[Operation], initial: Hashable) -> None:
         self._schedule: list[tuple[float, list[Operation]]] = []
         """The operations of each cluster, with the instant at which the cluster begins."""
+        # A cluster is a write with the reads of its value. None means that a read fits no write.
         clusters = _find_clusters(operations, initial)
         self._is_linearizable = clusters is not None and self._schedule_clusters(clusters)
 

@@ -181,6 +181,7 @@ def specification_of(given: SpecificationLike) -> SequentialSpecification:
 
     A user-defined specification is wrapped, so that its mistakes raise `PropertyMistake`.
     """
+    # A name resolves to a class, and a class to an instance.
     specification = given
     if isinstance(specification, str):
         if specification not in SPECIFICATIONS:

@@ -465,7 +465,10 @@ class ByzantineIntegrity(Consensus):
             self._check_against_read_proposal(readers, proposed.pop())
 
     def _check_against_read_proposal(self, readers: set[int], proposal: Hashable) -> None:
-        """Report a device whose first decision differs from the only proposal that was read."""
+        """Report a device whose first decision differs from the only proposal that was read.
+
+        `readers` are the devices that have read `proposal` as their input.
+        """
         for device, values in self.decisions.items():
             value = values[0]
             if value != proposal:

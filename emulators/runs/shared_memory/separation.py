@@ -212,7 +212,7 @@ class _RemoteDevice:
 
     def __init__(self, device: Device) -> None:
         # Bypass `__setattr__`, which refuses every assignment.
-        vars(self).update(index=device.index, _kind=type(device))
+        vars(self).update(index=device.index, _kind=type(device))  # `__class__` returns `_kind`
 
     @property  # type: ignore[misc]
     def __class__(self) -> Any:

@@ -229,7 +229,7 @@ class ConditionExpression:
         if isinstance(node, ast.Constant):
             self.device_indices.add(node.value)
         elif isinstance(node, ast.UnaryOp) and isinstance(node.operand, ast.Constant):
-            # A negative index is stored as text, which matches no device.
+            # Python parses -1 as an operator and a constant. As text, it matches no device.
             self.device_indices.add(f"-{node.operand.value!r}")
 
     def _compile_comparison(self, node: ast.Compare, loop_variables: frozenset[str]) -> Evaluator:

@@ -90,7 +90,9 @@ def in_steps(
         except UsageError:
             program.clear()  # Drop the cached code, so that a corrected file is read again.
             raise
-        console = ConsolePrinter(not quiet, reports=False, operations=branch.counts_operations)
+        console = ConsolePrinter(
+            messages=not quiet, reports=False, operations=branch.counts_operations
+        )
         emulator = loaded.build_emulator(
             observers, quiet=quiet, console=console, source_lines=source_lines
         )

@@ -486,7 +486,11 @@ class Stepper:
         return branch
 
     def _new_branch_to(self, bookmark: Bookmark) -> Branch:
-        """Open a branch that leads to a bookmark. It leaves the root where the two first differ."""
+        """Open a branch that leads to a bookmark.
+
+        It leaves the root branch at the first action that only one of them has. With another seed,
+        or without such an action, it leaves at step 0.
+        """
         fork_step = 0
         if bookmark.seed == self.root.seed:
             differing_actions = set(self.root.actions) ^ set(bookmark.actions)
