@@ -77,7 +77,11 @@ def drop_all_causes(causes: list[Cause]) -> Iterator[list[Cause]]:
 
 
 def keep_only_causes(config: RunConfig, causes: list[Cause]) -> RunConfig:
-    """Return the configuration with only these of its causes. Restarts always stay."""
+    """Return the configuration with only these of its causes.
+
+    A cause is a fault, a user action or a scheduled call that may contribute to a failure. Restarts
+    always stay. The recorded decisions are dropped, because they belong to the original run.
+    """
     network = config.network
     if network is not None:
         tables: dict[str, Any] = {table: items_from(causes, table) for table in _NETWORK_TABLES}
@@ -90,7 +94,8 @@ def keep_only_causes(config: RunConfig, causes: list[Cause]) -> RunConfig:
         for index, fault in enumerate(attack.faults)
         if index in kept_indices or fault.kind == "restart"
     )
-    # The variant may fail later than the original, so it is not cut off at the same time.
+    # The variant may fail later than the original, so it is not cut off at the same time. With
+    # `stays_open`, however, `end` also keeps the run from finishing early, and so it remains.
     end = attack.end if attack.stays_open else None
     attack = attack._replace(faults=faults, cues=items_from(causes, "cues"), end=end)
     actions = items_from(causes, "actions")

@@ -213,6 +213,7 @@ class _Minimizer:
         should_continue: ShouldContinue,
         confirms: FailurePredicate | None = None,
     ) -> None:
+        """If `confirms` is given, a smaller run counts only if it also passes that test."""
         self._original = original
         self._model = model
         self._runner = runner

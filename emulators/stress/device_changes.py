@@ -44,11 +44,6 @@ def message_kind(envelope: RawEnvelope) -> tuple[Any, ...]:
     return kind
 
 
-def _is_helper_object(value: object) -> bool:
-    """Return whether a value is neither a device nor an object of the framework."""
-    return not is_framework_class(type(value)) and not isinstance(value, Device)
-
-
 def snapshot_attributes(owner: object, prefix: str = "") -> AttributeSnapshot:
     """Return a simplified copy of a device's attributes, to compare with a later one.
 
@@ -71,8 +66,10 @@ def snapshot_attributes(owner: object, prefix: str = "") -> AttributeSnapshot:
             snapshot[prefix + name] = len(value)
         elif isinstance(value, Enum):
             snapshot[prefix + name] = value.name
-        elif not prefix and _is_helper_object(value):
-            snapshot |= snapshot_attributes(value, prefix=f"{name}.")
+        elif not prefix:
+            is_helper_object = not is_framework_class(value_type) and not isinstance(value, Device)
+            if is_helper_object:
+                snapshot |= snapshot_attributes(value, prefix=f"{name}.")
     return snapshot
 
 

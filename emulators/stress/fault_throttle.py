@@ -54,7 +54,11 @@ class FaultThrottle(Observer):
         self._has_response = True
 
     def begin_run(self, run_name: str) -> ThrottleLevel:
-        """Start observing a run, and return its level. `run_name` seeds the random choice."""
+        """Start observing a run, and return how strongly its faults are to be throttled.
+
+        Throttling begins once too many runs have given the properties nothing to check. Even then,
+        a random share of the runs stays at full strength. `run_name` seeds that choice.
+        """
         self._has_invocation = False
         self._has_response = False
         is_throttled = (

@@ -39,7 +39,10 @@ def _localize_series(series: Series, paths: BundlePaths) -> Series:
 def _restore_paths(
     result: SeriesResult, local_series: Series, original_series: Series, paths: BundlePaths
 ) -> SeriesResult:
-    """Return the result of `local_series` with the paths and check names of `original_series`."""
+    """Return the result of `local_series` with the paths and check names of `original_series`.
+
+    `local_series` is the same series, but refers to this worker's copies of the files.
+    """
     original_name = paths.original_check_name
     tally = replace(
         result.tally,

@@ -56,7 +56,7 @@ class ListComparisons(frozenset[ListComparison]):
 
     @property
     def conflict_score(self) -> int:
-        """The highest conflict score of any of the lists."""
+        """How strongly the worst list contradicts those of other devices, from 0 to 4."""
         return max((comparison.conflict_score for comparison in self), default=0)
 
 

@@ -374,6 +374,7 @@ class MovePlayer(Observer):
         longest_wait: int,
         loose: bool,
     ) -> None:
+        """A `loose` player may substitute messages, and extend waits to `longest_wait` ticks."""
         self._moves = moves
         self._draws = draws
         self._longest_wait = longest_wait
@@ -382,6 +383,7 @@ class MovePlayer(Observer):
         self._origins = _OriginAssigner()
         self._envelope_by_origin: dict[MessageOrigin, RawEnvelope] = {}
         self._latest_of_kind: dict[Hashable, RawEnvelope] = {}
+        """The latest message of each kind on each channel, as a substitute for a missing one."""
         self._current_move = CONSTRUCTION
         self.cues = {describe_cue(*move.call): move.call for move in moves if move.kind == "cue"}
         """The calls of the cues among the moves, in the form that `cue_calls_of` returns."""

@@ -278,7 +278,10 @@ class _StateArchive:
         self._visits: Counter[ListComparisons] = Counter()
 
     def add(self, state: ListComparisons, prefix: _Prefix) -> None:
-        """Count a visit to a state, and keep the prefix if it is among the shortest ones."""
+        """Count a visit to a state, and keep the prefix if it is among the shortest ones.
+
+        A prefix is the beginning of a run that leads to the state. Later runs can resume from it.
+        """
         self._visits[state] += 1
         if prefix.length > _MAX_PREFIX_LENGTH:
             return

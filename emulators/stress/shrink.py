@@ -153,7 +153,9 @@ class Shrinker:
         self._should_continue = go_on
         self._confirms = confirms
         self._budget = 0
-        self._signature: tuple[str, ...] | None = None  # of the defect to keep; None accepts any
+        """The effort that is left for the run which is being shrunk."""
+        self._signature: tuple[str, ...] | None = None
+        """Identifies the defect that every variant must have. With None, any defect will do."""
 
     def reproduce(self, config: RunConfig) -> FailingRun | None:
         """Perform a run, and return it if it has any defect."""
@@ -520,7 +522,10 @@ def _with_own_clocks(config: RunConfig) -> RunConfig:
 
 
 def _without_faults(network: Network | None) -> Network | None:
-    """Return a network without the faults that the moves of a run already contain."""
+    """Return the network without its losses, duplicates, crashes, partitions and pauses.
+
+    A run that is replayed as moves has their effects in those moves already.
+    """
     if network is None:
         return None
     reliable = replace(network, loss=0.0, duplicate=0.0, crashes=(), partitions=(), pauses=())

@@ -231,6 +231,7 @@ class ExtraStepFaults:
     def __init__(
         self, collusion: CollusionStrategy | None = None, races: RaceInjector | None = None
     ) -> None:
+        """`collusion` directs the Byzantine devices, and `races` switches threads, if given."""
         self._races = races
         self._byzantine_devices: Sequence[int] = ()
         self.observers: list[StepCollusionInjector] = []

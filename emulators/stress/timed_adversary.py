@@ -333,7 +333,11 @@ class TimedAdversary(Adversary):
             self._idle_detector.note_activity(time)
 
     def on_send(self, event: RawEvent) -> None:
-        """Handle Byzantine senders and idle runs, and inject faults during the fault period."""
+        """React to a message that is being sent.
+
+        First, Byzantine devices act: together if they collude, or else each on its own. Then the
+        run may end early if it only repeats itself. Last, faults are injected while they may start.
+        """
         _, now, _, envelope = event  # hot path
         if self._collusion_injector is not None:
             self._collusion_injector.on_send(event)
@@ -392,7 +396,10 @@ class TimedAdversary(Adversary):
             self._heal_at(now + 1)
 
     def _tamper_with(self, event: RawEvent) -> None:
-        """Tamper with the message of a Byzantine device, or learn values from an honest one's."""
+        """Tamper with a message if its sender is Byzantine and it goes to another device.
+
+        The message of an honest device stays as it is, but its values are stored for later lies.
+        """
         _, now, sender, envelope = event
         if sender not in self._byzantine_devices:
             self._tamperer.observed_values.learn(envelope)

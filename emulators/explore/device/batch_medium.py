@@ -18,7 +18,10 @@ class BatchMedium(Medium):
     _emulator: IsolatedDevice
 
     def receive_all(self) -> Any:
-        """Return all messages that have arrived, which may be none."""
+        """Return all messages that have arrived, which may be none.
+
+        The result is a list. If the caller loops directly over it, it may be a `LazyInbox`.
+        """
         return self._emulator.receive_all()
 
 

@@ -299,7 +299,7 @@ class IsolatedDevice(EmulatorStub):
             self._pending_restart = None
             self.record_output("restart")
         self._has_begun = True
-        self.await_response(BEGIN)
+        self.await_response(BEGIN)  # construction is a step of its own, which ends here
         run_device(self.device)
 
     def await_response(self, request: DeviceRequest) -> Any:
@@ -631,7 +631,8 @@ class IsolatedDevice(EmulatorStub):
 
         Raises `NotComparable` if part of the state cannot be inspected.
         """
-        if self.main_request is ENDED:
+        has_ended = self.main_request is ENDED
+        if has_ended:
             if self.program.keeps_final_state:
                 return (ENDED.kind, *fingerprint(self.device, ()))
             return (ENDED.kind,)
@@ -642,7 +643,8 @@ class IsolatedDevice(EmulatorStub):
         threads = [task for task in self.requests if task is not self.main_task]
         for task in threads:
             frames += self._frames_of(task, _TASK_BASE_CODE)
-        # Lists, because the encoder would notice whether two equal requests are one object.
+        # The encoder notices when an object occurs twice. Copying each request into a new list
+        # hides whether two equal requests are the same object.
         requests = [list(request) for request in self.requests.values()]
         timers = self._relative_timers()
         return fingerprint(self.device, frames, *emulator_state, threads, requests, timers)
@@ -650,7 +652,8 @@ class IsolatedDevice(EmulatorStub):
     def _emulator_state(self) -> tuple[Any, ...]:
         """Return the part of the device's state that this emulator holds, for the fingerprint.
 
-        Counters and times are left out while nothing depends on them, so more states are equal.
+        The tuple is only compared, and never unpacked. While nothing depends on a counter or a
+        time, a constant takes its place, so that more states are equal.
         """
         reads_clock = self.program.abstraction.reads_clock
         wait_durations = None

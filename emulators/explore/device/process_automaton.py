@@ -634,7 +634,7 @@ class ProcessAutomaton:
         raise Nondeterministic(message)
 
     def close(self) -> None:
-        """Stop all devices that are kept in memory."""
+        """Stop and forget all devices in memory: those kept to resume, and those to inspect."""
         while self._suspended:
             _, devices_in_state = self._suspended.popitem()
             for isolated in devices_in_state:

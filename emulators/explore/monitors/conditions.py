@@ -228,10 +228,11 @@ class ObservedStates:
             key: Any = self._encode_values(device)
         except NotComparable:
             key = ("opaque", own)
-        states = self.states[index]
-        number = self._numbers[index].setdefault(key, len(states))
-        if number == len(states):
-            states.append(state)
+        example_states = self.states[index]
+        unused_number = len(example_states)
+        number = self._numbers[index].setdefault(key, unused_number)
+        if number == unused_number:
+            example_states.append(state)
         return number
 
     def _encode_values(self, device: Device) -> tuple[Any, ...]:
@@ -250,7 +251,8 @@ class ObservedStates:
     def is_triggered(self, place: int, observed: Mapping[int, int]) -> bool:
         """Return whether the condition with the index `place` is triggered.
 
-        `observed` maps the index of each device to the number for its attribute values.
+        An invariant is triggered if it is false, and any other condition if it is true. `observed`
+        maps the index of each device to the number that `number_of` gave its attribute values.
         """
         key = (place, tuple(sorted(observed.items())))
         result = self._triggered_cache.get(key)

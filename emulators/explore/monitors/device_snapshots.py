@@ -205,7 +205,10 @@ class VisibleState:
                 self._saved_in_transit += 1
 
     def _is_newly_quiet(self) -> bool:
-        """Return whether the network is quiet, and something has happened since it last was."""
+        """Return whether the network is quiet, and something has happened since it last was.
+
+        It is quiet if every device is idle or stopped, and no message is in transit.
+        """
         if not self._active_since_quiet:
             return False
         if len(self._idle_devices | self._stopped_devices) != self._device_count:

@@ -48,6 +48,7 @@ class _UnavailableDevices(Mapping[int, Any]):
         self._refuse_access()
 
     def _refuse_access(self) -> NoReturn:
+        """Abort the property's call. `was_accessed` then makes the search start over."""
         self.was_accessed = True
         raise RuntimeError("the search begins again, with the devices")
 
@@ -312,5 +313,5 @@ def _comparison_key(value: object) -> Hashable:
     """Return a key that changes when a value does, or None if the value cannot be inspected."""
     try:
         return ValueSnapshot(value).key
-    except Exception:
+    except Exception:  # the value comes from user code, so inspecting it may raise anything
         return None

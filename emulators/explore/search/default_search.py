@@ -286,7 +286,7 @@ class RandomPolicy(SchedulingPolicy):
 def _sender_of(serial: int, inbox: Iterable[RawEnvelope]) -> int:
     """Return the sender of the message with this serial number, which must be in the inbox."""
     for envelope in inbox:
-        _arrival_time, envelope_serial, sender = envelope[:3]
+        _, envelope_serial, sender, _, _, _, _, _ = envelope  # a plain tuple, for speed
         if envelope_serial == serial:
             return sender
     raise AssertionError(f"message {serial} is not in the inbox")

@@ -319,7 +319,8 @@ class LocalStates:
     def is_complete(self, one: Transition, inbox: Inbox) -> bool:
         """Return whether other devices may act after the transition `one`.
 
-        They may not while the device is inside a loop over the result of ``receive_all()``.
+        They may not while the device is inside a loop over the result of ``receive_all()``. The
+        unread `inbox` matters only to the override for rounds.
         """
         return self.automaton.states[one.device_state].requests != (RECEIVE_NEXT,)
 

@@ -305,7 +305,10 @@ class SearchWorker:
     def expand(
         self, entries: list[tuple[TableKey, TableValue]], violating: list[int]
     ) -> tuple[list[TableKey], int, int, int]:
-        """Learn new table entries and `violating` monitor states, then expand a chunk of states.
+        """Find the successors of the next chunk of states in this level.
+
+        The main process passes the table `entries` that it has computed, and the monitor states
+        that are `violating` a property. A state that needs a missing entry stays in the level.
 
         Returns the keys of the missing entries, the number of states left in this level, and this
         worker's total numbers of transitions and states.
@@ -360,6 +363,8 @@ class SearchWorker:
 
     def accept(self, parcels: list[bytes]) -> tuple[int, int, list[int]]:
         """Add the states that other workers have found, and begin the next level of the search.
+
+        Each of the `parcels` holds pairs of a state and its parent, packed into bytes.
 
         Returns the size of that level, the total number of states, and the level's states in
         which a monitor reports a violation.

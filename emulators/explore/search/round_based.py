@@ -259,6 +259,10 @@ class _RoundTable(TransitionTable):
         self.monitor_shift += FIELD_BITS  # rounds add a field for the turn, before the monitors'
 
     def successors(self, state: int) -> list[int]:
-        """Return the states that the next turn may lead to, and set `was_quiescent`."""
-        successors, self.was_quiescent = self._system.expand(self._system.unpack(state))
+        """Return the states that the next turn may lead to, all packed into integers.
+
+        As in the base class, this also sets `was_quiescent`.
+        """
+        unpacked = self._system.unpack(state)
+        successors, self.was_quiescent = self._system.expand(unpacked)
         return list(map(pack_state, successors))

@@ -352,7 +352,10 @@ class RandomWalks(SearchStrategy):
                 return
 
     def _walk_from(self, state: GlobalState) -> bool:
-        """Follow one random path from a state, and return whether it violates a property."""
+        """Follow one random path from a state, and return whether it violates a property.
+
+        This updates the statistics in `result`, and stores the path there if it has a violation.
+        """
         max_length = self.options.depth or _DEFAULT_MAX_WALK_LENGTH
         path = [state]
         while True:

@@ -294,8 +294,9 @@ def _effects_of(
 ) -> tuple[list[int], list[tuple[str, Any]]]:
     """Return the messages and the other events in `outputs`, in a form that can be compared.
 
-    The messages are sorted, because they may overtake each other anyway. The subject of an event
-    counts only if a monitor observes it, and that of a failure never does.
+    The messages are sorted, because they may overtake each other anyway. Each event is a pair of
+    its kind and its subject, which holds its details. The subject is replaced by None if no
+    monitor observes that kind, or if the event is a failure.
     """
     messages = []
     events = []

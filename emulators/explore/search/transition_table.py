@@ -110,7 +110,10 @@ class TransitionTable:
         self._has_self_loop = False
 
     def fill_entry(self, entry: TableKey) -> Any:
-        """Compute a missing entry, store it, and return it in the form that `add` gives it."""
+        """Compute a missing entry, store it, and return it in its stored form.
+
+        That is a `_Row` for transitions, or else an integer to add to a packed state.
+        """
         return self.add(entry, self._compute(entry))
 
     def add(self, entry: TableKey, value: TableValue) -> Any:
