@@ -59,7 +59,11 @@ class LectureLayout:
         self._warned: set[str] = set()
 
     def roles(self, devices: Sequence[Device]) -> dict[int, str]:
-        """Return a label such as "client" or "node 12" by device index, if the classes differ."""
+        """Return a label such as "client" or "node 12" for the devices, by index.
+
+        A label is the distinctive part of the class name, followed by the device's ring address if
+        it has one. There are no labels if all devices have the same class, or are too many.
+        """
         class_names = [type(device).__name__ for device in devices]
         if len(set(class_names)) < 2 or len(class_names) > MAX_DETAILED_DEVICES:
             return {}

@@ -59,7 +59,10 @@ def path_fingerprint(path: str | os.PathLike[str]) -> str:
 def changed_paths(
     uses: Iterable[FileUse], now: Callable[[str], str] = path_fingerprint
 ) -> list[str]:
-    """Return the paths that have changed since their use. `now` computes a current fingerprint."""
+    """Return the sorted paths that have changed since their use.
+
+    `now` is the function that returns the current fingerprint of a path.
+    """
     return sorted({path for path, fingerprint in uses if now(path) != fingerprint})
 
 
@@ -111,6 +114,7 @@ class FileUseTracker:
         def recording_test(path: Any, **options: Any) -> bool:
             result = test(path, **options)
             if not result and not os.path.lexists(path):
+                # These are the arguments of the audit event for opening the path to read it.
                 self._record_event("open", (path, "r", os.O_RDONLY))
             return result
 

@@ -184,7 +184,8 @@ def _describe_untried(answer: ExploreAnswer) -> str:
         return ""
     if answer.verdict != HOLDS:
         untried.insert(0, "schedules beyond the bounds above")
-    return f"{', '.join(untried[:-1])} and {untried[-1]} were not tried"
+    *others, last = untried
+    return f"{', '.join(others)} and {last} were not tried"
 
 
 def _format_summary(answer: ExploreAnswer, judgements: list[PropertyVerdict]) -> str:

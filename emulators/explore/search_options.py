@@ -212,7 +212,7 @@ class SearchOptions:
         property from the user's file is not known until the property has been created.
         """
         classes = {factory.kind.name: factory.kind for factory, _ in self._chosen_properties()}
-        # The properties from the user's file are marked as `sealed`.
+        # Every user-defined property is marked as `sealed`.
         classes |= {checker.name: type(checker) for checker in made if checker.sealed}
         return [
             name

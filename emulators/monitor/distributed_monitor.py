@@ -46,6 +46,7 @@ log = logging.getLogger("emulators.monitor")
 
 _TICK = 0.1
 """The longest that the background thread sleeps, in seconds, and so how late a timeout can be."""
+
 _HEARTBEATS_PER_DETECTION = 4
 """How many heartbeats in a row must be missing before a process counts as silent."""
 
@@ -335,7 +336,7 @@ class DistributedMonitor(Generic[S]):
             self._sockets.publish(action.frame)
         elif isinstance(action, Note):
             log.log(logging.WARNING if action.warning else logging.INFO, "%s", action.text)
-        elif action.ticket in self._mailboxes:
+        elif action.ticket in self._mailboxes:  # a thread that has given up has no mailbox
             self._mailboxes[action.ticket].put(action)
 
 

@@ -157,7 +157,7 @@ class TokenRecovery:
         """Record that process `index` has left the group without the token.
 
         If it was the last known holder, it has either passed the token on, or left while the token
-        was still on its way to it.
+        was still on its way to it. So the token gets another detection time to turn up.
         """
         if index == self.holder:
             self.holder = None
@@ -267,7 +267,7 @@ class TokenRecovery:
     def _promise(self, ballot: int, now: float) -> None:
         """Back the poll of another process, and abandon our own."""
         self.promised_ballot = ballot
-        self._replies = None  # ends our poll
+        self._replies = None
         self._restart_loss_timer(now)
 
     def _try_to_decide(self, now: float) -> None:

@@ -56,7 +56,10 @@ class Membership:
         return iter(self._peers)
 
     def mark_heard(self, index: int, now: float) -> None:
-        """Record that a frame has arrived from a process. It is alive, unless it said goodbye."""
+        """Record that a frame has arrived from a process.
+
+        That revives a process that was taken for dead, but not one that has left the group.
+        """
         peer = self._peers[index]
         peer.last_heard = now
         peer.is_dead = peer.has_left

@@ -309,7 +309,11 @@ class Protocol:
     # -- taking turns
 
     def advance(self, now: float) -> None:
-        """Let a waiting thread enter, or request the token for it. Otherwise pass the token on."""
+        """Take the next step with the token, if this process is free to.
+
+        If a thread is waiting, let it enter, or else request the token for it. An unneeded token
+        goes to a process that has requested it, or to any member if this process is leaving.
+        """
         if not self._can_advance():
             return
         ticket = self._next_ticket(now)
@@ -349,7 +353,10 @@ class Protocol:
         return None
 
     def _end_access(self, ticket: Ticket) -> bool:
-        """End the exclusive access of a ticket. Return whether the token went stale during it."""
+        """End the exclusive access of a ticket, and reset its `superseded` flag.
+
+        Return that flag, which says that a newer token than ours turned up during the access.
+        """
         self._active_ticket = None
         was_superseded = ticket.superseded
         ticket.superseded = False

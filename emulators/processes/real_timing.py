@@ -358,11 +358,12 @@ class RealTiming(ProcessTiming):
             arrives = self.scheduler.unique_time(port.last_arrival_from[sender] + 1)
         if self.history is not None:
             self.history.log_arrival(sender, number, arrives, clock)
+        # Hot path: a plain tuple with the fields of an `Envelope`.
         envelope = (arrives, number, sender, self.index, cls, fields, is_plain, sent)
         self.put(port, envelope)
         if len(port.inbox) > self.largest_inbox:
             self.largest_inbox = len(port.inbox)
-        self.scheduler.end_pauses(arrives)
+        self.scheduler.end_pauses(arrives)  # a task that pauses between polls can now receive it
 
 
 class SenderFaults:

@@ -75,7 +75,9 @@ class Rendezvous:
     def receive_greeting(self, sender: int, frame: MessageFrame) -> None:
         """Record that a device is present or has ended, and answer it if it asks for that.
 
-        Raises `MalformedMessage` if the frame is not a valid greeting.
+        A greeting carries the hash of the sender's exercise file. A device with another version
+        is reported, and does not count as present. Raises `MalformedMessage` if the frame is not a
+        valid greeting.
         """
         try:
             greeting = GreetingKind(frame.delay)  # a greeting has its kind in this field

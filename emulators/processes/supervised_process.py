@@ -106,7 +106,8 @@ class ChildProcess:
         `number` is the number of the latest ping. The two answers must be at least `seconds`
         apart, because a process that was suspended answers all pending pings at once.
         """
-        if [pong.number for pong in self.pongs] != [number - 1, number]:
+        answered_pings = [pong.number for pong in self.pongs]
+        if answered_pings != [number - 1, number]:
             return False
         previous, latest = self.pongs
         if not (previous.idle and latest.idle):

@@ -517,7 +517,8 @@ class Supervisor:
                 )
             case pipes.LogReport():
                 line = make_log_line(report.text, report.name)
-                self._on_log(("log", report.time, child.index, line))
+                log_event = ("log", report.time, child.index, line)
+                self._on_log(log_event)
             case pipes.NoteReport():
                 self.notes.append(report.text)
                 _print_line(f"\t{report.text}")

@@ -75,7 +75,7 @@ class ClusterPool(ThreadPool):
         super().__init__(most or _MAX_JOBS, abort=self._abandon_jobs)
         self._connection = contextlib.ExitStack()
         self._client = self._connection.enter_context(_connect(address))
-        self._executor = self._client.get_executor(pure=False)  # equal calls all run
+        self._executor = self._client.get_executor(pure=False)  # do not merge equal calls
 
     @property
     def checkpoint_count(self) -> int:

@@ -239,7 +239,11 @@ class ReplayPolicy(SchedulingPolicy):
             )
 
     def choose_action(self, menu: Sequence[EnabledAction], count: int) -> int:
-        """Return the index in `menu` of the next step of the schedule that is possible."""
+        """Return the index in `menu`, the list of possible actions, of the schedule's next step.
+
+        An impossible step ends a strict replay, and is skipped otherwise. After the last step,
+        `choose_after_schedule` decides.
+        """
         while self._remaining_steps:
             step = self._advance()
             action = self.action_of(step)
@@ -290,7 +294,7 @@ class ReplayPolicy(SchedulingPolicy):
         return [as_envelope(envelope).serial for envelope in inbox].index(serial)
 
     def should_stop_device(self, stop: str, sends: int) -> bool:
-        """Return whether the current step has this fault at this send."""
+        """Return whether the current step has the fault `stop` after exactly `sends` messages."""
         return stop == self._current_step.stop_kind and sends == self._current_step.sends
 
     def draw(self, count: int) -> int:

@@ -225,7 +225,11 @@ def _check_length(length: int) -> None:
 
 
 def _parse_step(match: re.Match[str]) -> ScheduleStep | None:
-    """Return the step for a match of `_STEP_PATTERN`, or None if its parts do not fit together."""
+    """Return the step for a match of `_STEP_PATTERN`, or None if its parts do not fit together.
+
+    A sign before or after the step gives its kind: ``x1<0`` loses a message, and ``1-`` finds none.
+    A stop is a crash or restart of the device: ``0~2`` crashes it after two sends.
+    """
     draws = tuple(map(int, match["draws"].split(","))) if match["draws"] else ()
     if match["device"] is None:
         return ScheduleStep("draw", draws=draws) if draws else None

@@ -80,7 +80,7 @@ class ScheduledRun(Observer):
         self._trace: list[tuple[RawEvent, SourceLocation | None]] = []
         self._is_provided_code = UnchangedCode(config.lecture).is_provided
         self._longest_wait = (0, 0)
-        """The most rounds that a device waited with a message in transit, and its index."""
+        """The most rounds that a device waited with a message in transit, and that device."""
         self._condition_violations: dict[str, Violation] = {}
 
         source = BoundedDecisions(policy.decide, policy.bounds.most)
@@ -180,7 +180,10 @@ class ScheduledRun(Observer):
         return [*violations, *self._condition_violations.values()]
 
     def newly_checked_properties(self, known: Collection[str]) -> set[str]:
-        """Return the names of the properties that had something to check, except `known` ones."""
+        """Return the names of the properties that had something to check in this run.
+
+        The names in `known` are left out.
+        """
         return {
             guard.name
             for guard in self._emulator.properties

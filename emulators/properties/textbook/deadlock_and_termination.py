@@ -136,7 +136,8 @@ def _describe_extent(run: RunView, has_requests: bool) -> str:
 
     `has_requests` is whether any device has asked for the critical section.
     """
-    if not has_requests and not _may_have_sent(run):
+    did_nothing = not has_requests and not _may_have_sent(run)
+    if did_nothing:
         return ""
     has_running_devices = bool(run.standing)
     return "up to the limit of the run" if has_running_devices else "up to the end of the run"
@@ -165,8 +166,9 @@ class Termination(Property):
         super().__init__()
         self.crashed: set[int] = set()
         self.failed: set[int] = set()
+        """The devices that a fatal failure has ended, as opposed to a simulated crash."""
         self._nothing_was_sent = False
-        self._servers: set[int] = set()
+        self._servers: set[int] = set()  # They need not terminate.
 
     def on_fail(self, event: AnyEvent) -> None:
         """Note a device that a fatal failure has ended."""

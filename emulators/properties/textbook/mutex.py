@@ -392,8 +392,8 @@ class EntryOrder(WaitingProperty):
     def _latest_request_mask(self, device: int) -> int:
         """Return the bit mask that stands for a device's latest request in a history.
 
-        The first requests of all devices take the lowest bits, their second requests the next ones,
-        and so on.
+        A history is a set of requests, with one bit for each. The first requests of all devices
+        take the lowest bits, their second requests the next ones, and so on.
         """
         earlier_requests = self.request_counts[device] - 1
         return 1 << (earlier_requests * self.number_of_devices + device)

@@ -114,7 +114,10 @@ class Contents:
         self.is_exact = is_exact
 
     def see(self, event: RawEvent) -> SendOrDelivery | None:
-        """Return a call of `send` or `deliver` with its device and content, or else None."""
+        """Return (method name, device, content) for a call of `send` or `deliver`, or else None.
+
+        The content is converted to a hashable value.
+        """
         kind, _, device, subject = event
         if kind != CALL:
             return None
