@@ -153,13 +153,14 @@ def _fit_table(sizes: Array, runs: Array) -> GrowthFit:
     may_be_chance = sample.is_noisy and len(sizes) < len(formula) + MIN_SIZES
     is_exact = bool(formula) and not may_be_chance
 
-    is_polynomial = is_exact and _is_polynomial(formula) and len(sizes) >= MIN_SIZES
+    has_enough_sizes = len(sizes) >= MIN_SIZES
+    is_polynomial = is_exact and _is_polynomial(formula) and has_enough_sizes
     min_ratio = MIN_SIZE_RATIO_POLYNOMIAL if is_polynomial else MIN_SIZE_RATIO
     if sizes[-1] < min_ratio * sizes[0]:
         return _too_narrow_range(sizes)
     if is_exact:
         return _classify_exact_formula(formula, sample)
-    if len(sizes) < MIN_SIZES:
+    if not has_enough_sizes:
         return _too_few_sizes(len(sizes))
     return _fit_inexact_means(sample)
 
@@ -171,7 +172,7 @@ def _too_few_sizes(count: int) -> GrowthFit:
 
 def _too_narrow_range(sizes: Array) -> GrowthFit:
     """Return the result for sizes that are too close together, with a range that would do."""
-    target = _round_sizes_from(2 * MIN_SIZE_RATIO * sizes[0])[0]  # twice the minimum ratio
+    target = _round_sizes_from(2 * MIN_SIZE_RATIO * sizes[0])[0]
     advice = f"up to {target}"
     if len(sizes) < MIN_SIZES:
         advice = f"{MIN_SIZES} sizes or more, {advice}"
@@ -231,13 +232,16 @@ def _moves_steadily(sample: NoisyMeans, sign: int) -> bool:
     steps = sign * np.diff(sample.means)
     step_errors = np.hypot(standard_errors[1:], standard_errors[:-1])
     never_reverses = (steps >= -step_errors - EPSILON).all()
-    has_enough_steps = (steps > EPSILON).sum() >= MIN_SIZES - 2
+    min_steps = MIN_SIZES - 2  # all but one of the steps between `MIN_SIZES` sizes
+    has_enough_steps = (steps > EPSILON).sum() >= min_steps
     if not (never_reverses and has_enough_steps):
         return False
     if not sample.is_noisy:
         return True
-    t_statistic = steps.sum() / (np.hypot(standard_errors[0], standard_errors[-1]) + EPSILON)
-    p_value = special.stdtr(max(sample.seeds - 1, 1), -t_statistic)
+    total_change_error = np.hypot(standard_errors[0], standard_errors[-1])
+    t_statistic = steps.sum() / (total_change_error + EPSILON)
+    degrees_of_freedom = max(sample.seeds - 1, 1)
+    p_value = special.stdtr(degrees_of_freedom, -t_statistic)  # one-sided
     return bool(p_value < DISTANT_DECOY_LEVEL)
 
 
@@ -376,7 +380,8 @@ def _find_objection(
     """Look for a reason not to report the only remaining `rate`, whose fitted curve is `best`.
 
     The reason can be a higher term or a decoy that fits better, a decoy that is not ruled out, or
-    large unexplained residuals.
+    large unexplained residuals. A decoy is a curve that has none of the growth rates. The result is
+    None if there is no such reason.
     """
     sizes = sample.sizes
     family = curve_family(rate, sizes)
@@ -385,11 +390,10 @@ def _find_objection(
     def fits_better(curves: list[Array]) -> bool:
         """Return whether `curves` beat the rate, and a missing lower term does not explain it."""
         challenger = sample.fit(curves)
-        return (
-            challenger.misfit < best.misfit
-            and sample.p_value(challenger, family) < P_SUSPECT
-            and sample.p_value(with_lower_term, curves) > DISTANT_DECOY_LEVEL
+        beats_rate = (
+            challenger.misfit < best.misfit and sample.p_value(challenger, family) < P_SUSPECT
         )
+        return beats_rate and sample.p_value(with_lower_term, curves) > DISTANT_DECOY_LEVEL
 
     higher_terms = HIGHER_TERMS if rate == QUADRATIC else BASIC_TERMS[rate + 1 :]
     for term in higher_terms:

@@ -75,9 +75,11 @@ class EntryCostMeter(Observer):
         self._sent = 0
         self._entries = 0
         self._waiting: set[int] = set()
-        # For each number of waiting devices: (entries, sent) at the first entry with that number.
+        # A window is the part of the run between two entries into the critical section. For each
+        # number of waiting devices, it starts at the first entry with that number. Both its start
+        # and its size are pairs: (number of entries, number of messages sent).
         self._window_starts: dict[int, tuple[int, int]] = {}
-        self._longest_window = (0, 0)  # (entries, sent)
+        self._longest_window = (0, 0)
 
     def messages_per_entry(self, has_ended: bool) -> float | None:
         """Return the mean number of messages per entry, or None if no entry can be counted.

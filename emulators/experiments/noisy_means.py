@@ -213,12 +213,14 @@ class NoisyMeans:
     def p_value(self, curve: FittedCurve, rival: Sequence[Array]) -> float:
         """Test the null hypothesis that the true means are in the `rival` family, against `curve`.
 
-        A small result rules the rival out. An empty family stands for a constant.
+        A small result rules the rival out. An empty family stands for a constant. The test measures
+        how far the means lie along the gap between `curve` and the rival's best imitation of it.
         """
         gap = self.gap(curve, rival)
         length = np.linalg.norm(gap)
-        if length <= 1000 * EPSILON * np.linalg.norm(self.weighted_means):
-            return 1.0  # The rival can imitate the curve up to floating-point error.
+        floating_point_error = 1000 * EPSILON * np.linalg.norm(self.weighted_means)
+        if length <= floating_point_error:
+            return 1.0  # No data can rule out a rival that imitates the curve perfectly.
         distance_along_gap = float(gap @ self.weighted_means / length)
         return self.tail_probability(distance_along_gap, gap / length, curve)
 

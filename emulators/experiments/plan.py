@@ -122,7 +122,8 @@ class ExperimentPlan:
     def is_ordered(self, name: str) -> bool:
         """Return whether an option's values are quantities or intervals, which a line may join."""
         are_intervals = all(type(value) is tuple for value in self.values[name])
-        return self.is_numeric(name) or are_intervals or name == "latency"
+        is_latency = name == "latency"  # Its values may mix numbers with ranges such as "1:3".
+        return self.is_numeric(name) or are_intervals or is_latency
 
 
 def first_point_per_program(points: Sequence[SweepPoint]) -> dict[int, SweepPoint]:

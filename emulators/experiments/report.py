@@ -182,12 +182,16 @@ def growth_rate_lines(
 
 
 def _align_labeled_rows(labels: list[list[str]], details: list[list[str]]) -> Iterator[str]:
-    """Align two tables side by side. A row of `details` that starts with empty cells moves left."""
+    """Yield the lines of two aligned tables, with `labels` on the left and `details` on the right.
+
+    If a row of `details` starts with empty cells, its text follows the label without that gap.
+    """
     # A temporary last column keeps `align_columns` from stripping the padding after the labels.
-    label_lines = align_columns([[*row, "."] for row in labels], to_the_left=True)
+    end_marker = "."
+    label_lines = align_columns([[*row, end_marker] for row in labels], to_the_left=True)
     detail_lines = align_columns(details, to_the_left=True)
     for label, detail in zip(label_lines, detail_lines, strict=True):
-        yield label.removesuffix(".") + detail.lstrip()
+        yield label.removesuffix(end_marker) + detail.lstrip()
 
 
 def warning_lines(results: ExperimentResults) -> Iterator[str]:

@@ -120,7 +120,7 @@ class CollusionStrategy:
         self._audiences: dict[Hashable, _Audience] = {}  # by topic
         self._field_priorities: dict[Hashable, float] = {}
         self._values_by_field: dict[Hashable, list[Scalar]] = {}
-        self._answered: set[Hashable] = set()  # the statements that they have reacted to
+        self._answered: set[Hashable] = set()  # honest statements already reacted to
         self._is_kind_forged: dict[str, bool] = {}
 
         self.sends_first = False
@@ -252,7 +252,8 @@ class CollusionStrategy:
         """Choose the field of a message to lie about. Return its key and all its occurrences.
 
         Fields with the same name count as one field in all classes of messages, which keeps a
-        version consistent across the phases of a protocol. The key is None if nothing can change.
+        version consistent across the phases of a protocol. Each field gets a random priority once,
+        and the highest one is chosen. The key is None if nothing can change.
         """
         address_fields = self._catalog.address_fields(kind, fields)
         parts_by_field: dict[Hashable, list[_TargetPart]] = {}
@@ -260,7 +261,8 @@ class CollusionStrategy:
             candidates = self._observed_values.candidates_for(
                 key, value, self._model.plausible_lies
             )
-            if len(candidates) > 1 and path not in address_fields:
+            has_alternative = len(candidates) > 1
+            if has_alternative and path not in address_fields:
                 field = key[1:]  # without the message class
                 parts_by_field.setdefault(field, []).append(_TargetPart(path, value, candidates))
                 # This draws even for a known field. Skipping the draw would change every run.

@@ -52,7 +52,10 @@ class TimedCollusionInjector:
         self._send_forgeries(strategy.opening_messages(run), delay=0)
 
     def on_send(self, event: RawEvent) -> None:
-        """Replace a Byzantine device's message with its versions, or react to an honest one."""
+        """Replace a Byzantine device's message with its lies, or react to an honest message.
+
+        Forged messages are left alone, and so are those that the injector has given no name.
+        """
         _, _, _, envelope = event
         name = self._injector.current_message
         if name is None or type(envelope) is ForgedEnvelope:

@@ -122,7 +122,7 @@ class MessageTamperer:
             yield from self._change_message(name, fields, tampering.salt)
         for _ in range(tampering.copies):
             yield Fault("repeat", message=name)
-        if tampering.is_echoed:  # sent again a round later
+        if tampering.is_echoed:
             yield Fault("repeat", at=sent_at + ROUND, message=name)
 
     def _draw_tampering(self) -> _Tampering:
@@ -143,8 +143,8 @@ class MessageTamperer:
     ) -> Iterator[Fault]:
         """Yield faults that change one field of a message, or shorten it if it is a list.
 
-        A field inside a list occurs once for each item. `salt` decides whether all occurrences
-        change or only one, and which value they get.
+        A field inside a list occurs once for each item. The random number `salt` decides whether
+        all occurrences change or only one, and which value they get.
         """
         changeable = self._changeable_parts(name.kind, fields)
         if not changeable:
@@ -152,7 +152,7 @@ class MessageTamperer:
         key = self._target_field(name.kind, list(changeable))
         occurrences = changeable[key]
         # The divisions extract several choices from one salt, so that equal salts give equal lies.
-        changes_all_occurrences = salt % 3 == 0
+        changes_all_occurrences = salt % 3 == 0  # for one salt in three
         occurrence_choice = salt // 3
         value_choice = salt // 64
         if not changes_all_occurrences:
