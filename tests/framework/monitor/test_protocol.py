@@ -114,7 +114,7 @@ def test_a_token_at_the_other_make_is_made_again_only_when_that_has_died():
         waiting.tick(second)
     assert not waiting.holds
     waiting.take()
-    waiting.lost(1, 61.0)
+    waiting.on_process_died(1, 61.0)
     assert [one.state for one in of(EnterAction, waiting.take())] == [b"known"]
 
 
