@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from itertools import islice
-from typing import Any, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from emulators.events.copies import copy_fields, restore_fields
 from emulators.inspection.tolerant_readers import (
@@ -34,6 +34,16 @@ _ADDRESS_FIELDS = ("_source", "_destination")
 
 RawEnvelope = tuple[int, int, int, Any, type[MessageStub], dict[str, Any], bool, int]
 """An `Envelope` as a plain tuple, which is eight times as fast to create."""
+
+# The index of each field in a `RawEnvelope`, for code that needs only a few: `envelope[SENDER]`.
+ARRIVES: Final = 0
+SERIAL: Final = 1
+SENDER: Final = 2
+DESTINATION: Final = 3
+CLASS: Final = 4
+FIELDS: Final = 5
+IS_PLAIN: Final = 6
+SENT: Final = 7
 
 
 class Envelope(NamedTuple):

@@ -12,6 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from emulators.events import envelopes
 from emulators.events.copies import copy_message_fields, restore_fields
 from emulators.events.envelopes import Envelope
 from emulators.MessageStub import MessageStub
@@ -237,3 +238,18 @@ def test_a_private_slot_of_a_message_is_copied_and_shown():
     copy = Secretive(None)
     restore_fields(copy, copy_message_fields(Secretive(7)))
     assert (copy.value(), str(copy)) == (7, "Secretive 0 -> 1: value=7")
+
+
+def test_the_named_indices_follow_the_order_of_the_fields():
+    names = ["ARRIVES", "SERIAL", "SENDER", "DESTINATION", "CLASS", "FIELDS", "IS_PLAIN", "SENT"]
+    fields = [Envelope._fields[getattr(envelopes, name)] for name in names]
+    assert fields == [
+        "arrives",
+        "serial",
+        "sender",
+        "destination",
+        "cls",
+        "fields",
+        "plain",
+        "sent",
+    ]
