@@ -18,7 +18,7 @@ from emulators.experiments.results import BadRun, ExperimentResults, PointResult
 from emulators.experiments.summary import Summary
 
 Record = dict[str, Any]
-_NO_ROUNDS = Summary(0.0, 0.0, 0.0, 0.0, None, None, 0)
+_NO_ROUNDS = Summary(mean=0.0, sd=0.0, min=0.0, max=0.0, low=None, high=None, runs=0)
 """The rounds of an asynchronous row in JSON: zeros from no runs, since scripts read that key."""
 _SUMMARY_SUFFIXES = ("low", "high", "sd", "min", "max", "runs")
 """The fields of a `Summary` that get a column next to the mean, as in ``messages_low``."""

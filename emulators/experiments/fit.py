@@ -252,10 +252,11 @@ def _fit_statistically(sample: NoisyMeans) -> GrowthFit:
     favorite = min(_GROWING_RATES, key=lambda rate: curves[rate].misfit)
     best = curves[favorite]
     decoys = _fit_decoys(sample)
+    closest_decoy = decoys[0]  # the closest fit comes first
 
-    if reason := _find_refutation(sample, best, decoys[0]):
+    if reason := _find_refutation(sample, best, closest_decoy):
         return _no_rate_fits(reason)
-    if _shows_no_trend(sample, decoys[0].curve):
+    if _shows_no_trend(sample, closest_decoy.curve):
         return _fit_constant(sample, best)
 
     contenders = {favorite: best}
@@ -265,7 +266,7 @@ def _fit_statistically(sample: NoisyMeans) -> GrowthFit:
         if sample.p_value(best, _rival_family(rate, favorite, sizes)) > P_REJECTED:
             contenders[rate] = curves[rate]
     if len(contenders) > 1:
-        return _report_contenders(sample, favorite, contenders, decoys[0])
+        return _report_contenders(sample, favorite, contenders, closest_decoy)
 
     if objection := _find_objection(sample, favorite, best, decoys):
         advice = _advise_larger_sizes(sample)

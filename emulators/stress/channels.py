@@ -12,7 +12,7 @@ from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.time_units import ticks
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, RawEnvelope
 from emulators.runs.failure_model import FailureModel
 
 if TYPE_CHECKING:
@@ -69,7 +69,9 @@ class ChannelTracker:
 
     def _overtaken_by(self, envelope: RawEnvelope) -> list[RawEnvelope]:
         """Return the earlier messages that are still on this message's channel, if that is FIFO."""
-        _, serial, sender, destination, _, _, _, _ = envelope
+        serial = envelope[SERIAL]
+        sender = envelope[SENDER]
+        destination = envelope[DESTINATION]
         if not self._run.is_fifo_channel(sender, destination):
             return []
         return [
@@ -89,7 +91,9 @@ class ChannelTracker:
 
     def may_arrive(self, envelope: RawEnvelope) -> bool:
         """Return whether a message may arrive now, either for the first time or as a duplicate."""
-        _, serial, sender, destination, _, _, _, _ = envelope
+        serial = envelope[SERIAL]
+        sender = envelope[SENDER]
+        destination = envelope[DESTINATION]
         if serial in self._arrived_serials:
             return self._may_duplicate(envelope)
         if envelope not in self._run.ports[destination].arriving:
@@ -105,7 +109,8 @@ class ChannelTracker:
 
     def _may_duplicate(self, envelope: RawEnvelope) -> bool:
         """Return whether a message may arrive again. On a FIFO channel, only the latest one may."""
-        _, _, sender, destination, _, _, _, _ = envelope
+        sender = envelope[SENDER]
+        destination = envelope[DESTINATION]
         if "duplicate" not in self._model.faults or sender == destination:
             return False
         if not self._run.is_fifo_channel(sender, destination):

@@ -13,7 +13,7 @@ from enum import Enum
 from typing import Any
 
 from emulators.Device import Device
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import CLASS, FIELDS, RawEnvelope
 from emulators.events.model import is_framework_class
 from emulators.inspection.attributes import variables_of
 from emulators.Medium import Timer
@@ -34,9 +34,8 @@ def message_kind(envelope: RawEnvelope) -> tuple[Any, ...]:
 
     A granted vote and a refused vote are thus different kinds, even if they share a class.
     """
-    _, _, _, _, message_class, fields, _, _ = envelope  # hot path
-    kind: tuple[Any, ...] = (message_class.__name__,)
-    for value in fields.values():
+    kind: tuple[Any, ...] = (envelope[CLASS].__name__,)
+    for value in envelope[FIELDS].values():
         if type(value) is bool:
             kind += (value,)
         elif type(value) is not int and isinstance(value, Enum):  # the first test is a shortcut

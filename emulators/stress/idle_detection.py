@@ -17,7 +17,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from emulators.base.time_units import ticks
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import ARRIVES, CLASS, DESTINATION, FIELDS, SENDER, RawEnvelope
 from emulators.runs.failure_model import FailureModel
 from emulators.stress.calibration import Calibration
 
@@ -60,9 +60,12 @@ class IdleDetector:
         """Whether the work is done, and nothing new has happened for the longest timeout."""
 
     def note_message(self, envelope: RawEnvelope) -> None:
-        """Count a message that is being sent, either as a repetition or as new activity."""
-        arrival_time, _, sender, destination, message_class, fields, _, _ = envelope
-        recent = self._recent_fields[sender, destination, message_class]
+        """Count a message that is being sent, either as a repetition or as new activity.
+
+        This sets `is_repetition`, from which the caller can read which of the two it was.
+        """
+        fields = envelope[FIELDS]
+        recent = self._recent_fields[envelope[SENDER], envelope[DESTINATION], envelope[CLASS]]
         try:
             self.is_repetition = fields in recent
         except Exception:  # the `__eq__` of a student's class may raise anything
@@ -72,7 +75,7 @@ class IdleDetector:
             self._budget -= 1
         else:
             recent.appendleft(fields)
-            self.note_activity(arrival_time)
+            self.note_activity(envelope[ARRIVES])
 
     def note_activity(self, time: int) -> None:
         """Record that something new happens at `time`, which may lie in the future."""

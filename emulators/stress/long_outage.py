@@ -18,6 +18,7 @@ from math import ceil
 from random import Random
 
 from emulators.base.time_units import NEVER, ROUND, seconds, ticks
+from emulators.events.envelopes import CLASS, DESTINATION
 from emulators.events.model import RawEvent
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
@@ -156,7 +157,7 @@ class LongOutageAdversary(TimedAdversary):
     def _begin_outage_if_due(self, event: RawEvent) -> None:
         """Begin the outage at the message being sent, if its time has come and the model allows."""
         _, now, sender, envelope = event
-        _, _, _, destination, _, _, _, _ = envelope  # hot path
+        destination = envelope[DESTINATION]
         if now < self._earliest_start or sender == destination or not self._may_start_fault:
             return
         if self._sends_to_skip > 0:
@@ -219,7 +220,8 @@ class LongOutageAdversary(TimedAdversary):
         used up its messages.
         """
         _, now, sender, envelope = event
-        _, _, _, destination, message_class, _, _, _ = envelope  # hot path
+        destination = envelope[DESTINATION]
+        message_class = envelope[CLASS]
         is_last_retry = False
         if (sender, destination) in self._dead_links:
             if self._outage_fault == "loss":

@@ -161,18 +161,21 @@ class _Narrator(Observer):
     def _describe_state(self, index: int) -> str:
         """Return a device's `appearance` as one line, or its previous text if that method fails.
 
-        Once an `appearance` has hung in an endless loop, it is not called again, and the result is
-        empty.
+        The result is empty if there is no such device. It is also empty once an `appearance` has
+        hung in an endless loop, because none is called again.
         """
         assert self._run is not None
+        device = self._run.device_at(index)
+        if self._is_appearance_stuck or device is None:
+            return ""
         try:
-            device = self._run.device_at(index)
-            if self._is_appearance_stuck or device is None:
-                return ""
             with beside_run(self._run.scheduler):
                 appearance = device.appearance()
+            # Formatting can fail too, because the student's method may return anything.
             return _one_line(safe_str(appearance.get("text") or _format_appearance(appearance)))
-        except (Exception, Unresponsive) as error:  # the window is where such mistakes are reported
+        except (Exception, Unresponsive) as error:
+            # A broken `appearance` is not the bug being narrated. The graphical window, which
+            # draws the devices, reports it when the student opens the run there.
             self._is_appearance_stuck = isinstance(error, Unresponsive)
             return self._states.get(index, "")
 

@@ -12,7 +12,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from emulators.base.time_units import ticks
-from emulators.events.envelopes import as_envelope
+from emulators.events.envelopes import CLASS, DESTINATION, SENDER, as_envelope
 from emulators.events.model import RawEvent, as_event
 from emulators.runs.failure_model import FailureModel
 from emulators.simulation.faults.adversary import Adversary
@@ -172,13 +172,13 @@ class StaleReplyAdversary(SideAdversary):
     def on_receive(self, event: RawEvent) -> None:
         """Remember the message as the request that the device may answer next."""
         _, _, device, envelope = event
-        _, _, sender, _, message_class, _, _, _ = envelope  # hot path
-        self._unanswered_request[device] = (sender, message_class)
+        self._unanswered_request[device] = (envelope[SENDER], envelope[CLASS])
 
     def on_send(self, event: RawEvent) -> None:
         """Store the message if it is a reply, and sometimes answer it with stale replies."""
         _, _, sender, envelope = event
-        _, _, _, destination, message_class, _, _, _ = envelope  # hot path
+        destination = envelope[DESTINATION]
+        message_class = envelope[CLASS]
         if not self._may_start_fault() or sender == destination:
             return
         self._store_if_reply(event, sender, destination)

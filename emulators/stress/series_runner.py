@@ -92,7 +92,7 @@ class SeriesRunner:
                 if tally.todos:
                     break
                 del trial  # so that the garbage collection between runs can free it
-        return SeriesResult(series.offset, tally, None)
+        return SeriesResult(series.offset, tally, failure=None)
 
     def iter_trials(
         self, series: Series, tally: StressTally, go_on: Callable[[], bool] = lambda: True

@@ -6,7 +6,7 @@ from collections import Counter
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.phrases import listed
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.fault_kinds import FAULT_KINDS
 
@@ -106,9 +106,8 @@ class SizeObserver(Observer):
         self._count_message_fault("byzantine", envelope)
 
     def _count_message_fault(self, kind: str, envelope: RawEnvelope) -> None:
-        _, serial, sender, _, _, _, _, _ = envelope
-        self._message_faults.append((kind, sender))
-        self.faulty_serials.append(serial)
+        self._message_faults.append((kind, envelope[SENDER]))
+        self.faulty_serials.append(envelope[SERIAL])
 
     def on_partition(self, event: RawEvent) -> None:
         """Count a partition."""

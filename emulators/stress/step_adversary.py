@@ -31,7 +31,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from emulators.base.time_units import ticks
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import DESTINATION, SENDER, SERIAL, RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
@@ -164,7 +164,7 @@ class StepAdversary(Observer):
 
     def on_send(self, event: RawEvent) -> None:
         """Queue a new message, and notice when the favored device answers a client."""
-        _, _, sender, envelope = event  # hot path
+        _, _, sender, envelope = event
         self._channels.record_send(envelope)
         self._new_messages.append(envelope)
         self._sends_in_step += 1
@@ -471,7 +471,8 @@ class StepAdversary(Observer):
 
     def _gets_through(self, envelope: RawEnvelope) -> bool:
         """Decide whether a new message arrives now. Those to clients and to oneself always do."""
-        _, _, sender, destination, _, _, _, _ = envelope  # hot path
+        sender = envelope[SENDER]
+        destination = envelope[DESTINATION]
         if sender == destination or destination in self._clients:
             return True
         if sender not in self._group or destination not in self._group:
@@ -625,7 +626,8 @@ class StepAdversary(Observer):
 
     def _deliver(self, envelope: RawEnvelope) -> StepIterator:
         """Deliver a message, if the model allows that and its destination is running."""
-        _, serial, _, destination, _, _, _, _ = envelope  # hot path
+        serial = envelope[SERIAL]
+        destination = envelope[DESTINATION]
         if self._channels.may_arrive(envelope) and self._is_running(destination):
             self._channels.record_arrival(serial)
             sends = self._draw_sends_before_crash(destination)

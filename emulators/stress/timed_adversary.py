@@ -24,7 +24,7 @@ from random import Random
 from typing import NamedTuple
 
 from emulators.base.time_units import ROUND, seconds, ticks
-from emulators.events.envelopes import as_envelope
+from emulators.events.envelopes import DESTINATION, as_envelope
 from emulators.events.model import RawEvent
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
@@ -338,7 +338,7 @@ class TimedAdversary(Adversary):
         First, Byzantine devices act: together if they collude, or else each on its own. Then the
         run may end early if it only repeats itself. Last, faults are injected while they may start.
         """
-        _, now, _, envelope = event  # hot path
+        _, now, _, envelope = event
         if self._collusion_injector is not None:
             self._collusion_injector.on_send(event)
         elif self._byzantine_devices and self._collusion is None:
@@ -352,8 +352,8 @@ class TimedAdversary(Adversary):
 
     def _inject_faults(self, event: RawEvent) -> None:
         """Decide what happens to a message that is being sent, and to its sender."""
-        _, now, sender, envelope = event  # hot path
-        _, _, _, destination, _, _, _, _ = envelope
+        _, now, sender, envelope = event
+        destination = envelope[DESTINATION]
         style = self._style
         if self.run.sent >= self._max_messages:
             self._end_faults(now)

@@ -51,7 +51,8 @@ class Defect(NamedTuple):
     @property
     def is_costly(self) -> bool:
         """Whether the defect is the run's processor time, so that every repetition is slow."""
-        return self.signature[0] == EFFORT_PROPERTY
+        property_name = self.signature[0]
+        return property_name == EFFORT_PROPERTY
 
 
 class _DiscardedOutput(TextCapture):

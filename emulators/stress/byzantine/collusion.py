@@ -20,7 +20,7 @@ from dataclasses import replace
 from random import Random
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import CLASS, FIELDS, RawEnvelope
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.actions import Scalar
@@ -331,7 +331,8 @@ class CollusionStrategy:
         self._observed_values.learn(envelope)
         if self.reaction_delay_share is None or len(self._answered) >= _MAX_REACTIONS:
             return []
-        _, _, _, _, message_class, fields, _, _ = envelope
+        message_class = envelope[CLASS]
+        fields = envelope[FIELDS]
         statement = self._statement_key(message_class.__name__, fields, run)
         if statement in self._answered:
             return []

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
 from emulators.base.time_units import ROUND, ticks
-from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.envelopes import CLASS, FIELDS, ForgedEnvelope, RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.attack import AttackStep, Fault, ForgedMessage, MessageName
 from emulators.simulation.faults.attack_injector import AttackInjector
@@ -147,7 +147,8 @@ class StepCollusionInjector(Observer):
         if envelope is None:
             yield step
             return
-        _, _, _, _, message_class, fields, _, _ = envelope
+        message_class = envelope[CLASS]
+        fields = envelope[FIELDS]
         for changes in self._strategy.versions_for(message_class.__name__, fields, step.device):
             if changes:
                 pattern = MessageForger.of(run).forged_message_of(envelope)

@@ -12,7 +12,7 @@ from enum import Enum
 from statistics import median
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import CLASS, DESTINATION, FIELDS, SENDER, RawEnvelope
 from emulators.scenarios.attack import ForgedMessage, PartPath
 from emulators.scenarios.message_parts import iter_message_parts
 from emulators.simulation.faults.message_forger import forge_from_scratch
@@ -65,7 +65,10 @@ class MessageCatalog:
 
         The first message of each topic that can be forged is also kept as a pattern to imitate.
         """
-        _, _, sender, destination, message_class, fields, _, _ = envelope
+        sender = envelope[SENDER]
+        destination = envelope[DESTINATION]
+        message_class = envelope[CLASS]
+        fields = envelope[FIELDS]
         kind = message_class.__name__
         destination_class = device_class_name(run, destination)
         self._routes.add((kind, device_class_name(run, sender), destination_class))

@@ -12,7 +12,7 @@ from random import Random
 from typing import Any, NamedTuple
 
 from emulators.base.time_units import ROUND
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import CLASS, FIELDS, SENT, SERIAL, RawEnvelope
 from emulators.scenarios.actions import Scalar
 from emulators.scenarios.attack import Fault, MessageName, PartPath
 from emulators.scenarios.message_parts import SCALAR_TYPES, iter_message_parts
@@ -39,7 +39,8 @@ class ObservedValues(dict[FieldKey, list[Scalar]]):
 
     def learn(self, envelope: RawEnvelope) -> None:
         """Add the scalar values of a message, up to a limit for each field."""
-        _, _, _, _, message_class, fields, _, _ = envelope
+        message_class = envelope[CLASS]
+        fields = envelope[FIELDS]
         for key, _, value in iter_keyed_parts(message_class.__name__, fields):
             if type(value) in SCALAR_TYPES:
                 known = self.get(key, [])
@@ -107,7 +108,9 @@ class MessageTamperer:
 
     def faults(self, name: MessageName, envelope: RawEnvelope) -> Iterator[Fault]:
         """Yield the faults that a Byzantine device applies to a message that it is sending."""
-        _, serial, _, _, _, fields, _, sent_at = envelope
+        serial = envelope[SERIAL]
+        fields = envelope[FIELDS]
+        sent_at = envelope[SENT]
         # Messages to one destination are treated alike if they agree in the run's chosen trait.
         traits = {"device": None, "kind": name.kind, "time": sent_at, "message": serial}
         key = (name.destination, traits[self._group_messages_by])
