@@ -229,7 +229,7 @@ class Dispatcher:
         """Let the watcher inspect the event's device, and then call the subscribed handlers."""
         if self._is_watching:
             try:
-                self.watcher.handle_event(event, None)  # no callback: the handlers are called below
+                self.watcher.handle_event(event, tell=None)  # the handlers are called below
             except PROPERTY_ERRORS as error:
                 self._stop_watching(error)
         kind, _, _, _ = event  # hot path

@@ -20,6 +20,7 @@ from emulators.base.source_locations import (
     never_provided,
 )
 from emulators.base.time_units import seconds
+from emulators.events.envelopes import SERIAL
 from emulators.events.model import (
     MESSAGE_KINDS,
     Observer,
@@ -142,8 +143,7 @@ def _event_key(event: RawEvent) -> Hashable:
     """Return a key that identifies an event, and is the same for copies of the event."""
     kind, time, device, subject = event
     if kind in MESSAGE_KINDS:
-        serial = subject[1]  # `Envelope.serial`. On this hot path, the envelope is a plain tuple.
-        return kind, device, serial
+        return kind, device, subject[SERIAL]
     if kind in ("call", "log"):  # A device may have several of these at the same time.
         return kind, time, device, repr(subject)
     return kind, time, device, None

@@ -99,13 +99,12 @@ class RunWatcher:
         if not self._has_begun:
             self._begin()
         scheduler = self._run.scheduler
-        if scheduler.stop_reason not in ("", "ended"):
+        # There is no stop reason while the run goes on, and "ended" is its normal end.
+        if scheduler.stop_reason and scheduler.stop_reason != "ended":
             return  # The run is being stopped before its devices have ended.
         if not isinstance(item, Task):
-            if item is None or not self._detects_quiet:
-                return
-            if self._run.attack_injector is not None:
-                self._report_if_quiet()  # The time for recovering from the faults may have passed.
+            if item is not None and self._detects_quiet:
+                self._after_step_without_task()
             return
         index = item.owner.index
         if index not in self._snapshots:  # The device has crashed.
@@ -118,6 +117,11 @@ class RunWatcher:
         if self._detects_quiet:
             is_blocked = self._is_blocked(item) or self._is_paused_or_slowed(index)
             self._polling_detectors[index].note_wait(item, is_blocked)
+            self._report_if_quiet()
+
+    def _after_step_without_task(self) -> None:
+        """Check for quiet in a run with faults, since the time to recover may have passed."""
+        if self._run.attack_injector is not None:
             self._report_if_quiet()
 
     def _begin(self) -> None:

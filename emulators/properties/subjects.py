@@ -51,7 +51,7 @@ def message(sent: Any, field: str = "") -> Subject:
     Pass the message as an event, an envelope or a serial number. The report shows why it was sent.
     """
     serial = _serial_of(sent)
-    return Subject(MESSAGE, None, (serial, field) if field else (serial,))
+    return Subject(MESSAGE, device=None, path=(serial, field) if field else (serial,))
 
 
 def ignored(sent: Any) -> Subject:
@@ -59,7 +59,7 @@ def ignored(sent: Any) -> Subject:
 
     The report shows what the receiver did with it.
     """
-    return Subject(IGNORED, None, (_serial_of(sent),))
+    return Subject(IGNORED, device=None, path=(_serial_of(sent),))
 
 
 def event(happened: RawEvent) -> Subject:

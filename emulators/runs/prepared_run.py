@@ -144,26 +144,28 @@ class Run:
         return result
 
     def result(self, interrupted: bool = False, departure: str = "") -> Result:
-        """Run the final checks, close the recording, and return the result so far.
+        """Finish the run: do the final checks, close the recording, and return the result.
 
-        `departure` says where a replay has diverged. A run that diverged or was interrupted is
-        incomplete, and gets no final checks.
+        `departure` describes where a replay diverged from its recording, and is empty if it did
+        not. A run that diverged or was interrupted is incomplete, and gets no final checks. If an
+        adversary chose the faults, they are stored in `self.config`.
         """
         emulator = self.emulator
         was_interrupted = interrupted or emulator.stopped_by == "interrupted"
-        ended = self._describe_end(was_interrupted)
-        if ended != "interrupted" and not departure:
+        end_reason = self._describe_end(was_interrupted)
+        has_diverged = bool(departure)
+        if not was_interrupted and not has_diverged:
             emulator.run_final_checks()
 
         if self.recorder is not None:
-            outcome = ended.partition(":")[0]  # "limit: 100 rounds" is recorded as "limit"
+            outcome, _, _ = end_reason.partition(":")  # "limit: 100 rounds" is recorded as "limit"
             self.recorder.close(outcome, emulator.scheduler.now)
         self._report_write_errors()
 
         # Store what an adversary did, so that the configuration of the result repeats the run.
         if emulator.attack_injector is not None and self.config.attack is None:
             self.config = replace(self.config, attack=emulator.attack_injector.attack)
-        return Result(self.config, emulator, self.module, ended, departure)
+        return Result(self.config, emulator, self.module, end_reason, departure)
 
     def run_and_record(self) -> None:
         """Run only to write the recording. Raises `UsageError` if it cannot be written in full."""

@@ -444,12 +444,15 @@ def _recorded_violation(
 ) -> PropertyVerdict | None:
     """Return the verdict for the violation stored in the run's recording (`config.finding`).
 
-    Return None if no violation is stored, or if it does not apply to this run.
+    `judgements` must come from `judgements_of`, which puts that verdict first. Return None if no
+    violation is stored, or if it does not apply to this run.
     """
     if result.config.finding is None:
         return None
-    recorded = judgements[0]  # `judgements_of` puts it first
-    return recorded if recorded.violation is not None else None
+    recorded_verdict = judgements[0]
+    if recorded_verdict.violation is None:
+        return None
+    return recorded_verdict
 
 
 def _violated_properties(judgements: Sequence[PropertyVerdict]) -> list[PropertyVerdict]:

@@ -144,6 +144,7 @@ def _first_failing_response(history: list[Operation], fails: _FailureTest) -> in
         return fails(history_until(history, end))
 
     # Once a prefix fails, all longer ones do. The whole history is known to fail, and is not tried.
+    # False sorts before True, so this finds the first end at which `fails_at` is true.
     first_failing = bisect_left(ends, True, hi=len(ends) - 1, key=fails_at)
     return ends[first_failing]
 

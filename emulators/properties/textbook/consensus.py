@@ -125,7 +125,7 @@ class Consensus(Property):
         return super().not_judged()
 
     def looked_at(self) -> str:
-        """Return how many devices have decided."""
+        """Describe how many devices have decided."""
         who = "correct devices" if self.faulty else "devices"
         return f"{len(self.decisions)} of {len(self.correct)} {who} decided"
 
@@ -260,7 +260,7 @@ class Consensus(Property):
         `expected_reader` says who should have read one, such as "correct device".
         """
         device = min(self.decisions)
-        value = self.decisions[device][0]
+        value = self.decisions[device][0]  # the first value that it decided
         self.violated(
             f"device {device} decides {value!r}, but no {expected_reader} has read its proposal",
             *self.told((device, value)),

@@ -116,7 +116,7 @@ class Deadlock(Property):
         return "" if self._checked_extent else "no device sent a message or asked for anything"
 
     def looked_at(self) -> str:
-        """Return how far the run was checked, because a deadlock may lie beyond its limit."""
+        """Describe how far the run was checked, because a deadlock may lie beyond its limit."""
         return self._checked_extent
 
     def _report_stuck_requests(self, quiet_rounds: int) -> None:
@@ -223,7 +223,7 @@ class Termination(Property):
         return "only servers are left" if self._servers else "every device has crashed"
 
     def looked_at(self) -> str:
-        """Return how many devices have ended. Without a violation, all that had to end did."""
+        """Describe how many devices have ended. Without a violation, all that had to end did."""
         count = self.number_of_devices - len(self.crashed | self._servers)
         noun = "clients" if self._servers else "devices"
         text = f"{count} of {count} {noun} ended"
@@ -264,7 +264,7 @@ class MessageBudget(Property):
             self.allowed = self._budget(number_of_devices)
 
     def looked_at(self) -> str:
-        """Return how much of the budget was used."""
+        """Describe how much of the budget was used."""
         return f"{self.sent:,} of at most {self.allowed:,} messages"
 
     def on_send(self, event: AnyEvent) -> None:

@@ -146,7 +146,7 @@ class Election(Property):
         return "" if self._informed_count else "there is no leader"
 
     def looked_at(self) -> str:
-        """Return how many devices know a leader."""
+        """Describe how many devices know a leader."""
         return f"{self._informed_count} of {self._participant_count} devices know one"
 
     def exempt(self) -> dict[int, str]:

@@ -10,6 +10,7 @@ from collections import defaultdict
 from typing import TYPE_CHECKING
 
 from emulators.base.time_units import ROUND
+from emulators.events.envelopes import ARRIVES, SENDER, SENT, SERIAL
 from emulators.events.model import AnyEvent, RawEvent
 from emulators.properties import subjects as about
 from emulators.properties.property import Property
@@ -77,7 +78,7 @@ class MutualExclusion(Property):
     on_crash = on_leave
 
     def looked_at(self) -> str:
-        """Return how many entries there were, and how many devices have entered."""
+        """Describe how many entries there were, and how many devices have entered."""
         workers = f"{len(self._enter_events)} of {self.number_of_devices} devices"
         return f"{_format_entries(self._entry_count)} by {workers}"
 
@@ -125,7 +126,7 @@ class WaitingProperty(Property):
         return "" if self._granted_count else "no request was granted"
 
     def looked_at(self) -> str:
-        """Return how many requests were granted."""
+        """Describe how many requests were granted."""
         return f"{self._granted_count:,} of {self._request_count:,} requests were granted"
 
 
@@ -162,9 +163,8 @@ class EveryoneEnters(WaitingProperty):
     def on_receive(self, event: AnyEvent) -> None:
         """Track the longest transit time, which extends the deadline."""
         _, _, _, envelope = event
-        arrives, _, _, _, _, _, _, sent = envelope  # Hot path: a plain tuple, and no call of `max`.
-        transit_time = arrives - sent
-        if transit_time > self._longest_transit:
+        transit_time = envelope[ARRIVES] - envelope[SENT]
+        if transit_time > self._longest_transit:  # This is faster than `max`.
             self._longest_transit = transit_time
 
     def on_lose(self, event: AnyEvent) -> None:
@@ -194,7 +194,7 @@ class EveryoneEnters(WaitingProperty):
             self._check_deadline(request, run.time, outcome="is not inside when the run ends,")
 
     def looked_at(self) -> str:
-        """Return how many requests were granted, and how many may still be."""
+        """Describe how many requests were granted, and how many may still be."""
         text = super().looked_at()
         if self._open_requests:
             text += f", {len(self._open_requests):,} still had time"
@@ -267,21 +267,18 @@ class Fairness(WaitingProperty):
     def on_send(self, event: AnyEvent) -> None:
         """Note that a message of this sender is in transit."""
         _, _, sender, envelope = event
-        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
-        self._serials_in_transit[sender].add(serial)
+        self._serials_in_transit[sender].add(envelope[SERIAL])
 
     def on_receive(self, event: AnyEvent) -> None:
         """Note that a message is no longer in transit."""
         _, _, _, envelope = event
-        _, serial, sender, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
-        self._serials_in_transit[sender].discard(serial)
+        self._serials_in_transit[envelope[SENDER]].discard(envelope[SERIAL])
 
     def on_lose(self, event: AnyEvent) -> None:
         """Note that the sender has lost a message, which may have been its request."""
         self.on_receive(event)  # Like a received message, it is no longer in transit.
         _, _, _, envelope = event
-        _, _, sender, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
-        self._senders_with_loss.add(sender)
+        self._senders_with_loss.add(envelope[SENDER])
 
     def on_enter(self, event: AnyEvent) -> None:
         """Count this entry against each waiting device, and report a violation above the limit."""
@@ -311,7 +308,7 @@ class Fairness(WaitingProperty):
         self.overtaken.pop(device, None)
 
     def looked_at(self) -> str:
-        """Return how many entries were counted."""
+        """Describe how many entries were counted."""
         return _format_entries(self._granted_count)
 
 
@@ -346,7 +343,7 @@ class EntryOrder(WaitingProperty):
     def on_send(self, event: AnyEvent) -> None:
         """Attach the sender's history, a bit mask of the requests it knows of, to the message."""
         _, _, sender, envelope = event
-        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
+        serial = envelope[SERIAL]
         history = self.histories.get(sender, 0)
         if serial in self.message_histories:
             # A search gives equal messages the same number. Whichever of them arrives, the
@@ -357,7 +354,7 @@ class EntryOrder(WaitingProperty):
     def on_duplicate(self, event: AnyEvent) -> None:
         """Attach the history of the message to its duplicate."""
         _, _, _, envelope = event
-        _, serial, _, _, _, _, _, _ = envelope
+        serial = envelope[SERIAL]
         original_serial = getattr(envelope, "original", serial)  # A plain tuple has no `original`.
         history = self.message_histories.get(original_serial)
         if history is not None:
@@ -366,14 +363,12 @@ class EntryOrder(WaitingProperty):
     def on_lose(self, event: AnyEvent) -> None:
         """Forget the history of a lost message."""
         _, _, _, envelope = event
-        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
-        self.message_histories.pop(serial, None)
+        self.message_histories.pop(envelope[SERIAL], None)
 
     def on_receive(self, event: AnyEvent) -> None:
         """Add the requests that a message knows of, a bit mask, to those of its receiver."""
         _, _, receiver, envelope = event
-        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
-        history = self.message_histories.pop(serial, 0)
+        history = self.message_histories.pop(envelope[SERIAL], 0)
         if history:
             self.histories[receiver] = self.histories.get(receiver, 0) | history
 
@@ -422,5 +417,5 @@ class EntryOrder(WaitingProperty):
         self.request_histories.pop(device, None)
 
     def looked_at(self) -> str:
-        """Return how many entries were compared with the open requests."""
+        """Describe how many entries were compared with the open requests."""
         return _format_entries(self._granted_count)

@@ -14,6 +14,7 @@ from itertools import combinations, pairwise, permutations
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.cannot_tell import Missing
+from emulators.events.envelopes import CLASS, FIELDS, SENDER, SERIAL
 from emulators.events.model import CALL, AnyEvent, RawEvent
 from emulators.inspection.tolerant_readers import parts
 from emulators.properties import subjects as about
@@ -62,8 +63,7 @@ class MessageView:
         action = _ACTION_BY_EVENT_KIND.get(kind)
         if action is None:
             return None
-        _, serial, _, _, _, _, _, _ = envelope  # Hot path: a plain tuple.
-        return action, device, serial
+        return action, device, envelope[SERIAL]
 
     def show(self, content: Hashable) -> str:
         """Return a phrase such as "message 7"."""
@@ -86,7 +86,9 @@ class BroadcastView:
         action = _ACTION_BY_EVENT_KIND.get(kind)
         if action is None:
             return None
-        _, _, sender, _, message_class, fields, _, _ = envelope  # Hot path: a plain tuple.
+        sender = envelope[SENDER]
+        message_class = envelope[CLASS]
+        fields = envelope[FIELDS]
         payload = {name: value for name, value in fields.items() if name != "_destination"}
         return action, device, (sender, message_class.__name__, frozen(payload))
 
@@ -227,7 +229,7 @@ class OrderProperty(Property):
         return ""
 
     def looked_at(self) -> str:
-        """Return how many deliveries were compared."""
+        """Describe how many deliveries were compared."""
         return f"{len(self._checked_deliveries()):,} deliveries"
 
     def _checked_deliveries(self) -> list[tuple[int, Hashable]]:
@@ -269,7 +271,7 @@ class OrderProperty(Property):
     def on_duplicate(self, event: AnyEvent) -> None:
         """Link a duplicate to its original, so that whichever arrives first counts."""
         _, _, _, envelope = event
-        _, serial, _, _, _, _, _, _ = envelope
+        serial = envelope[SERIAL]
         original = getattr(envelope, "original", serial)  # A plain tuple has no `original`.
         if original != serial:
             # The original may itself be a duplicate.

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable
 
-from emulators.events.envelopes import as_envelope
+from emulators.events.envelopes import CLASS, as_envelope
 from emulators.events.model import AnyEvent, RawEvent
 from emulators.inspection.tolerant_readers import class_names
 from emulators.properties import subjects as about
@@ -37,8 +37,7 @@ class OneChosen(Property):
     def on_send(self, event: AnyEvent) -> None:
         """Record that an acceptor accepts a proposal, and check it once it has a majority."""
         _, _, acceptor, envelope = event
-        _, _, _, _, message_class, _, _, _ = envelope  # Hot path: a plain tuple.
-        if "AcceptMessage" not in class_names(message_class):
+        if "AcceptMessage" not in class_names(envelope[CLASS]):
             return
         accept = as_envelope(envelope)
         number = frozen(accept.required("uid"))
@@ -57,7 +56,7 @@ class OneChosen(Property):
         return acceptor_count // 2 + 1
 
     def looked_at(self) -> str:
-        """Return how many of the accepted proposals had a majority."""
+        """Return a phrase such as "1 of 3 accepted proposals had a majority"."""
         return f"{len(self.chosen)} of {len(self.accepted)} accepted proposals had a majority"
 
     def _choose(self, number: Hashable, value: Hashable) -> None:
@@ -110,8 +109,7 @@ class OwnNumbers(Property):
     def on_send(self, event: AnyEvent) -> None:
         """Report a violation if two devices use the same proposal number."""
         _, _, device, envelope = event
-        _, _, _, _, message_class, _, _, _ = envelope  # Hot path: a plain tuple.
-        if "PrepareMessage" not in class_names(message_class):
+        if "PrepareMessage" not in class_names(envelope[CLASS]):
             return
         number = frozen(as_envelope(envelope).required("uid"))
         owner = self.owners.setdefault(number, device)
@@ -138,6 +136,6 @@ class OwnNumbers(Property):
         return super().not_judged()
 
     def looked_at(self) -> str:
-        """Return how many numbers were used, and by how many proposers."""
+        """Describe how many numbers were used, and by how many proposers."""
         proposers = set(self.owners.values())
         return f"{len(self.owners)} numbers of {len(proposers)} proposers"

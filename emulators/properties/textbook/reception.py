@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from emulators.events.envelopes import CLASS, DESTINATION, SENDER
 from emulators.events.model import AnyEvent, RawEvent
 from emulators.inspection.tolerant_readers import class_names
 from emulators.properties import subjects as about
@@ -37,9 +38,8 @@ class AllReceived(Property):
     def on_send(self, event: AnyEvent) -> None:
         """Note a message that its destination has to receive."""
         _, _, _, envelope = event
-        _, _, sender, destination, message_class, _, _, _ = envelope  # Hot path: a plain tuple.
-        if self._class_name in class_names(message_class):
-            channel = (destination, sender)
+        if self._class_name in class_names(envelope[CLASS]):
+            channel = (envelope[DESTINATION], envelope[SENDER])
             self.unread[channel] = self.unread.get(channel, 0) + 1
             self._latest_sends[channel] = event
             self._sent_count += 1
@@ -47,9 +47,8 @@ class AllReceived(Property):
     def on_receive(self, event: AnyEvent) -> None:
         """Count a message as read. A duplicate is ignored if its channel has nothing unread."""
         _, _, _, envelope = event
-        _, _, sender, destination, message_class, _, _, _ = envelope  # Hot path: a plain tuple.
-        channel = (destination, sender)
-        if channel in self.unread and self._class_name in class_names(message_class):
+        channel = (envelope[DESTINATION], envelope[SENDER])
+        if channel in self.unread and self._class_name in class_names(envelope[CLASS]):
             self._received_count += 1
             self.unread[channel] -= 1
             if not self.unread[channel]:
@@ -79,7 +78,7 @@ class AllReceived(Property):
         return "" if self._received_count else f"no {self._class_name} was received"
 
     def looked_at(self) -> str:
-        """Return how many of the messages were received."""
+        """Describe how many of the messages were received."""
         return f"{self._received_count:,} of {self._sent_count:,} messages were received"
 
     def exempt(self) -> dict[int, str]:

@@ -12,7 +12,7 @@ from collections.abc import Callable, Collection, Hashable
 from typing import TYPE_CHECKING
 
 from emulators.base.time_units import ROUND
-from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.events.envelopes import ARRIVES, SENT, RawEnvelope, as_envelope
 from emulators.events.model import CALL, AnyEvent, Event, RawEvent, as_event
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices
@@ -116,7 +116,8 @@ class Multicast(Property):
             return
         if kind == CALL:
             return  # A call is not traffic.
-        arrives, _, _, _, _, _, _, sent = subject  # Hot path: the envelope is a plain tuple.
+        arrives = subject[ARRIVES]
+        sent = subject[SENT]
         # This is checked at the receipt too, because a message may be held back after its send.
         if arrives - sent > _MAX_FAST_TRANSIT:
             self._longest_transit = longest_way((subject,), self._longest_transit)
@@ -336,7 +337,7 @@ class Integrity(Multicast):
             )
 
     def looked_at(self) -> str:
-        """Return how many deliveries there were."""
+        """Describe how many deliveries there were."""
         count = sum(len(deliverers) for deliverers in self.given.values())
         return f"{count:,} deliveries"
 
@@ -374,7 +375,7 @@ class Validity(Multicast):
                 )
 
     def looked_at(self) -> str:
-        """Return how many contents were delivered by their own senders."""
+        """Describe how many contents were delivered by their own senders."""
         expected = [
             (content, sender)
             for content, sender in self.senders.items()
@@ -425,7 +426,7 @@ class Agreement(Multicast):
     """How many of those the whole group has delivered."""
 
     def looked_at(self) -> str:
-        """Return how many of the delivered contents have reached the whole group."""
+        """Describe how many of the delivered contents have reached the whole group."""
         return _describe_progress(self._complete_count, self._delivered_count, "the whole group")
 
     def end(self, run: RunView) -> None:
@@ -467,7 +468,9 @@ class Delivered(Multicast):
     def end(self, run: RunView) -> None:
         """Report a violation if no application has sent or delivered anything."""
         if not self.senders:
-            self.violated("no application sends anything", about=about.missing(None, "send"))
+            self.violated(
+                "no application sends anything", about=about.missing(device=None, name="send")
+            )
         elif not self.given:  # Nothing was delivered.
             content, sender = next(iter(self.senders.items()))
             reason = "no application is given any content"

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from types import FunctionType
 
+from emulators.events.envelopes import CLASS, FIELDS
 from emulators.events.model import Observer, RawEvent
 from emulators.runs.config import RunConfig
 from emulators.runs.loaded_run import AttachHook, on_load
@@ -62,7 +63,7 @@ def watch_shared_variables(lecture: int) -> Iterator[set[str]]:
 @contextmanager
 def suspend_variable_watch() -> Iterator[None]:
     """Context manager: hide the runs in the block from `watch_shared_variables`."""
-    token = on_load.set(None)
+    token = on_load.set(None)  # No callback is told when a program is loaded.
     try:
         yield
     finally:
@@ -148,7 +149,8 @@ class _Watcher(Observer):
         if self._message_count > _MAX_INSPECTED_MESSAGES:
             return
         _, _, _, envelope = event
-        _, _, _, _, message_class, fields, _, _ = envelope
+        message_class = envelope[CLASS]
+        fields = envelope[FIELDS]
         if FunctionType in map(type, fields.values()):
             for name, value in fields.items():
                 if captures_state(value):

@@ -108,17 +108,17 @@ class SeparateMemory(Observer):
 
     def _after_step(self, item: object) -> None:
         """Put the initial values back in place, because no device is running now."""
-        self._switch(None)
+        self._switch(device=None)
 
     def _on_switch(self, owner: object) -> None:
         """Switch to the memory of the device that the scheduler is about to run, if it is one."""
         if not isinstance(owner, Port):  # Code outside the devices sees the initial values.
-            self._switch(None)
+            self._switch(device=None)
             return
         # A crashed device that is run outside any task is being constructed anew.
         is_restarting = owner.index in self._crashed and self._scheduler.current_task() is None
         if is_restarting:  # it starts again from the initial values
-            self._switch(None)
+            self._switch(device=None)
             self._crashed.remove(owner.index)
             del self._values_by_device[owner.index]
         self._switch(owner.index)
