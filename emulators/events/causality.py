@@ -13,6 +13,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from typing import Any
 
+from emulators.events.envelopes import FIELDS
 from emulators.events.model import Event
 
 CLOCKED_KINDS = frozenset(
@@ -29,8 +30,7 @@ def _message_identity(event: Event) -> Hashable:
 
     A duplicate has a new serial number, but shares its `fields` with the original.
     """
-    _, _, _, _, _, fields, _, _ = event.subject
-    return id(fields)
+    return id(event.subject[FIELDS])
 
 
 def lamport_clocks(

@@ -164,13 +164,11 @@ class ForgedEnvelope(Envelope):
 
 def open_envelope(envelope: RawEnvelope) -> MessageStub:
     """Return the message in an envelope as a new object of the student's class."""
-    # Hot path: this runs for every message that is received.
-    _, _, _, _, cls, fields, has_immutable_fields, _ = envelope
-    message: MessageStub = new_object(cls)
-    if has_immutable_fields:
-        message.__dict__ = fields.copy()
+    message: MessageStub = new_object(envelope[CLASS])
+    if envelope[IS_PLAIN]:  # immutable values need no deep copy
+        message.__dict__ = envelope[FIELDS].copy()
     else:
-        restore_fields(message, copy_fields(fields))
+        restore_fields(message, copy_fields(envelope[FIELDS]))
     return message
 
 

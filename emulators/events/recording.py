@@ -17,6 +17,7 @@ import msgspec
 
 from emulators.base.errors import Failure
 from emulators.events.canonical_json import to_canonical_json
+from emulators.events.envelopes import CLASS, FIELDS, IS_PLAIN, SERIAL
 from emulators.events.log_files import LogLine
 from emulators.events.model import MESSAGE_KINDS, RawEvent
 from emulators.kernel.decisions import Decision
@@ -119,16 +120,16 @@ def event_to_line(event: RawEvent) -> RecordingLine:
 
     The line's field `s` holds the event's subject or, for a message, the reason for a fault.
     """
-    # Hot path of a recorded run: the event and its envelope are plain tuples.
     kind, time, device, subject = event
     if kind in MESSAGE_KINDS:
-        _, serial, _, _, cls, fields, has_immutable_fields, _ = subject
+        serial = subject[SERIAL]
         if kind == "receive":  # an earlier line already has the content
             return RecordingLine(kind, time, device, serial)
-        if not has_immutable_fields:
+        fields = subject[FIELDS]
+        if not subject[IS_PLAIN]:
             fields = to_canonical_json(fields)
         reason = getattr(subject, "reason", None)  # only an envelope hit by a fault has one
-        return RecordingLine(kind, time, device, serial, cls.__name__, fields, reason)
+        return RecordingLine(kind, time, device, serial, subject[CLASS].__name__, fields, reason)
     if isinstance(subject, LogLine):
         return RecordingLine(kind, time, device, type=subject.name, s=str(subject))
     if isinstance(subject, Failure):

@@ -13,7 +13,7 @@ from enum import Enum
 from typing import Any
 
 from emulators.base.time_units import seconds
-from emulators.events.envelopes import as_envelope
+from emulators.events.envelopes import CLASS, DESTINATION, FIELDS, SENDER
 from emulators.events.model import Observer, RawEvent
 from emulators.inspection.attributes import variables_of
 
@@ -79,12 +79,12 @@ class Statistics(Observer):
 
     def on_send(self, event: RawEvent) -> None:
         """Count a message that is sent."""
-        # Hot path: the event and its envelope are plain tuples.
         _, _, _, envelope = event
-        _, _, sender, destination, cls, fields, _, _ = envelope
+        destination = envelope[DESTINATION]
+        fields = envelope[FIELDS]
         self.sent += 1
-        self.sent_by[sender] += 1
-        self.sent_by_class[cls] += 1
+        self.sent_by[envelope[SENDER]] += 1
+        self.sent_by_class[envelope[CLASS]] += 1
 
         # Measuring is slow, so messages are kept in a backlog and measured later. Only a sample is
         # measured now, to estimate when the backlog takes too much memory.
@@ -126,14 +126,14 @@ class Statistics(Observer):
     def on_lose(self, event: RawEvent) -> None:
         """Count a message that never arrives."""
         _, _, _, envelope = event
-        destination = int(as_envelope(envelope).destination)
+        destination = int(envelope[DESTINATION])
         self.lost += 1
         self._waiting_for[destination] -= 1
 
     def on_duplicate(self, event: RawEvent) -> None:
         """Count a copy that the network has made of a message."""
         _, _, _, envelope = event
-        destination = int(as_envelope(envelope).destination)
+        destination = int(envelope[DESTINATION])
         self.duplicated += 1
         self._waiting_for[destination] += 1
         self.largest_inbox = max(self.largest_inbox, self._waiting_for[destination])
@@ -156,7 +156,7 @@ class Statistics(Observer):
 
     def on_receive(self, event: RawEvent) -> None:
         """Count a message that is received."""
-        _, _, receiver, _ = event  # hot path: the event is a plain tuple
+        _, _, receiver, _ = event
         self.received += 1
         self.received_by[receiver] += 1
         self._waiting_for[receiver] -= 1
@@ -166,7 +166,7 @@ class Statistics(Observer):
         _, _, sender, envelope = event
         self.sent += 1
         self.sent_by[sender] += 1
-        self.sent_by_class[as_envelope(envelope).cls] += 1
+        self.sent_by_class[envelope[CLASS]] += 1
         self.undeliverable += 1
 
     def on_round(self, event: RawEvent) -> None:

@@ -9,7 +9,7 @@ from typing import TextIO
 
 from emulators.base.errors import safe_str
 from emulators.base.phrases import replace_unprintable
-from emulators.events.envelopes import RawEnvelope, open_envelope
+from emulators.events.envelopes import SENDER, RawEnvelope, open_envelope
 from emulators.events.model import Observer, RawEvent
 
 _ANSI_CODES = {"red": "31", "green": "32", "yellow": "33", "bold": "1", "dim": "2"}
@@ -84,7 +84,7 @@ def format_device_index(device: int, liars: Collection[int]) -> str:
 
 def byzantine_sender_note(envelope: RawEnvelope, liars: Collection[int]) -> str:
     """Return a note to append to a message if its sender is in `liars`, or else an empty string."""
-    _, _, sender, *_ = envelope
+    sender = envelope[SENDER]
     return f" (device {sender} is byzantine)" if sender in liars else ""
 
 

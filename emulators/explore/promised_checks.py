@@ -18,6 +18,7 @@ from emulators.runs.verdict import untouched_parts
 
 _ALWAYS_CHECKED = ("deadlock", "no_failure")
 """The properties that are checked no matter what the algorithm promises."""
+_NO_OBSTACLE = ""
 _UNFINISHED = "the program is not implemented yet"
 
 
@@ -76,19 +77,20 @@ def _promises_to_skip(promises: list[str], obstacle: str) -> dict[str, str]:
 
 
 def _describe_obstacle(answer: ExploreAnswer) -> str:
-    """Return what kept a search from checking the algorithm's promised properties, or "".
+    """Return what kept a search from checking the algorithm's promised properties.
 
     The caller repeats the search with fewer properties if there is such an obstacle. So the result
-    is also "" if that would not help, for example because time has run out.
+    is `_NO_OBSTACLE` both if there is none and if repeating would not help, for example because
+    time has run out.
     """
     if answer.delay_warning:
-        return ""  # `run_search` deals with this by searching in rounds.
+        return _NO_OBSTACLE  # `run_search` deals with this by searching in rounds.
     if answer.todos:
         # An unfinished program cannot be expected to keep its promises.
         example = answer.counterexample
         if example is not None and example.violation.property not in _ALWAYS_CHECKED:
             return _UNFINISHED
-        return ""
+        return _NO_OBSTACLE
     if answer.verdict != UNKNOWN or answer.interrupted or budget.is_exhausted():
-        return ""
-    return answer.because[0]
+        return _NO_OBSTACLE
+    return answer.because[0]  # `because` lists the main reason first

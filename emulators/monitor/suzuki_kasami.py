@@ -168,7 +168,11 @@ class Protocol:
         self.advance(now)
 
     def refused(self, ticket: Ticket, now: float) -> None:
-        """End exclusive access because the predicate is false. The ticket waits for a new state."""
+        """End exclusive access because the ticket's predicate is false, and queue the ticket again.
+
+        The ticket records the state that it has rejected, and when. It gets its next turn once the
+        state differs, or after `timing.predicate_retry` has passed.
+        """
         ticket.rejected_state = self.newest.state
         ticket.rejected_at = now
         self._waiting_tickets.append(ticket)

@@ -118,10 +118,11 @@ def parse_address(address: str) -> tuple[str, int]:
 def resolve_host(host: str) -> str:
     """Return the numeric address of a host. Raise `MonitorError` if the host is unknown."""
     try:
-        candidates = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
+        candidates = socket.getaddrinfo(host, port=None, type=socket.SOCK_STREAM)
     except OSError as error:
         raise MonitorError(f"the host {host!r} is not known: {error}") from error
-    _, _, _, _, socket_address = candidates[0]
+    # A candidate ends with its socket address, which begins with the numeric host.
+    socket_address = candidates[0][-1]
     return str(socket_address[0])
 
 

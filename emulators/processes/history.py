@@ -18,6 +18,7 @@ import msgspec
 
 from emulators.base.time_units import seconds
 from emulators.events.causality import CLOCKED_KINDS
+from emulators.events.envelopes import SENDER, SERIAL
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
 from emulators.events.recording import RecordingLine, encode_lines, event_to_line
 from emulators.kernel.decisions import Decision
@@ -125,12 +126,12 @@ class DeviceHistory(Observer):
         kind, time, device, subject = event
         message_id = None
         if kind in MESSAGE_KINDS:
-            _, number, sender, _, _, _, _, _ = subject  # hot path: an envelope as a plain tuple
+            number = subject[SERIAL]
             # A message is identified by its serial number plus the offset of its sender. In a
             # received message, the sender has already added that.
             if kind != "receive":
                 number += self._message_number_offset
-            message_id = (sender, number)
+            message_id = (subject[SENDER], number)
         if kind == "receive" and message_id in self._sender_clocks:
             sender_clock = self._sender_clocks.pop(message_id)
             self.clock = list(map(max, self.clock, sender_clock))  # the elementwise maximum

@@ -11,7 +11,7 @@ from typing import Any
 from emulators.base.errors import StudentError
 from emulators.base.time_units import ticks
 from emulators.events.copies import all_immutable, copy_fields, message_fields
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import ARRIVES, SENT, RawEnvelope
 from emulators.inspection.attributes import has_slots_or_is_frozen
 from emulators.MessageStub import MessageStub
 from emulators.processes.separate_memory import IsolatedDeviceFactory
@@ -104,8 +104,7 @@ class ProcessTiming(EventTiming):
 
     def _send_unless_lost(self, target: Port, envelope: RawEnvelope) -> None:
         """Send the packed message, or record its loss if its latency is `LOST_LATENCY`."""
-        arrives, _, _, _, _, _, _, sent = envelope  # hot path: a plain tuple
-        if arrives - sent == LOST_LATENCY:
+        if envelope[ARRIVES] - envelope[SENT] == LOST_LATENCY:
             self.simulation.record_loss(target.index, envelope, "loss")
         else:
             self.send_packed(target, envelope)

@@ -16,7 +16,7 @@ import msgspec
 from emulators.base.errors import Failure, StudentError
 from emulators.base.source_locations import location_of_function
 from emulators.base.time_units import seconds
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import ARRIVES, SENT, SERIAL, RawEnvelope
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Task
 from emulators.processes.codec import Codec, MalformedMessage, NotSerializable
@@ -238,7 +238,7 @@ class RealTiming(ProcessTiming):
 
         The message itself is in `outgoing_bytes`, where `pack` has left it.
         """
-        _, serial, _, _, _, _, _, sent = envelope  # hot path: a plain tuple
+        sent = envelope[SENT]
         delay = self.faults.draw_delay(target.index)
         # This process may be killed at any time, so its storage and its history must be safe
         # before another device can see the message.
@@ -247,7 +247,7 @@ class RealTiming(ProcessTiming):
         if self.history is not None:
             clock = self.history.clock
             self.history.publish()
-        number = self._message_number_base + serial
+        number = self._message_number_base + envelope[SERIAL]
         if target.index == self.index:
             self._deliver(self.index, number, sent, delay, self.outgoing_bytes, clock)
             return
@@ -284,8 +284,7 @@ class RealTiming(ProcessTiming):
         """Suspend the running task briefly, but no longer than until the next message arrives."""
         now = self.scheduler.now
         # The inbox can hold messages that the scenario delays beyond the present.
-        # Hot path: an envelope is a plain tuple that begins with its time of arrival.
-        future_arrivals = (arrives for arrives, _, _, _, _, _, _, _ in port.inbox if arrives > now)
+        future_arrivals = (envelope[ARRIVES] for envelope in port.inbox if envelope[ARRIVES] > now)
         next_arrival = min(future_arrivals, default=None)
         self.scheduler.pause_until_message(*POLL_DELAY_RANGE, until=next_arrival)
 

@@ -108,9 +108,11 @@ class InlinePool(Pool):
         """Run a job right away, and return a finished future with its result or exception."""
         future: Future[_Result] = Future()
         try:
-            future.set_result(function(*arguments, **options))
+            result = function(*arguments, **options)
         except Exception as error:
             future.set_exception(error)
+        else:
+            future.set_result(result)
         return future
 
 

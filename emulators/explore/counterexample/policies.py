@@ -13,7 +13,7 @@ from collections import Counter, deque
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.events.envelopes import CLASS, SENDER, SERIAL, RawEnvelope, as_envelope
 from emulators.explore.counterexample.schedule_notation import (
     CONSTRUCTION_STEP,
     MessagePosition,
@@ -159,20 +159,17 @@ class SchedulingPolicy:
         An action names its message by a serial number, which differs between runs. The step names
         it by its position among the waiting messages from the same sender.
         """
-        # Hot path: the envelopes in an inbox are plain tuples.
         kind, device, task, chosen_serial = action
         if chosen_serial is None:
             return ScheduleStep(kind, device, task)
         inbox = self.emulator.ports[device].inbox
-        chosen_sender, class_name = next(
-            (sender, cls.__name__)
-            for _, serial, sender, _, cls, _, _, _ in inbox
-            if serial == chosen_serial
-        )
+        chosen = next(envelope for envelope in inbox if envelope[SERIAL] == chosen_serial)
+        chosen_sender = chosen[SENDER]
+        class_name = chosen[CLASS].__name__
         earlier_classes = [
-            cls.__name__
-            for _, serial, sender, _, cls, _, _, _ in inbox
-            if sender == chosen_sender and serial < chosen_serial
+            envelope[CLASS].__name__
+            for envelope in inbox
+            if envelope[SENDER] == chosen_sender and envelope[SERIAL] < chosen_serial
         ]
         position = MessagePosition(
             chosen_sender,
@@ -200,11 +197,11 @@ def _find_serial(inbox: Sequence[RawEnvelope], position: MessagePosition) -> int
     A position counts the messages from one sender, oldest first. If it has a class name, it counts
     only the messages of that class.
     """
-    # Hot path: the envelopes in an inbox are plain tuples.
     serials = sorted(
-        serial
-        for _, serial, sender, _, cls, _, _, _ in inbox
-        if sender == position.sender and position.class_name in ("", cls.__name__)
+        envelope[SERIAL]
+        for envelope in inbox
+        if envelope[SENDER] == position.sender
+        and (not position.class_name or envelope[CLASS].__name__ == position.class_name)
     )
     index = position.index_in_class if position.class_name else position.index_in_channel
     return serials[index] if index < len(serials) else None

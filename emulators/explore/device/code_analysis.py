@@ -123,7 +123,12 @@ class CodeAnalysis:
         # Python 3.10 has no table of ranges. Letting each handler cover all of the code is safe,
         # because it can only make more variables live.
         return [
-            _Handler(0, len(self.instructions), self.instruction_index(instruction.argval), None)
+            _Handler(
+                0,
+                len(self.instructions),
+                self.instruction_index(instruction.argval),
+                stack_depth=None,
+            )
             for instruction in self.instructions
             if instruction.opname in _HANDLER_SETUPS
         ]

@@ -351,8 +351,7 @@ class IsolatedDevice(EmulatorStub):
         self._wait_durations[task] = duration
         response = self.await_response(request)
         del self._wait_durations[task]
-        is_message = isinstance(response, tuple)  # an envelope; None means that the time is up
-        if not is_message:
+        if not _is_envelope(response):  # the time is up
             self.scheduler.time += duration
         return response
 
@@ -720,20 +719,27 @@ class LazyInbox:
         return self
 
     def __next__(self) -> MessageStub:
-        """Ask the search for a message. It responds with an envelope, or None to end the loop."""
+        """Return the next message that the search delivers, or end the loop if it delivers none.
+
+        The device's `in_lazy_loop` is true for as long as the loop goes on.
+        """
         envelope = self._isolated.await_response(self._request)
         self._request = RECEIVE_NEXT
-        has_message = isinstance(envelope, tuple)  # an envelope is a plain tuple
+        has_message = _is_envelope(envelope)
         self._isolated.in_lazy_loop = has_message
         if not has_message:
             raise StopIteration
         return open_envelope(envelope)
 
 
+def _is_envelope(response: Any) -> bool:
+    """Return whether a response is an envelope, rather than a list of them, a draw or None."""
+    return isinstance(response, tuple)
+
+
 def _open_response(response: Any) -> MessageStub | None:
     """Return the message in a response, or None if the response is not an envelope."""
-    is_envelope = isinstance(response, tuple)
-    return open_envelope(response) if is_envelope else None
+    return open_envelope(response) if _is_envelope(response) else None
 
 
 def _copy_message(message: MessageStub) -> MessageStub:

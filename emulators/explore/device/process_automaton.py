@@ -595,7 +595,7 @@ class ProcessAutomaton:
         """Give a new device all responses of a history in advance, and check where it stops."""
         construction, *later_stimuli = history
         responses = [self._response_to_give(step) for _, step, _ in later_stimuli]
-        isolated = self._execute(None, construction, responses)
+        isolated = self._execute(isolated=None, stimulus=construction, past_responses=responses)
         if isolated.all_requests != expected.requests or isolated.past_responses:
             self._raise_nondeterministic(isolated, "it continues at a different line")
         return isolated
@@ -605,7 +605,7 @@ class ProcessAutomaton:
     ) -> IsolatedDevice:
         """Take a new device through a history, checking each step and the final fingerprint."""
         construction, *later_stimuli = history
-        isolated = self._repeat_step(None, construction)
+        isolated = self._repeat_step(isolated=None, stimulus=construction)
         for stimulus in later_stimuli:
             self._repeat_step(isolated, stimulus)
         if expected.fingerprint is not None and isolated.fingerprint() != expected.fingerprint:

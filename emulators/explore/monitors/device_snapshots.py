@@ -16,6 +16,7 @@ from collections.abc import Collection, Hashable, Iterator
 from typing import Any
 
 from emulators.base.cannot_tell import CannotTell
+from emulators.events.envelopes import DESTINATION
 from emulators.events.model import CHANGE, CHANNEL_FAULT_KINDS, QUIET, RawEvent
 from emulators.explore.transition import DeviceOutput, Numbering, Unsupported
 from emulators.kernel.scheduler import Task
@@ -197,7 +198,7 @@ class VisibleState:
             self._stopped_devices.discard(device)
             self._in_transit[device] = self._saved_in_transit
         elif kind in ("send", "duplicate", "receive", "lose"):
-            _, _, _, destination, _, _, _, _ = subject  # Hot path: the envelope is a plain tuple.
+            destination = subject[DESTINATION]
             if destination not in self._stopped_devices:
                 self._in_transit[destination] += 1 if kind in ("send", "duplicate") else -1
             elif kind == "send" and destination == device:

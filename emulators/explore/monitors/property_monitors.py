@@ -163,7 +163,7 @@ class PropertyMonitors:
         for kind, device, subject in observed:
             output: RawEvent = (kind, 0, device, self._real_subject(kind, device, subject))
             if visible_state is None:
-                self._dispatch(properties, None, output)
+                self._dispatch(properties, visible_state=None, event=output)
             else:
                 for event in visible_state.apply_output(output):
                     self._dispatch(properties, visible_state, event)
@@ -230,7 +230,11 @@ class PropertyMonitors:
         return subject
 
     def _number_of(self, properties: list[Property], visible_state: VisibleState | None) -> int:
-        """Return the number of a state, and store the state if it is new."""
+        """Return the number of the state that consists of `properties` and `visible_state`.
+
+        A new state gets the next number. It is stored, and also entered in `violations`, `stages`
+        and `pruned` where these apply, because the search looks it up there by its number.
+        """
         violation = _first_violation(properties)
         key: Hashable
         if violation is not None:

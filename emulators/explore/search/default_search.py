@@ -14,7 +14,7 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope
 from emulators.explore import budget
 from emulators.explore.answer import BOUNDED, UNKNOWN, VIOLATED, ExploreAnswer
 from emulators.explore.counterexample.policies import EndOfSchedule, SchedulingPolicy
@@ -286,9 +286,8 @@ class RandomPolicy(SchedulingPolicy):
 def _sender_of(serial: int, inbox: Iterable[RawEnvelope]) -> int:
     """Return the sender of the message with this serial number, which must be in the inbox."""
     for envelope in inbox:
-        _, envelope_serial, sender, _, _, _, _, _ = envelope  # a plain tuple, for speed
-        if envelope_serial == serial:
-            return sender
+        if envelope[SERIAL] == serial:
+            return envelope[SENDER]
     raise AssertionError(f"message {serial} is not in the inbox")
 
 

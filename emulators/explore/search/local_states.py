@@ -184,8 +184,9 @@ class LocalStates:
                 yield message, inbox[:index] + inbox[index + 1 :]
 
     def with_inbox(self, one: Transition, inbox: Inbox) -> Transition:
-        """Turn the automaton's transition `one` into a transition to a local state.
+        """Return a copy of the transition `one` whose target includes the device's inbox.
 
+        The automaton knows only the state of the device. A local state pairs that with an inbox.
         `inbox` is what the transition has left unread. Messages that the device sends to itself
         are added to it, so only the messages to other devices remain in the result.
         """
@@ -196,7 +197,7 @@ class LocalStates:
             else:
                 outgoing.append((destination, message))
         target = self.number_of(one.device_state, inbox)
-        # This is the hot path, and `_replace` would be slower.
+        # Only the first two fields change, but `_replace` is too slow for this hot path.
         return Transition(
             target,
             tuple(outgoing),

@@ -199,7 +199,11 @@ class StateChecker:
     def build_violation(
         self, name: str, state: GlobalState
     ) -> tuple[Violation | None, list[Transition]]:
-        """Return how a state violates property `name`, and the internal paths that end its run.
+        """Return how a state violates property `name`, and the transitions that end its run.
+
+        In `state`, the devices may still have internal steps to take before they come to rest or
+        get stuck. The list has one transition with these steps for each device, so that a replay
+        can reach the violation. It is empty if the violation needs no further steps.
 
         The violation is None if a monitor has found it, because the replay describes it better.
         """
