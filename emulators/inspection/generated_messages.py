@@ -55,9 +55,11 @@ def may_get_generated_init(cls: type) -> bool:
 
 
 def prepare_for_generated_init(cls: Any, stub: type) -> None:
-    """Arrange for a message class to get its handling of addresses when it is first used.
+    """Let a message class with a generated constructor store its source and destination.
 
-    Its decorator has not generated the constructor yet. `stub` is the base class of all messages.
+    A decorator such as ``@dataclass`` has not generated that constructor yet. So the class only
+    gets a temporary ``__new__`` here, which calls `_complete` when the first message is built.
+    `stub` is the base class of all messages.
     """
     if is_pydantic_model(cls):
         _prepare_model(cls, stub)

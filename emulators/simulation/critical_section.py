@@ -8,7 +8,7 @@ from typing import Any
 from emulators.base import phrases
 from emulators.base.blame import OLD_RELEASE_BUG_HINT
 from emulators.base.errors import MutualExclusionViolated
-from emulators.events.envelopes import Envelope, RawEnvelope
+from emulators.events.envelopes import DESTINATION, SENDER, SENT, Envelope, RawEnvelope
 from emulators.events.model import Observer, RawEvent
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import Port, Transmit
@@ -131,8 +131,7 @@ class WaitForGraph(Observer):
         _, time, device, envelope = event
         self.last_event_time = time
         if device in self._waits_for and self._asked_at[device] == time:
-            _, _, _, destination, _, _, _, _ = envelope  # hot path: a plain tuple
-            self._waits_for[device].add(destination)
+            self._waits_for[device].add(envelope[DESTINATION])
 
     def on_receive(self, event: RawEvent) -> None:
         """If the message is an answer, record that its receiver no longer waits for its sender.
@@ -142,8 +141,8 @@ class WaitForGraph(Observer):
         _, time, device, envelope = event
         self.last_event_time = time
         if device in self._waits_for:
-            _, _, sender, _, _, _, _, sent_at = envelope  # hot path: a plain tuple
-            is_request = self._asked_at.get(sender) == sent_at
+            sender = envelope[SENDER]
+            is_request = self._asked_at.get(sender) == envelope[SENT]
             if not is_request:
                 self._waits_for[device].discard(sender)
                 self._has_answered.setdefault(sender, set()).add(device)

@@ -339,7 +339,7 @@ class DeviceLifecycle:
             scheduler.call_at(scheduler.now, crash)
             return
         # Sending is a step, but the port will not get to count it, because its task ends here.
-        self._simulation.count_step(None)
+        self._simulation.count_step(receiver=None)
 
         def crash_mid_step() -> None:
             self.is_crashing_mid_step = True

@@ -155,13 +155,13 @@ class Diagnostics:
     def _report_internal_failure(self, failure: Failure) -> None:
         """Report a failure of the framework or of an observer, for which no device is to blame."""
         self.failures.append(failure)
-        self._observers.emit(INTERNAL_ERROR, None, failure)
+        self._observers.emit(INTERNAL_ERROR, device=None, subject=failure)
 
     def report_todo(self, text: str, file: str, line: int) -> None:
         """Report, once, that a part of an exercise is not implemented yet."""
         if text not in self.todos:
             self.todos.append(text)
-            self._observers.emit("todo", None, (text, display_path(file), line))
+            self._observers.emit("todo", device=None, subject=(text, display_path(file), line))
 
 
 def describe_last_message(port: Port) -> str:

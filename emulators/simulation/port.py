@@ -31,7 +31,15 @@ from emulators.base.source_locations import (
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.events.copies import copy_fields, copy_message_fields
-from emulators.events.envelopes import Envelope, RawEnvelope, new_object, open_envelope
+from emulators.events.envelopes import (
+    CLASS,
+    FIELDS,
+    IS_PLAIN,
+    Envelope,
+    RawEnvelope,
+    new_object,
+    open_envelope,
+)
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Scheduler, Task
@@ -254,14 +262,13 @@ class Port:
             self.simulation.observers.handle_listener_error(listener, event, error)
 
         # This is the hot path, so the two usual cases of `open_envelope` are written out.
-        _, _, _, _, cls, fields, is_plain, _ = envelope
         message: MessageStub  # `visualization.narration` reads this variable by its name
-        if is_plain:  # a shallow copy of its fields is enough
-            message = new_object(cls)
-            message.__dict__ = fields.copy()
-        elif cls in self.known_message_types:
-            message = new_object(cls)
-            message.__dict__ = copy_fields(fields)
+        if envelope[IS_PLAIN]:  # a shallow copy of its fields is enough
+            message = new_object(envelope[CLASS])
+            message.__dict__ = envelope[FIELDS].copy()
+        elif envelope[CLASS] in self.known_message_types:
+            message = new_object(envelope[CLASS])
+            message.__dict__ = copy_fields(envelope[FIELDS])
         else:
             message = open_envelope(envelope)
         return message
@@ -387,7 +394,7 @@ class ControlledPort(Port):
                 self.pause_injector.wait_out_pause(self)
             self.timing.before_send(self)
             super().send(outgoing)
-            simulation.count_step(None)
+            simulation.count_step(None)  # no receiver, because this step is a send
 
     def receive(self) -> MessageStub | None:
         """Return a message that has arrived, or None.

@@ -618,7 +618,7 @@ class Simulation(EmulatorStub):
         """Wait until a message arrives, for at most `timeout` rounds or virtual seconds."""
         port = self.ports[index]
         if timeout is None:
-            return self.timing.await_message(port, None)
+            return self.timing.await_message(port, duration=None)
         duration = self.timing.timeout_in_ticks(timeout)
         # The port shows the timeout while it runs, so that it can be made to expire early.
         port.timeout = (self.scheduler.now + port.ticks_ahead, duration)
@@ -654,10 +654,14 @@ class Simulation(EmulatorStub):
         self.observers.emit("log", index, make_log_line(text, name))
 
     def note(self, index: int, kind: str, subject: Any) -> None:
-        """Record an event of a device: an operation that begins or ends, or a snapshot."""
+        """Record an event of device `index`: an operation that begins or ends, or a snapshot.
+
+        `subject` depends on the `kind` of event. For "invoke", which begins an operation, it is an
+        `Invocation`.
+        """
         self.check_thread()
         if kind == "invoke" and not self.operation_steps:
-            # This run does not count operations as steps, so mark it as part of the current step.
+            # Operations are not steps in this run, so the invocation belongs to the current step.
             subject = subject.within_step()
         self.observers.emit(kind, index, subject)
 

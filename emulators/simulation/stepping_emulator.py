@@ -377,7 +377,9 @@ class SteppingEmulator(Simulation):
                 "each device has its own clock in this run, so it cannot switch to rounds"
             )
         becomes_asynchronous = self.synchronous
-        self.observers.emit("swap", None, "async" if becomes_asynchronous else "sync")
+        self.observers.emit(
+            "swap", device=None, subject="async" if becomes_asynchronous else "sync"
+        )
         previous = self.timing
         self.timing = self._event_timing if becomes_asynchronous else self._round_timing
         self.connect_ports()
@@ -501,4 +503,4 @@ class SteppingEmulator(Simulation):
             return
         super().note(index, "invoke", invocation)
         if self.operation_steps and invocation.is_step:
-            self.count_step(None)
+            self.count_step(receiver=None)

@@ -545,7 +545,8 @@ def rare_garbage_collection(objects: int = GC_THRESHOLD_ONE_RUN) -> Iterator[Non
     A threshold that is already higher is kept.
     """
     previous_thresholds = gc.get_threshold()
-    threshold = max(objects, previous_thresholds[0])
+    youngest_generation_threshold, _, _ = previous_thresholds
+    threshold = max(objects, youngest_generation_threshold)
     gc.set_threshold(threshold, *_GC_THRESHOLDS_OF_OLDER_GENERATIONS)
     try:
         yield

@@ -258,7 +258,7 @@ def current_thread() -> Any:
         return real_threading.current_thread()
     task = scheduler.current_task()
     if task is None:
-        return _ThreadOutsideTasks._of_task(None)
+        return _ThreadOutsideTasks._of_task(task=None)
     thread = _threads_by_task.get(task)
     if thread is None:
         thread = Thread._of_task(task)

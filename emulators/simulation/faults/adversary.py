@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.time_units import ticks
-from emulators.events.envelopes import as_envelope
+from emulators.events.envelopes import FIELDS, as_envelope
 from emulators.events.model import MESSAGE_KINDS, Observer, RawEvent
 from emulators.inspection.legacy_syntax import BUILTIN_BY_LEGACY_TYPE
 from emulators.scenarios.actions import Scalar, is_recordable, partition_sides
@@ -184,8 +184,9 @@ class Adversary(Observer):
         path = (field,) if isinstance(field, str) else field
         name = self._message_name(message)
         _, _, _, envelope = message
-        if path[0] not in as_envelope(envelope).fields:
-            raise ValueError(f"change: a {name.kind} has no field {path[0]!r}")
+        field_name = path[0]  # the rest of the path leads into the value of this field
+        if field_name not in envelope[FIELDS]:
+            raise ValueError(f"change: a {name.kind} has no field {field_name!r}")
         self._require_being_sent(message, "change")
         self._injector.plan(Fault("change", message=name, path=tuple(path), value=value))
 

@@ -20,7 +20,15 @@ from math import ceil
 from typing import Any
 
 from emulators.base.time_units import NEVER, ROUND, seconds, ticks
-from emulators.events.envelopes import ForgedEnvelope, RawEnvelope, as_envelope
+from emulators.events.envelopes import (
+    CLASS,
+    DESTINATION,
+    SENDER,
+    SERIAL,
+    ForgedEnvelope,
+    RawEnvelope,
+    as_envelope,
+)
 from emulators.events.model import RawEvent
 from emulators.scenarios.attack import Attack, Cue, Fault, ForgedMessage, MessageName
 from emulators.scenarios.message_parts import replace_part
@@ -378,14 +386,14 @@ class AttackInjector:
 
     def on_send(self, event: RawEvent) -> None:
         """Name the message that is being sent, and keep it so that it can be repeated later."""
-        _, _, _, envelope = event  # hot path: both are plain tuples
-        _, serial, sender, destination, cls, _, _, _ = envelope
+        _, _, _, envelope = event
         name = self.current_message
         # A forged message keeps the name that `_send_forged_message` has given it.
         if name is None or type(envelope) is not ForgedEnvelope:
-            name = self._next_name(sender, int(destination), cls.__name__)
+            kind = envelope[CLASS].__name__
+            name = self._next_name(envelope[SENDER], int(envelope[DESTINATION]), kind)
         self.current_message = name
-        self.message_names[serial] = name
+        self.message_names[envelope[SERIAL]] = name
         self._sent[name] = envelope
 
     def on_duplicate(self, event: RawEvent) -> None:

@@ -17,7 +17,7 @@ from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.time_units import NEVER, ROUND, Limits
-from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.events.envelopes import ARRIVES, SENDER, SERIAL, RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Scheduler
 from emulators.scenarios.byzantine import Liar
 from emulators.scenarios.byzantine_table import Byzantine
@@ -146,9 +146,8 @@ class Channel:
         A channel without a latency of its own keeps the time that the envelope already has. On a
         FIFO channel, a message never arrives before the previous one.
         """
-        # Hot path: the envelope is a plain tuple, whose first field is the time of arrival.
         if behavior.sample_latency is None:
-            arrives = envelope[0]
+            arrives = envelope[ARRIVES]
         else:
             arrives = self.fault_injector.simulation.scheduler.now + behavior.sample_latency()
         if behavior.fifo:
@@ -172,9 +171,8 @@ class Channel:
             self.last_arrival = due_round
         if due_round <= next_round:
             return envelope
-        arrives, serial, _, _, _, _, _, _ = envelope  # hot path: a plain tuple
-        simulation.transport.due_rounds[serial] = due_round
-        return with_arrival_time(envelope, arrives + (due_round - next_round) * ROUND)
+        simulation.transport.due_rounds[envelope[SERIAL]] = due_round
+        return with_arrival_time(envelope, envelope[ARRIVES] + (due_round - next_round) * ROUND)
 
     def _apply_corruptions(self, envelope: RawEnvelope) -> RawEnvelope:
         """Let each corruption rule try to change the message, and report each change."""
@@ -289,7 +287,7 @@ class FaultInjector:
 
     def transmit(self, target: Port, envelope: RawEnvelope) -> None:
         """Send a message through its channel, which is created when it is first used."""
-        sender = envelope[2]  # `Envelope.sender`; on this hot path, an envelope is a plain tuple
+        sender = envelope[SENDER]
         ends = (sender, target.index)
         try:
             channel = self._channels[ends]
@@ -334,7 +332,8 @@ class FaultInjector:
 
     def deliver_unless_blocked(self, envelope: RawEnvelope, target: Port) -> None:
         """Hand a message to the timing model, unless a partition or a crash blocks it."""
-        arrives, _, sender, _, _, _, _, _ = envelope  # hot path: a plain tuple
+        arrives = envelope[ARRIVES]
+        sender = envelope[SENDER]
         for partition in self._partitions:
             if partition.separates(sender, target.index):
                 if partition.holds_messages:
@@ -449,7 +448,7 @@ class FaultInjector:
         partition = ActivePartition(sides, hold)
         self._partitions.append(partition)
         self.has_barriers = True
-        self.simulation.observers.emit("partition", None, sides)
+        self.simulation.observers.emit("partition", device=None, subject=sides)
         for port in self.simulation.ports.values():
             for envelope in self.simulation.timing.withdraw(port):
                 self.deliver_unless_blocked(envelope, port)
@@ -471,7 +470,7 @@ class FaultInjector:
             return
         self._partitions.remove(split)
         self._update_barriers()
-        self.simulation.observers.emit("heal", None, split.sides)
+        self.simulation.observers.emit("heal", device=None, subject=split.sides)
         held = self._held_by_partitions
         self._held_by_partitions = []
         for envelope, port in held:

@@ -4,7 +4,15 @@ from __future__ import annotations
 
 from collections import Counter, deque
 
-from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.events.envelopes import (
+    ARRIVES,
+    DESTINATION,
+    SENDER,
+    SENT,
+    SERIAL,
+    RawEnvelope,
+    as_envelope,
+)
 from emulators.simulation.faults.fault_injector import FaultInjector
 from emulators.simulation.port import Transmit
 from emulators.simulation.timing.interface import with_arrival_time
@@ -34,8 +42,8 @@ class HeldMessages:
 
     def forward(self, envelope: RawEnvelope) -> None:
         """Pass a message on, unless it is held, or an earlier one on its FIFO channel is."""
-        _, serial, sender, destination, _, _, _, _ = envelope  # hot path: a plain tuple
-        channel = (sender, int(destination))
+        serial = envelope[SERIAL]
+        channel = (envelope[SENDER], int(envelope[DESTINATION]))
         if not self._hold_counts[serial] and channel not in self.queues:
             self._pass_on(envelope)
             return
@@ -65,9 +73,10 @@ class HeldMessages:
         """Hand a message to the next stage. If it was sent earlier, its latency starts anew."""
         simulation = self._simulation
         now = simulation.scheduler.now
-        arrives, _, _, destination, _, _, _, sent = envelope  # hot path: a plain tuple
+        sent = envelope[SENT]
         if sent < now:
             # Without rounds, the message keeps the latency that it had before it was held.
+            arrives = envelope[ARRIVES]
             latency = simulation.timing.latency() if simulation.in_rounds else arrives - sent
             envelope = with_arrival_time(envelope, now + latency)
-        self._onward(simulation.ports[destination], envelope)
+        self._onward(simulation.ports[envelope[DESTINATION]], envelope)

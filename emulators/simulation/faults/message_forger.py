@@ -13,7 +13,17 @@ from collections.abc import Iterable, Iterator
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, Protocol, cast
 
-from emulators.events.envelopes import Envelope, ForgedEnvelope, RawEnvelope, as_envelope
+from emulators.events.envelopes import (
+    CLASS,
+    DESTINATION,
+    FIELDS,
+    SENDER,
+    SERIAL,
+    Envelope,
+    ForgedEnvelope,
+    RawEnvelope,
+    as_envelope,
+)
 from emulators.events.model import Observer, RawEvent
 from emulators.MessageStub import MessageStub
 from emulators.scenarios.attack import ForgedMessage, MessageName, PartPath
@@ -100,15 +110,15 @@ class MessageForger(Observer):
 
         A name is like "the third Vote from device 0 to device 1".
         """
-        _, _, _, envelope = event  # hot path: both are plain tuples
+        _, _, _, envelope = event
         if isinstance(envelope, ForgedEnvelope):
             return
-        _, serial, sender, destination, cls, fields, _, _ = envelope
-        key = (sender, int(destination), cls.__name__)
+        cls = envelope[CLASS]
+        key = (envelope[SENDER], int(envelope[DESTINATION]), cls.__name__)
         self._send_counts[key] += 1
         name = MessageName(*key, self._send_counts[key])
-        self._names_by_serial[serial] = name
-        self._sent_fields[name] = fields
+        self._names_by_serial[envelope[SERIAL]] = name
+        self._sent_fields[name] = envelope[FIELDS]
         self._classes_by_name[name.kind] = cls
 
     def forged_message_of(self, envelope: RawEnvelope) -> ForgedMessage:

@@ -196,7 +196,7 @@ class ClientController(Observer):
                 run.awaits_start_request = False
             run.requests += (StartedRequest(port.index, job.name, job.values),)
             run.observers.emit("request", port.index, job.description)
-            run.count_step(None)
+            run.count_step(receiver=None)
             result = job.execute(port.device)
             if isinstance(result, str) and result:  # a text for the user, such as a refusal
                 run.log(port.index, result)
@@ -318,7 +318,7 @@ class ClientController(Observer):
         while not self._may_end:
             if self._workload.idle is None:
                 # Wait without a timeout. This drops late answers, which nobody needs.
-                self._run.await_message(port.index, None)
+                self._run.await_message(port.index, timeout=None)
             else:
                 self._workload.idle(port.device)
         self._finish(port)

@@ -127,8 +127,8 @@ class LiveRun:
         self.reset_idle_timer()
         self.is_waiting = is_waiting
         self.last_idle_step = self._step_count() + 1  # the step that is counted below
-        self._run.observers.emit("idle", None, reason)
-        self._run.count_step(None)
+        self._run.observers.emit("idle", device=None, subject=reason)
+        self._run.count_step(receiver=None)
         self._run.scheduler.interrupt()
 
     def _stop_at_standstill(self) -> None:

@@ -73,7 +73,7 @@ class UserActions:
             raise UsageError("this run can only be live from its beginning")
 
         run.timing.handle_user_action(action.step)
-        run.observers.emit("live", None, True)
+        run.observers.emit("live", device=None, subject=True)
         if self.live_run is None:
             self.live_run = LiveRun(run, self._step_count)
             self._start_barrier = StartBarrier(run, self.live_run.wait_for_user)
@@ -90,7 +90,7 @@ class UserActions:
         """
         if self.live_run is None or not self.live_run.is_active:
             raise UsageError("the run is not live, and ends by itself")
-        self._run.observers.emit("live", None, False)  # no longer live; concerns no device
+        self._run.observers.emit("live", device=None, subject=False)  # no longer live
         self.clients.allow_ending()
         self.live_run.end()
 

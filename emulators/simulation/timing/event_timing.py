@@ -17,7 +17,7 @@ from heapq import heapify, heappop, heappush
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.time_units import DEFAULT_LATENCY, ROUND, TICKS_PER_SECOND, seconds, ticks
-from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.events.envelopes import ARRIVES, SENDER, RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
@@ -61,16 +61,14 @@ class EventTiming(Timing):
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
         """Put a message into an inbox, and wake the device when it arrives, if the device waits."""
-        # Hot path: the envelope is a plain tuple, whose first field is the time of arrival.
         if self.fifo:
-            arrives, _, sender, _, _, _, _, _ = envelope
-            arrives = max(arrives, port.last_arrival_from.get(sender, 0))
+            sender = envelope[SENDER]
+            arrives = max(envelope[ARRIVES], port.last_arrival_from.get(sender, 0))
             port.last_arrival_from[sender] = arrives
             envelope = (arrives, *envelope[1:])
         heappush(port.inbox, envelope)
         if port.waiters:
-            arrives = envelope[0]
-            self.wake_at(port, arrives)
+            self.wake_at(port, envelope[ARRIVES])
 
     def take(self, port: Port) -> RawEnvelope | None:
         """Remove and return the message that arrived first, or None if none has arrived.
@@ -185,10 +183,10 @@ class EventTiming(Timing):
         """Wait for a message from one of `sources`; messages from others stay in the inbox."""
         task = port.current_task()
         while (message := port.receive_from(sources)) is None:
-            arrivals = []
-            for arrives, _, sender, _, _, _, _, _ in port.inbox:  # hot path: plain tuples
-                if sender in sources:
-                    arrivals.append(arrives)
+            arrivals = []  # hot path: before Python 3.12, a comprehension costs a call
+            for envelope in port.inbox:
+                if envelope[SENDER] in sources:
+                    arrivals.append(envelope[ARRIVES])  # noqa: PERF401
             self._park(port, task, min(arrivals, default=None))
             # If another timing model has taken over, the wait continues there. The framework's
             # first release stayed in this loop, so replays of its recordings do too.

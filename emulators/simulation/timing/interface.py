@@ -13,7 +13,7 @@ from heapq import heapify
 from typing import TYPE_CHECKING, Any, Protocol
 
 from emulators.base.time_units import seconds
-from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.events.envelopes import ARRIVES, SENDER, RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.MessageStub import MessageStub
 from emulators.simulation.port import Port
@@ -85,11 +85,10 @@ class Timing:
     def take_from(self, port: Port, sources: Collection[int]) -> RawEnvelope | None:
         """Remove and return the first message that has arrived from one of `sources`, or None."""
         now = self.scheduler.now
-        candidates = []
+        candidates = []  # hot path: before Python 3.12, a comprehension costs a call
         for envelope in port.inbox:
-            arrives, _, sender, _, _, _, _, _ = envelope  # hot path: a plain tuple
-            if sender in sources and arrives <= now:
-                candidates.append(envelope)
+            if envelope[SENDER] in sources and envelope[ARRIVES] <= now:
+                candidates.append(envelope)  # noqa: PERF401
         if not candidates:
             self.record_empty_poll(port)
             return None

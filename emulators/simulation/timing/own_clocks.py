@@ -14,7 +14,7 @@ from functools import partial
 from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
-from emulators.events.envelopes import RawEnvelope
+from emulators.events.envelopes import ARRIVES, DESTINATION, SENDER, SERIAL, RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Resumable, Scheduler, Task, TimerHandle
@@ -100,7 +100,7 @@ class OwnClocksScheduler(Scheduler):
 
     def merge_clocks(self, owners: Iterable[Any]) -> None:
         """Let the clocks of all owners move together from now on."""
-        self.give_turn(None)
+        self.give_turn(owner=None)
         for owner in owners:
             self._start_clock(owner)
 
@@ -183,25 +183,24 @@ class StepTiming(EventTiming):
 
         Only a device's message to itself does, and only if the scenario does not delay those.
         """
-        _, _, sender, destination, _, _, _, _ = envelope  # hot path: a plain tuple
-        return sender == destination and not self._delays_messages_to_self
+        return envelope[SENDER] == envelope[DESTINATION] and not self._delays_messages_to_self
 
     def put(self, port: Port, envelope: RawEnvelope) -> None:
         """Keep a message until a step names it, and crash its sender if the step says so."""
-        arrives, serial, sender, _, _, _, _, _ = envelope  # hot path: a plain tuple
         if not self.has_own_clocks:  # the user has intervened
-            super().put(port, with_arrival_time(envelope, max(arrives, self.scheduler.now + 1)))
+            arrives = max(envelope[ARRIVES], self.scheduler.now + 1)
+            super().put(port, with_arrival_time(envelope, arrives))
             return
         if self.arrives_immediately(envelope):
             super().put(port, envelope)
         else:
-            self._sent_by_serial[serial] = envelope
+            self._sent_by_serial[envelope[SERIAL]] = envelope
             port.arriving.append(envelope)
         if self._sends_until_crash is None:
             return
         self._sends_until_crash -= 1
         if self._sends_until_crash == 0:
-            sender_port = self.simulation.ports[sender]
+            sender_port = self.simulation.ports[envelope[SENDER]]
             self.simulation.lifecycle.crash_after_send(partial(self._crash, sender_port))
 
     # -- playing the steps
@@ -335,8 +334,7 @@ class StepTiming(EventTiming):
         envelope = self._sent_by_serial.get(serial)
         if envelope is None:
             return
-        _, _, _, destination, _, _, _, _ = envelope  # hot path: a plain tuple
-        if destination != port.index:
+        if envelope[DESTINATION] != port.index:
             return
         if envelope in port.arriving:
             self._remove_from_channel(port, envelope)
@@ -345,8 +343,8 @@ class StepTiming(EventTiming):
 
         # Arriving just after all other messages puts it at the end of the inbox.
         arrives = earliest_arrival
-        for other_arrival, _, _, _, _, _, _, _ in port.inbox:
-            arrives = max(arrives, other_arrival + 1)
+        for other in port.inbox:
+            arrives = max(arrives, other[ARRIVES] + 1)
         arrives = min(arrives, self.scheduler.now)  # it has to be receivable at once
         heappush(port.inbox, with_arrival_time(envelope, arrives))
 
@@ -354,12 +352,11 @@ class StepTiming(EventTiming):
         """Take a message out of transit. On a FIFO channel, those that it overtakes are lost."""
         position = port.arriving.index(envelope)
         del port.arriving[position]
-        _, _, sender, _, _, _, _, _ = envelope  # hot path: a plain tuple
+        sender = envelope[SENDER]
         if not self.simulation.is_fifo_channel(sender, port.index):
             return
         for earlier in port.arriving[:position]:
-            _, _, earlier_sender, _, _, _, _, _ = earlier
-            if earlier_sender == sender:
+            if earlier[SENDER] == sender:
                 port.arriving.remove(earlier)
                 self.simulation.record_loss(port.index, earlier, "on its way")
 

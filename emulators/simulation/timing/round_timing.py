@@ -21,7 +21,7 @@ from emulators.base.blame import OLD_RELEASE_BUG_HINT, calls_program
 from emulators.base.errors import Failure, PollingError, Unresponsive
 from emulators.base.time_units import ROUND, seconds, ticks
 from emulators.Device import Device
-from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
 from emulators.MessageStub import MessageStub
 from emulators.simulation.diagnostics import describe_last_message
@@ -109,7 +109,7 @@ class RoundTiming(Timing):
 
         index = self.scheduler.choices.below(len(inbox))
         if simulation.fifo:
-            _, _, sender, _, _, _, _, _ = inbox[index]  # hot path: a plain tuple
+            sender = inbox[index][SENDER]
             if simulation.is_fifo_channel(sender, port.index):
                 index = _index_of_oldest(inbox, sender)
         # The order of the inbox does not matter, and popping from its end is faster.
@@ -405,7 +405,7 @@ class RoundTiming(Timing):
         simulation = self.simulation
         simulation.number_of_rounds += 1
         self.round_end = self.scheduler.now + ROUND
-        simulation.observers.emit("round", None, simulation.number_of_rounds)
+        simulation.observers.emit("round", device=None, subject=simulation.number_of_rounds)
         if simulation.fault_injector is not None:
             simulation.fault_injector.begin_round(simulation.number_of_rounds)
         self._fill_inboxes()
@@ -437,7 +437,7 @@ class RoundTiming(Timing):
         due_rounds = self.simulation.transport.due_rounds
         delayed = []
         for envelope in port.arriving:
-            _, serial, _, _, _, _, _, _ = envelope  # hot path: a plain tuple
+            serial = envelope[SERIAL]
             if due_rounds.get(serial, 0) > self.simulation.number_of_rounds:
                 delayed.append(envelope)
             else:
@@ -591,8 +591,7 @@ def _index_of_oldest(inbox: list[RawEnvelope], sender: int) -> int:
     """Return the position of the message from `sender` that has the lowest serial number."""
     candidates = []
     for index, envelope in enumerate(inbox):
-        _, serial, source, _, _, _, _, _ = envelope  # hot path: a plain tuple
-        if source == sender:
-            candidates.append((serial, index))
+        if envelope[SENDER] == sender:
+            candidates.append((envelope[SERIAL], index))
     _, oldest_index = min(candidates)
     return oldest_index

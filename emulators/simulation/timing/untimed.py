@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from emulators.base.blame import calls_program
 from emulators.base.time_units import ROUND
 from emulators.Device import Device
-from emulators.events.envelopes import RawEnvelope, as_envelope
+from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope, as_envelope
 from emulators.kernel.decisions import DecisionSource
 from emulators.kernel.scheduler import Scheduler, Task, TimerHandle
 from emulators.MessageStub import MessageStub
@@ -274,7 +274,8 @@ class UntimedTiming(EventTiming):
             return
         task = self.scheduler.current_task()
         if task is not None and self._decide_fault_at_send(RESTART_AFTER, task.owner):
-            self.simulation.count_step(None)  # the port will not get to count this message
+            # The restart ends the task before its port can count the send as a step.
+            self.simulation.count_step(receiver=None)
             self._suspend_for_fault(RESTART_AFTER, task.owner)
 
     def take(self, port: Port) -> RawEnvelope | None:
@@ -388,12 +389,13 @@ class UntimedTiming(EventTiming):
         """
         serials = []
         offered_fifo_senders = set()
-        for _, serial, sender, _, _, _, _, _ in port.inbox:  # runs for each message at each move
+        for envelope in port.inbox:
+            sender = envelope[SENDER]
             if sources is not None and sender not in sources:
                 continue
             if sender in offered_fifo_senders:
                 continue
-            serials.append(serial)
+            serials.append(envelope[SERIAL])
             if self.simulation.is_fifo_channel(sender, port.index):
                 offered_fifo_senders.add(sender)
         return serials
