@@ -1,4 +1,4 @@
-"""`python3 tests`: test the framework in a few minutes; `python3 tests --all`: all of it.
+"""`python3 tests`: test the framework quickly; `python3 tests --all`: all of it.
 
 The quick tests leave out what is marked `slow` or `content`, and most cases of what is marked
 `sampled`. `tests/lectures`, which judges submissions, is no part of either. Other arguments go to
@@ -34,7 +34,7 @@ SETTINGS = [
 INTRODUCTION = """\
 This tests the framework, not your solutions. For your own work:
   python3 exercise_runner.py grade --lecture 1"""
-DURATION = "It takes about two minutes on two cores. All of it: python3 tests --all"
+DURATION = "It takes 1 min 40 s on two cores. All of it: python3 tests --all"
 
 
 def main() -> int:
