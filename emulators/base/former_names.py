@@ -421,7 +421,7 @@ FORMER = {
     "runs.breakpoints": "runs.stepping.breakpoints",
     "runs.condition_expressions": "runs.stepping.condition_expressions",
     "runs.luggage": "workers.file_bundle",
-    "runs.mixed_runs": "runs.edge_cases",
+    "runs.mixed_runs": "runs.corner_cases",
     "runs.results": "runs.device_results",
     "runs.run_in_steps": "runs.stepping.run_in_steps",
     "runs.shared_memory.provided": "runs.shared_memory.template_sharing",

@@ -89,10 +89,10 @@ def config_for(
     config = config if "devices" in given else replace(config, devices=default_device_count(config))
     if not config.mix:
         return config
-    from emulators.runs.edge_cases import resolve_mix, undeclared_edge_cases
+    from emulators.runs.corner_cases import resolve_mix, undeclared_corner_cases
 
     config = resolve_mix(config, may_resize="devices" not in given)
-    for name in undeclared_edge_cases(config):
+    for name in undeclared_corner_cases(config):
         warn(
             f"--mix {name} may have no effect: {config.algorithm} does not declare that corner case"
         )

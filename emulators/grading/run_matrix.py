@@ -1,4 +1,4 @@
-"""Works out the runs of a case: their sizes, seeds, network types, scenarios and edge cases."""
+"""Works out the runs of a case: their sizes, seeds, network types, scenarios and corner cases."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from itertools import cycle, islice, product
 from typing import Any
 
 from emulators.runs.config import RunConfig
-from emulators.runs.edge_cases import eligible_edge_cases, with_mix
+from emulators.runs.corner_cases import eligible_corner_cases, with_mix
 from emulators.scenarios.corners import draw_mix
 from emulators.scenarios.network import Network
 
@@ -29,12 +29,12 @@ def combinations(
 
 
 def with_drawn_mixes(configs: Sequence[RunConfig], case_name: str) -> list[RunConfig]:
-    """Give each run a mix of edge cases, except for the first, which stays plain."""
-    edge_cases = eligible_edge_cases(configs[0])
+    """Give each run a mix of corner cases, except for the first, which stays plain."""
+    corner_cases = eligible_corner_cases(configs[0])
     mixed = [configs[0]]
     for config in configs[1:]:
-        mix = draw_mix(edge_cases, (case_name, config.type, config.devices, config.seed))
-        mixed.append(with_mix(config, mix, edge_cases))
+        mix = draw_mix(corner_cases, (case_name, config.type, config.devices, config.seed))
+        mixed.append(with_mix(config, mix, corner_cases))
     return mixed
 
 

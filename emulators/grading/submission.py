@@ -36,7 +36,7 @@ from emulators.grading.stress_case import Stress
 from emulators.inspection.class_source import source_with_dependencies
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import exercise_file
-from emulators.runs.edge_cases import resolve_mix
+from emulators.runs.corner_cases import resolve_mix
 from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.program import constant_of
 from emulators.runs.run import RunConfig, validate_config

@@ -10,7 +10,7 @@ from typing import Any
 from emulators.course.declaration import Assumptions, FaultCount
 from emulators.course.roles import devices_with_roles
 from emulators.runs.config import RunConfig
-from emulators.runs.edge_cases import with_mix
+from emulators.runs.corner_cases import with_mix
 from emulators.runs.program import constant_of
 from emulators.scenarios.corners import Corner, draw_mix
 
@@ -37,17 +37,17 @@ class FailureModel:
     rank: tuple[int, int] = (0, 0)
     """Orders models by size. A lower rank has fewer devices, or constants that shorten the run."""
     corners: Mapping[str, Corner] = field(default_factory=dict)
-    """The edge cases from which each run draws its mix."""
+    """The corner cases from which each run draws its mix."""
     by_device_count: Mapping[int, FailureModel] = field(default_factory=dict)
-    """The model for each number of devices that one of the edge cases needs."""
+    """The model for each number of devices that one of the corner cases needs."""
     liars_keep_turn: bool = False
     cut_clients: bool = False
     capped_back_off: bool = False
 
     def with_drawn_mix(self, seed: int) -> FailureModel:
-        """Draw a mix of edge cases with this seed, and return the model with them applied.
+        """Draw a mix of corner cases with this seed, and return the model with them applied.
 
-        An edge case may need another number of devices, which changes the bounds on faults too.
+        A corner case may need another number of devices, which changes the bounds on faults too.
         """
         mix = draw_mix(self.corners, seed)
         if not mix:
@@ -55,7 +55,7 @@ class FailureModel:
         needed_devices = max(self.corners[name].devices or 0 for name in mix)
         resized = self.by_device_count.get(needed_devices, self)
         device_count = resized.config.devices
-        # `rank` orders models by size. With edge cases, a model counts as larger than without.
+        # `rank` orders models by size. With corner cases, a model counts as larger than without.
         _, workload_rank = self.rank
         return replace(
             self,

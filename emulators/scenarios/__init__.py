@@ -25,5 +25,5 @@ message_parts    finds and replaces the nested values of a message
 What a lecture declares about the work in its runs:
 
 workload         the requests that the user can make, and the automatic clients
-corners          edge cases of the workload
+corners          corner cases of the workload
 """

@@ -23,7 +23,7 @@ from emulators.base.usage_error import UsageError
 from emulators.explanation.answer import Why
 from emulators.kernel.scheduler import Resumable
 from emulators.runs.config import RunConfig
-from emulators.runs.edge_cases import without_edge_case
+from emulators.runs.corner_cases import without_corner_case
 from emulators.runs.failure_model import FailureModel
 from emulators.runs.prepared_run import prepared
 from emulators.scenarios.corners import NO_MIX
@@ -167,7 +167,7 @@ def _alternative_models(
     """
     base_config = _without_decisions(config)
     for name in config.mix:
-        base_config = without_edge_case(base_config, name)
+        base_config = without_corner_case(base_config, name)
     assumptions = config.declared_algorithm.assumes
     varied_constants = {} if assumptions is None else assumptions.constants
     has_custom_constants = any(name not in varied_constants for name in base_config.settings)

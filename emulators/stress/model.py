@@ -16,7 +16,7 @@ from emulators.course.declaration import Assumptions
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
 from emulators.runs.config import NO_CHECKS, RunConfig
-from emulators.runs.edge_cases import eligible_edge_cases
+from emulators.runs.corner_cases import eligible_corner_cases
 from emulators.runs.failure_model import FailureModel, build_failure_model
 from emulators.runs.program import constant_of, default_device_count, load
 from emulators.runs.validation import validate_config, validate_options
@@ -53,16 +53,16 @@ def models_of(
     config = replace(config, checks=resolve_check_names(config))
     if not types:
         types = ["sync" if algorithm.in_rounds else "async"]
-    edge_cases = eligible_edge_cases(config, assumptions, may_resize=devices is None)
+    corner_cases = eligible_corner_cases(config, assumptions, may_resize=devices is None)
     if devices is None:
         devices = _default_device_counts(config, assumptions)
     candidates = _candidate_configs(config, assumptions, devices, types)
-    edge_case_counts = {case.devices for case in edge_cases.values() if case.devices}
+    corner_case_counts = {case.devices for case in corner_cases.values() if case.devices}
 
     models = []
     for index, (candidate, device_class) in enumerate(_iter_runnable(candidates)):
         model = build_failure_model(candidate, device_class, allowed_faults, victims, assumptions)
-        # Some edge cases need a number of devices of their own, and thus a model of that size.
+        # Some corner cases need a number of devices of their own, and thus a model of that size.
         resized = {
             count: build_failure_model(
                 replace(candidate, devices=count),
@@ -71,10 +71,10 @@ def models_of(
                 victims,
                 assumptions,
             )
-            for count in edge_case_counts
+            for count in corner_case_counts
         }
         rank = (candidate.devices, index)
-        models.append(replace(model, rank=rank, corners=edge_cases, by_device_count=resized))
+        models.append(replace(model, rank=rank, corners=corner_cases, by_device_count=resized))
     return models
 
 

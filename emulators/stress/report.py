@@ -204,7 +204,7 @@ def _describe_run(
 
 
 def _format_setup(config: RunConfig) -> str:
-    """Return the number of devices of a run, its constants, and the edge cases of its workload."""
+    """Return the number of devices of a run, its constants, and the corner cases of its workload."""
     settings = [f"{name}={value!r}" for name, value in config.settings.items()]
     setup = listed([f"{config.devices} devices", *settings])
     if mix := format_mix(config.mix):
@@ -247,8 +247,8 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
         )
     if largest_model.faults or tally.faults:
         yield f"  faults: {', '.join(format_fault_counts(tally.faults)) or 'none'}"
-    if edge_cases := sorted(tally.corners.keys() - {NO_MIX}):
-        yield "  " + format_mix(f"{name} in {tally.corners[name]:,}" for name in edge_cases)
+    if corner_cases := sorted(tally.corners.keys() - {NO_MIX}):
+        yield "  " + format_mix(f"{name} in {tally.corners[name]:,}" for name in corner_cases)
     if bounds := "; ".join(_describe_bounds(largest_model)):
         yield f"  bounds, with {largest_model.config.devices} devices: {bounds}"
     for name, coverage in _coverage_by_property(answer).items():

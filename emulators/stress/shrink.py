@@ -29,7 +29,7 @@ from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
-from emulators.runs.edge_cases import without_edge_case
+from emulators.runs.corner_cases import without_corner_case
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack, MessageName
 from emulators.scenarios.network import Network
@@ -172,7 +172,7 @@ class Shrinker:
         if failing.defect.is_costly or _is_untimed_or_real(config):
             return failing
 
-        best = self._remove_edge_cases(failing._replace(config=config))
+        best = self._remove_corner_cases(failing._replace(config=config))
         reduced = self._remove_moves_or_causes(best)
         if reduced is not None:
             best = reduced.run
@@ -185,10 +185,10 @@ class Shrinker:
 
     shortened = shrink  # its name in earlier releases
 
-    def _remove_edge_cases(self, run: FailingRun) -> FailingRun:
-        """Return the run without those edge cases of its workload that its defect does not need."""
+    def _remove_corner_cases(self, run: FailingRun) -> FailingRun:
+        """Return the run without those corner cases of its workload that its defect does not need."""
         for name in run.config.mix:
-            variant = without_edge_case(run.config, name)
+            variant = without_corner_case(run.config, name)
             if variant is run.config or not self._should_continue():
                 continue
             result = self._try_config(variant)

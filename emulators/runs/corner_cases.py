@@ -1,6 +1,6 @@
-"""Applies edge cases of the workload, such as a long backlog, to the configuration of a run.
+"""Applies corner cases of the workload, such as a long backlog, to the configuration of a run.
 
-A lecture declares each edge case as a `Corner`, and those that one run has are its *mix*. An edge
+A lecture declares each corner case as a `Corner`, and those that one run has are its *mix*. An edge
 case may change constants, the network, the limits and the number of devices, but it never overrides
 what the user or a test case has chosen.
 """
@@ -21,35 +21,37 @@ from emulators.scenarios.corners import NO_MIX, STANDARD_CORNERS, Corner
 from emulators.scenarios.network import Network
 
 
-def declared_edge_cases(config: RunConfig, assumes: Assumptions | None = None) -> dict[str, Corner]:
-    """Return the edge cases in `assumes`, or by default those that the lecture declares.
+def declared_corner_cases(
+    config: RunConfig, assumes: Assumptions | None = None
+) -> dict[str, Corner]:
+    """Return the corner cases in `assumes`, or by default those that the lecture declares.
 
     Each keeps only the constants that the program defines and that `config` has not set.
     """
     assumes = assumes or _declared_assumptions(config)
-    edge_cases = {}
+    corner_cases = {}
     for name, corner in assumes.corners.items():
         constants = {
             constant: value
             for constant, value in corner.constants.items()
             if constant not in config.settings and constant_of(config, constant) is not None
         }
-        edge_cases[name] = corner._replace(constants=constants, network=dict(corner.network))
-    return edge_cases
+        corner_cases[name] = corner._replace(constants=constants, network=dict(corner.network))
+    return corner_cases
 
 
-def eligible_edge_cases(
+def eligible_corner_cases(
     config: RunConfig, assumes: Assumptions | None = None, may_resize: bool = False
 ) -> dict[str, Corner]:
-    """Return the edge cases that a run may draw: those that override no choice of the user.
+    """Return the corner cases that a run may draw: those that override no choice of the user.
 
-    `may_resize` says whether an edge case may change the number of devices. A configuration that
+    `may_resize` says whether a corner case may change the number of devices. A configuration that
     has a mix already draws none.
     """
     if config.mix:
         return {}
     eligible = {}
-    for name, corner in declared_edge_cases(config, assumes).items():
+    for name, corner in declared_corner_cases(config, assumes).items():
         overrides_devices = corner.devices is not None and not may_resize
         overrides_limits = corner.limits is not None and _has_explicit_limits(config)
         if not overrides_devices and not overrides_limits:
@@ -58,9 +60,9 @@ def eligible_edge_cases(
 
 
 def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner]) -> RunConfig:
-    """Return a configuration with the constants, network and limits of the edge cases in `mix`.
+    """Return a configuration with the constants, network and limits of the corner cases in `mix`.
 
-    `corners` has the edge cases by name. Setting the number of devices is left to the caller.
+    `corners` has the corner cases by name. Setting the number of devices is left to the caller.
     """
     names = tuple(mix)
     if not names:
@@ -75,11 +77,11 @@ def with_mix(config: RunConfig, mix: Iterable[str], corners: Mapping[str, Corner
     return replace(config, mix=names)
 
 
-def without_edge_case(config: RunConfig, name: str) -> RunConfig:
-    """Return a configuration without one edge case and the constants that it has set.
+def without_corner_case(config: RunConfig, name: str) -> RunConfig:
+    """Return a configuration without one corner case and the constants that it has set.
 
-    The configuration is returned unchanged if the edge case changes the network, or if `name` is
-    `NO_MIX`, the marker for a run without any edge cases.
+    The configuration is returned unchanged if the corner case changes the network, or if `name` is
+    `NO_MIX`, the marker for a run without any corner cases.
     """
     corner = _declared_assumptions(config).corners.get(name, Corner())
     if name == NO_MIX or corner.network:
@@ -90,12 +92,12 @@ def without_edge_case(config: RunConfig, name: str) -> RunConfig:
         if (constant, value) not in corner.constants.items()
     }
     remaining = tuple(other for other in config.mix if other != name)
-    # With an empty `mix`, the run would draw new edge cases at random.
+    # With an empty `mix`, the run would draw new corner cases at random.
     return replace(config, settings=settings, mix=remaining or (NO_MIX,))
 
 
 def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
-    """Return a configuration to which the edge cases named by ``--mix`` have been applied.
+    """Return a configuration to which the corner cases named by ``--mix`` have been applied.
 
     They change the number of devices only if `may_resize`. Raises `UsageError` for an unknown name.
     """
@@ -104,11 +106,11 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
     if not names or names == [NO_MIX]:
         return config
 
-    # A standard edge case is valid in any run. Unless the lecture declares it, it sets nothing.
-    corners = dict.fromkeys(STANDARD_CORNERS, Corner()) | declared_edge_cases(config)
+    # A standard corner case is valid in any run. Unless the lecture declares it, it sets nothing.
+    corners = dict.fromkeys(STANDARD_CORNERS, Corner()) | declared_corner_cases(config)
     for name in names:
         if name not in corners:
-            raise _unknown_edge_case_error(name, corners)
+            raise _unknown_corner_case_error(name, corners)
     if _has_explicit_limits(config):  # the user's limits take precedence
         corners = {name: corner._replace(limits=None) for name, corner in corners.items()}
     if may_resize:
@@ -117,14 +119,14 @@ def resolve_mix(config: RunConfig, may_resize: bool = False) -> RunConfig:
     return with_mix(config, names, corners)
 
 
-def _unknown_edge_case_error(name: str, corners: Mapping[str, Corner]) -> UsageError:
+def _unknown_corner_case_error(name: str, corners: Mapping[str, Corner]) -> UsageError:
     message = f"--mix {name}: there is no such corner case; choose from {listed(corners)}"
     if suggestion := closest_match(name, corners):
         message += f"; did you mean {suggestion}?"
     return UsageError(message)
 
 
-def undeclared_edge_cases(config: RunConfig) -> list[str]:
+def undeclared_corner_cases(config: RunConfig) -> list[str]:
     """Return the names in the mix of a run that its lecture does not declare."""
     declared = _declared_assumptions(config).corners
     return [name for name in config.mix if name not in declared and name != NO_MIX]
@@ -150,7 +152,7 @@ def _with_network_defaults(config: RunConfig, defaults: Mapping[str, Any]) -> Ru
 
 
 def _with_limits_at_least(config: RunConfig, needed: Limits) -> RunConfig:
-    """Return a configuration whose explicit limits are at least those that an edge case needs.
+    """Return a configuration whose explicit limits are at least those that a corner case needs.
 
     A limit that is not set in `needed` makes no demand.
     """
