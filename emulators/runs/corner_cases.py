@@ -1,8 +1,8 @@
 """Applies corner cases of the workload, such as a long backlog, to the configuration of a run.
 
-A lecture declares each corner case as a `Corner`, and those that one run has are its *mix*. An edge
-case may change constants, the network, the limits and the number of devices, but it never overrides
-what the user or a test case has chosen.
+A lecture declares each corner case as a `Corner`, and those that one run has are its *mix*. A
+corner case may change constants, the network, the limits and the number of devices, but it never
+overrides what the user or a test case has chosen.
 """
 
 from __future__ import annotations

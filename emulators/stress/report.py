@@ -204,7 +204,7 @@ def _describe_run(
 
 
 def _format_setup(config: RunConfig) -> str:
-    """Return the number of devices of a run, its constants, and the corner cases of its workload."""
+    """Return a run's number of devices, its constants, and the corner cases of its workload."""
     settings = [f"{name}={value!r}" for name, value in config.settings.items()]
     setup = listed([f"{config.devices} devices", *settings])
     if mix := format_mix(config.mix):

@@ -186,7 +186,7 @@ class Shrinker:
     shortened = shrink  # its name in earlier releases
 
     def _remove_corner_cases(self, run: FailingRun) -> FailingRun:
-        """Return the run without those corner cases of its workload that its defect does not need."""
+        """Return the run without the corner cases that its defect does not need."""
         for name in run.config.mix:
             variant = without_corner_case(run.config, name)
             if variant is run.config or not self._should_continue():
