@@ -84,14 +84,24 @@ def find_exact_formula(sizes: Array, values: Array, grain: float) -> Formula:
 
 
 def _shapes_by_complexity() -> Iterator[list[_Shape]]:
-    """Yield groups of equally simple shapes, simplest first. The constant term is implied."""
+    """Yield groups of equally simple shapes, simplest first.
+
+    A shape lists the terms of a formula other than the constant, which the caller adds.
+    """
     growing_basic_terms = BASIC_TERMS[1:]
+    # Only the constant, as in 5.
     yield [()]
+    # One basic term, as in 2n - 2.
     yield [(term,) for term in growing_basic_terms]
+    # One term that may be rounded or shifted, as in ⌈log₂ n⌉ + 1.
     yield [(term,) for term in TERMS + RARE_TERMS]
+    # Two basic terms, as in n² - n.
     yield _pair_terms(growing_basic_terms)
+    # Two terms that may be rounded or shifted, as in n⌈log₂ n⌉ + 2n.
     yield _pair_terms(TERMS)
+    # A term that grows faster than n², followed by n² and n, as in n³ - 3n² + 2n.
     yield [(term, BASIC_TERMS[QUADRATIC], BASIC_TERMS[LINEAR]) for term in HIGHER_TERMS]
+    # The terms of an expanded product such as (n - 1)(log₂ n + 2).
     yield [(BASIC_TERMS[N_LOG_N], BASIC_TERMS[LINEAR], BASIC_TERMS[LOGARITHMIC])]
 
 
@@ -106,21 +116,28 @@ def _is_testable(shape: _Shape, term_values: dict[GrowthTerm, Array], height: fl
     """Return whether there is enough data for an exact fit of these terms to be more than chance.
 
     `term_values` has each term's values at the measured sizes. `height` is the range of the
-    measured values in integer steps, or infinity if they are not integers.
+    measured values, in units of the step by which they differ, or infinity for non-integers.
     """
-    size_count = len(term_values[BASIC_TERMS[CONSTANT]])
-    parameter_count = len(shape) + 1  # including the constant
-    spare_sizes = size_count - parameter_count
-    rounded_count = sum(term.is_rounded for term in shape)
-    if spare_sizes < SPARE_SIZES + rounded_count:
+    # A formula with k coefficients can usually be made to fit any k points, so only the remaining
+    # points test it. Each term with a floor or a ceiling needs one more of them.
+    point_count = len(term_values[BASIC_TERMS[CONSTANT]])  # one for each measured size
+    coefficient_count = len(shape) + 1  # including the constant
+    spare_points = point_count - coefficient_count
+    rounded_term_count = sum(term.is_rounded for term in shape)
+    if spare_points < SPARE_SIZES + rounded_term_count:
         return False
-    is_flexible = rounded_count > 0 or len(shape) > 1
-    evidence = spare_sizes * height**2  # A short, low staircase could match by chance.
-    if is_flexible and evidence < MIN_EVIDENCE * len(shape) ** 2:
+
+    # A rounded term, or a sum of terms, easily matches a few small integers such as 2, 3, 3, 4, 4.
+    # The more terms there are, the more spare points or the wider a range of values it takes.
+    can_match_by_chance = rounded_term_count > 0 or len(shape) > 1
+    evidence = spare_points * height**2
+    required_evidence = MIN_EVIDENCE * len(shape) ** 2
+    if can_match_by_chance and evidence < required_evidence:
         return False
-    # A term that takes too few distinct values cannot be told from a single jump.
-    level_counts = (np.count_nonzero(np.diff(term_values[term])) + 1 for term in shape)
-    return all(count >= MIN_STAIRCASE_LEVELS for count in level_counts)
+
+    # A term that takes only two values at these sizes would fit any single jump in the data.
+    distinct_value_counts = (np.count_nonzero(np.diff(term_values[term])) + 1 for term in shape)
+    return all(count >= MIN_STAIRCASE_LEVELS for count in distinct_value_counts)
 
 
 def _solve_exactly(

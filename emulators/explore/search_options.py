@@ -208,16 +208,18 @@ class SearchOptions:
     def end_property_names(self, made: Iterable[Property]) -> list[str]:
         """Return the names of the chosen properties that only the end of a run can violate.
 
-        `made` are the property objects of the search. They are needed because the class of a
-        property from the user's file is not known until the property has been created.
+        `made` holds the property instances that the search has created.
         """
-        classes = {factory.kind.name: factory.kind for factory, _ in self._chosen_properties()}
-        # Every user-defined property is marked as `sealed`.
-        classes |= {checker.name: type(checker) for checker in made if checker.sealed}
+        class_by_name = {
+            factory.kind.name: factory.kind for factory, _ in self._chosen_properties()
+        }
+        # The factory of a property from the user's file has only a placeholder class, so take the
+        # real one from the instance. Loading a user-defined property sets its `sealed` flag.
+        class_by_name |= {checker.name: type(checker) for checker in made if checker.sealed}
         return [
             name
             for name in self.property_names
-            if name in classes and classes[name].is_checked_only_at_end()
+            if name in class_by_name and class_by_name[name].is_checked_only_at_end()
         ]
 
     @property

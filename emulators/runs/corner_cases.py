@@ -127,9 +127,13 @@ def _unknown_corner_case_error(name: str, corners: Mapping[str, Corner]) -> Usag
 
 
 def undeclared_corner_cases(config: RunConfig) -> list[str]:
-    """Return the names in the mix of a run that its lecture does not declare."""
+    """Return the corner cases that a run asks for, but that its lecture does not declare.
+
+    ``--mix`` accepts a standard corner case for any algorithm, so these may have no effect.
+    """
+    requested = [name for name in config.mix if name != NO_MIX]  # `NO_MIX` means "no corner cases".
     declared = _declared_assumptions(config).corners
-    return [name for name in config.mix if name not in declared and name != NO_MIX]
+    return [name for name in requested if name not in declared]
 
 
 def _declared_assumptions(config: RunConfig) -> Assumptions:

@@ -61,22 +61,23 @@ _WaitingDevices = dict[tuple[str, SourceLocation | None], list[int]]
 class DeadlockDetector:
     """Detects that all devices poll for messages in loops that never end.
 
-    It only reads the run, until it reports a deadlock and stops it. The attributes are:
-
-    - `next_check_time`: the time, in ticks, at which the timing model should call `check`.
-    - `must_end`: whether a standstill is always a deadlock, because the devices have to end.
-    - `may_stop`: asked before a deadlock is reported, so that a replay can follow its recording.
-    - `standstill`: whether all devices were found to wait forever.
-    - `deadlocked`: whether that was reported as a failure.
+    It only reads the run, until it reports a deadlock and stops it. When all devices wait forever,
+    the run is at a *standstill*. That is not always a deadlock, because they may be idle servers.
     """
 
     def __init__(self, run: _WatchedRun) -> None:
         self._run = run
         self.next_check_time = QUIET_PERIOD if run.detects_deadlock else NEVER
+        """The time, in ticks, at which the timing model should call `check`."""
         self.must_end = False
+        """Whether the devices are required to end, so that they cannot pass for idle servers."""
         self.may_stop: Callable[[], bool] = lambda: True
+        """Returns whether a deadlock may be reported now. A replay replaces this function, so that
+        it reports one only where its recording has a failure."""
         self.standstill = False
+        """Whether all devices were found to wait forever, be it in a deadlock or as servers."""
         self.deadlocked = False
+        """Whether a deadlock has been reported as a failure of the run."""
         self._last_activity = (0, 0)  # the messages sent and the inputs read, at the last check
         self._check_interval = QUIET_PERIOD
         self._first_snapshot: tuple[int, bytes] | None = None  # from `snapshot_state`

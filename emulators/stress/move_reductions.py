@@ -67,23 +67,28 @@ def drop_heartbeats(moves: list[Move]) -> Iterator[list[Move]]:
 
 
 def _drop_idle_moves(moves: list[Move], is_idle: Callable[[Move], bool]) -> Iterator[list[Move]]:
-    """Propose the run without its idle moves: those of all devices, or else device by device.
+    """Yield shorter versions of a run that lack the moves for which `is_idle` is true.
 
-    When the shrinker accepts a proposal, it shortens `moves` in place. The last proposal then drops
-    the moves that can no longer have influenced the violation.
+    The shrinker tries each version. If it accepts one, it shortens `moves` in place before this
+    generator resumes, so a shorter `moves` after a `yield` means that the version was accepted.
     """
     original_length = len(moves)
-    devices = sorted({move.device for move in moves if is_idle(move)})
-    variant = _without_idle_moves(moves, is_idle, devices)
+    idle_devices = sorted({move.device for move in moves if is_idle(move)})
+
+    # Try all devices at once. If that is rejected, try them one at a time.
+    variant = _without_idle_moves(moves, is_idle, idle_devices)
     if len(variant) < len(moves):
         yield variant
     was_accepted = len(moves) < original_length
     if not was_accepted:
-        for device in devices:
+        for device in idle_devices:
             variant = _without_idle_moves(moves, is_idle, [device])
             if len(variant) < len(moves):
                 yield variant
-    if len(moves) < original_length:
+
+    # Other moves may have influenced the violation only through those that are now gone.
+    has_dropped_moves = len(moves) < original_length
+    if has_dropped_moves:
         yield from keep_causal_past(moves)
 
 

@@ -64,25 +64,43 @@ class TimedStyle(NamedTuple):
         time_scale: float,
         expected_messages: int,
     ) -> TimedStyle:
-        """Draw the style of a run with these `faults`, whose outages last about `time_scale` s."""
+        """Draw the style of a run that may have these `faults`.
+
+        `time_scale` is about how many seconds an outage lasts, and `expected_messages` about how
+        many messages the run will send while faults can happen.
+        """
         message_faults = [fault for fault in _MESSAGE_FAULTS if fault in faults]
         outage_faults = [fault for fault in _OUTAGE_FAULTS if fault in faults]
-        rates = {fault: rng.choice((0, 0, 0.03, 0.1, 0.3)) for fault in message_faults}
+
+        # Each tuple lists the possible values of a parameter. A value that is listed twice is twice
+        # as likely, and a rate of 0 turns that kind of fault off for the whole run.
+        # Keep the order of the draws, because it determines which run a seed stands for.
+        message_fault_rates = {
+            fault: rng.choice((0, 0, 0.03, 0.1, 0.3)) for fault in message_faults
+        }
+        targeting_rate = rng.choice((0, 0.1, 0.3, 0.6))
+        targeted_by = rng.choice(_TARGETING_CHOICES)
+        rare_after_seconds = time_scale * rng.choice((0.3, 0.7, 1.5))
+        trigger_rate = rng.choice((0, 0.3, 0.3, 0.7))
+        stale_message_rate = rng.choice((0, 0.5, 1))
+        outage_gap_seconds = time_scale * rng.choice((0, 0.2, 0.7))
+        outages_per_expected_messages = rng.choice((0, 1, 1, 3))
+
         style = cls(
             message_faults=message_faults,
             outage_faults=outage_faults if model.victims else [],
-            message_fault_rates=rates,
-            targeting_rate=rng.choice((0, 0.1, 0.3, 0.6)),
-            targeted_by=rng.choice(_TARGETING_CHOICES),
-            rare_after=ticks(time_scale * rng.choice((0.3, 0.7, 1.5))),
-            trigger_rate=rng.choice((0, 0.3, 0.3, 0.7)),
-            stale_message_rate=rng.choice((0, 0.5, 1)),
-            outage_gap=time_scale * rng.choice((0, 0.2, 0.7)),
-            outage_rate_per_send=rng.choice((0, 1, 1, 3)) / expected_messages,
+            message_fault_rates=message_fault_rates,
+            targeting_rate=targeting_rate,
+            targeted_by=targeted_by,
+            rare_after=ticks(rare_after_seconds),
+            trigger_rate=trigger_rate,
+            stale_message_rate=stale_message_rate,
+            outage_gap=outage_gap_seconds,
+            outage_rate_per_send=outages_per_expected_messages / expected_messages,
         )
         if not message_faults:
             style = style._replace(targeting_rate=0)
-        if "duplicate" not in faults:
+        if "duplicate" not in faults:  # A stale message is a late duplicate.
             style = style._replace(stale_message_rate=0)
         return style
 

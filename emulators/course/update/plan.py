@@ -192,8 +192,13 @@ class UpdatePlan:
         return bool(old.beside) and self._folder.exists(old.beside)
 
     def _has_untouched_side_copy(self, old: ProvidedFile) -> bool:
-        """Return whether a version waits next to the file, and the student has not edited it."""
-        return bool(old.beside) and self._is_untouched(old.beside, old)
+        """Return whether a file has a side copy that the student has not edited.
+
+        A side copy, such as ``name.new``, is a version that an earlier update could not merge into
+        the student's file. If it is unedited, it can be replaced or removed without losing work.
+        """
+        side_copy_path = old.beside  # empty if the earlier update saved none
+        return bool(side_copy_path) and self._is_untouched(side_copy_path, old)
 
     def _is_untouched(self, name: str, old: ProvidedFile) -> bool:
         """Return whether a path is a regular file with the content that the manifest records."""

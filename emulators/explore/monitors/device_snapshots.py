@@ -150,7 +150,10 @@ class VisibleState:
         )
 
     def visible_devices(self) -> list[int]:
-        """Return the indices of the devices to show. There are none until all are constructed."""
+        """Return the indices of the devices that properties may inspect: those not crashed.
+
+        The list is empty until all devices are constructed, so no property sees a partial system.
+        """
         return sorted(self.snapshot_numbers) if self._all_constructed else []
 
     def apply_output(self, event: RawEvent) -> Iterator[RawEvent]:

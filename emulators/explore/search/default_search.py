@@ -146,7 +146,8 @@ def _try_random_runs(
 ) -> ScheduledRun | None:
     """Run random schedules up to a limit, and return the first run with a violation, or None.
 
-    This updates `answer`: it counts the runs in `walks`, and records a keyboard interrupt.
+    This updates the statistics in `answer`, which calls a random run a *walk*: `walks` counts all
+    of them, and `completed_runs` those that reached their end. An interrupt is recorded there too.
     """
     max_moves = RANDOM_MOVES if options.moves is None else options.moves
     if answer.verdict == UNKNOWN:
@@ -154,10 +155,11 @@ def _try_random_runs(
     deadline = budget.deadline(_phase_seconds(options))
     checks = options.random_run_checks
     program = ProgramCode()
-    moves = 0
+    moves_spent = 0
     try:
-        while moves < max_moves and time.monotonic() < deadline:
-            policy = RandomPolicy(config, number=answer.walks, timeouts=options.timeouts)
+        while moves_spent < max_moves and time.monotonic() < deadline:
+            run_index = answer.walks
+            policy = RandomPolicy(config, number=run_index, timeouts=options.timeouts)
             run = ScheduledRun(config, checks, policy, program=program)
             if budget.is_exhausted() and not run.violations:
                 break  # the run may have been cut off, so it does not count
@@ -165,9 +167,12 @@ def _try_random_runs(
             if run.reached_end:
                 answer.completed_runs += 1
             answer.checked_in_walks |= run.newly_checked_properties(answer.checked_in_walks)
-            moves += _SYNCHRONOUS_RUN_COST if options.in_rounds else policy.moves + _RUN_START_COST
-            moves_per_run = moves // answer.walks
-            progress(answer.states, moves_per_run, answer.walks)
+            cost = _SYNCHRONOUS_RUN_COST if options.in_rounds else policy.moves + _RUN_START_COST
+            moves_spent += cost
+            run_count = answer.walks
+            moves_per_run = moves_spent // run_count
+            # These two stand in for the depth and the frontier size, which random runs do not have.
+            progress(answer.states, moves_per_run, run_count)
             if run.violations:
                 return run
     except EndOfSchedule:  # the budget ran out while the devices were being constructed
@@ -203,9 +208,10 @@ class RandomPolicy(SchedulingPolicy):
             self._draw_async_parameters()
 
     def _draw_async_parameters(self) -> None:
-        """Draw how much is slow in this run, how long it is, and how often faults happen.
+        """Draw the parameters of an asynchronous run: its delays, its length and its fault rate.
 
-        Each tuple lists a few settings to choose from, so that the runs differ widely.
+        Each tuple lists the possible values of a parameter. A value that is listed twice is twice
+        as likely.
         """
         rng = self._rng
         # The order of these draws determines which run a seed stands for.
@@ -216,6 +222,7 @@ class RandomPolicy(SchedulingPolicy):
         }
         # How likely other actions are, relative to the delivery of a message.
         self._non_delivery_weight = rng.choice((1.0, 0.3, 0.05))
+        # The speed of a slow device, channel or message. The normal speed is 1.
         self._slow_speed = rng.choice((0.03, 0.003))
         # The chance per move that all speeds are drawn anew.
         self._redraw_probability = rng.choice((0.0, 0.02, 0.05))

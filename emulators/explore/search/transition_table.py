@@ -72,7 +72,11 @@ class StateLayout(NamedTuple):
 
 
 def pack_state(fields: Iterable[int]) -> int:
-    """Join the fields of a state into one integer. Raises `MemoryError` if a field overflows."""
+    """Join the fields of a state into one integer, with the first field in the lowest bits.
+
+    Raises `MemoryError` if a value needs more than `FIELD_BITS` bits. The search has then run out
+    of numbers for its states, and this error makes it stop as it does when it runs out of memory.
+    """
     state = 0
     for index, field in enumerate(fields):
         if field > FIELD_MASK:

@@ -80,9 +80,13 @@ class DeviceCopies(Mapping[int, Any]):
 
 
 def visible_devices() -> Mapping[int, Any]:
-    """Return the devices that the property which is currently running may see."""
+    """Return the devices, by index, that the currently running property may inspect.
+
+    The code that calls a property stores them in `thread_state` for the duration of that call.
+    At any other time, the mapping is empty.
+    """
     devices: Mapping[int, Any]
-    _, _, devices = thread_state.active
+    _scheduler, _emulator, devices = thread_state.active
     return devices
 
 

@@ -112,8 +112,12 @@ class Deadlock(Property):
             )
 
     def not_judged(self) -> str:
-        """Return why there is nothing to check if the devices did nothing, or an empty string."""
-        return "" if self._checked_extent else "no device sent a message or asked for anything"
+        """Return the reason why the run could not be checked, or an empty string if it was.
+
+        A run in which the devices did nothing says nothing about whether they can deadlock.
+        """
+        was_checked = bool(self._checked_extent)
+        return "" if was_checked else "no device sent a message or asked for anything"
 
     def looked_at(self) -> str:
         """Describe how far the run was checked, because a deadlock may lie beyond its limit."""

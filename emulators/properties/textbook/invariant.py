@@ -130,13 +130,14 @@ def _format_briefly(value: object) -> str:
 def _on_change(self: Invariant, event: RawEvent) -> None:
     """Check the invariant after a device has changed.
 
-    `make_invariant` installs this function as the method `on_change`.
+    It takes `self` because `make_invariant` installs it as the method `on_change` of a subclass.
+    If `Invariant` defined that method, invariants for a quiet network would get every change too.
     """
     if not self.has_begun:
         # A run starts with a change event for each device. Checking at the last one is enough.
-        _, _, device, _ = event
+        _, _, changed_index, _ = event
         last_index = max(self.device)  # `self.device` maps indices to devices.
-        self.has_begun = device == last_index
+        self.has_begun = changed_index == last_index
     if self.has_begun:
         self._check(event, occasion="")
 
