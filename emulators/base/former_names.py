@@ -1597,8 +1597,10 @@ RENAMED = {
         "Scheduler.own_clock": "local_clock",
         "Scheduler.owner": "current_owner",
         "Scheduler.peek": "next_due_time",
+        "Scheduler.stopped": "stop_reason",
         "Scheduler.task": "current_task",
         "Task.is_void": "is_done",
+        "Task.waiting": "wait_reason",
         "Timer": "TimerHandle",
         "TimerHandle.is_void": "is_done",
         "active": "activate_scheduler",
@@ -2239,6 +2241,7 @@ RENAMED = {
         "Observers.failed": "handle_listener_error",
     },
     "simulation.port": {
+        "Port.main": "main_task",
         "Port.own_task": "current_task",
         "Port.work": "run_main",
     },
@@ -2554,5 +2557,5 @@ RENAMED = {
 }
 """For each module, the former and the current name of its functions, classes and constants.
 
-A key of the form ``Class.old`` is a method or a property, of the class under its current name.
+A key of the form ``Class.old`` is a method or an attribute, of the class under its current name.
 """

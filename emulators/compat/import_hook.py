@@ -154,7 +154,7 @@ class _NameLookup:
 
 
 class _FormerMember:
-    """A descriptor that makes a method or property readable under its former name.
+    """A descriptor that makes a method or attribute readable under its former name.
 
     It respects overrides of the current name. It works in one direction only: overriding or
     assigning to the former name does not change the current one.

@@ -19,7 +19,8 @@ from emulators.inspection.source import cached_syntax_tree, read_source
 if TYPE_CHECKING:
     from pathlib import Path
 
-_MODULES_WITH_DEVICES = ("emulators.Device", "emulators.api.students")
+# These names are only compared with a student's imports. They lie above this layer.
+_MODULES_WITH_DEVICES = tuple(f"emulators.{name}" for name in ("Device", "api.students"))
 _FRAMEWORK_LINEAGES = {"WorkerDevice": ["WorkerDevice", "Device"]}
 
 

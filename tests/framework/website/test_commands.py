@@ -161,7 +161,7 @@ def test_a_wrong_value_in_the_form_gets_one_sentence():
 @pytest.mark.parametrize(
     ("command", "afterwards"),
     [
-        (f"explore {PING_PONG} --losses 1", "explore.Counterexample.trace"),
+        (f"explore {PING_PONG} --losses 1", "explore.Counterexample.trace_causes"),
         (f"stress {PING_PONG} --faults loss --seed 1 --max-time 12", "stress.shrink_failure"),
     ],
 )
