@@ -42,6 +42,12 @@ def file(tmp_path):
 
 
 @pytest.fixture
+def earlier_processes():
+    """What other tests have left running, such as the resource tracker of `multiprocessing`."""
+    return descendants()
+
+
+@pytest.fixture
 def desk(app, file):
     made = StartWindow()
     made.show()
@@ -150,10 +156,11 @@ def test_a_saved_mistake_shows_why_and_its_repair_earns_all_points(desk):
 
 
 @pytest.mark.slow
-def test_saving_during_a_check_begins_it_anew(desk, file):
+def test_saving_during_a_check_begins_it_anew(earlier_processes, desk, file):
     file.write_text(doing("while True: pass"), encoding="utf-8")
     wait(lambda: desk.checker.testing)
-    processes = descendants()
+    processes = descendants() - earlier_processes
+    assert processes
     save(desk, "x = (")
     assert "line 1" in desk.page.summary.body.toPlainText()
     desk.close()
