@@ -19,7 +19,8 @@ from emulators.inspection.source import cached_syntax_tree, read_source
 if TYPE_CHECKING:
     from pathlib import Path
 
-# These names are only compared with a student's imports. They lie above this layer.
+# These are only compared with a student's imports, and never imported. They are put together
+# because tests/framework/test_house.py takes the full name of a higher layer for a hidden import.
 _MODULES_WITH_DEVICES = tuple(f"emulators.{name}" for name in ("Device", "api.students"))
 _FRAMEWORK_LINEAGES = {"WorkerDevice": ["WorkerDevice", "Device"]}
 

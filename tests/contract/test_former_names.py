@@ -8,7 +8,7 @@ from emulators.base.former_names import FORMER, RENAMED
 from emulators.course import importing  # noqa: F401  (it finds the modules of lectures)
 from emulators.events import statistics
 from emulators.kernel import scheduler
-from tests.contract.test_released_names import assert_unchanged
+from tests.contract.test_released_names import assert_unchanged, find
 
 
 def test_a_moved_module_is_the_module_of_today():
@@ -55,8 +55,11 @@ def test_every_row_of_a_renamed_name_leads_to_something():
     names = []
     for module, rows in RENAMED.items():
         for former_name, current_name in rows.items():
-            class_name, _, _ = former_name.rpartition(".")
-            # A class has no value for an attribute of its instances, so ask for the current name.
-            name = f"{class_name}.{current_name}" if class_name else former_name
-            names.append((f"emulators.{module}", name, ""))
+            class_name, _, member = former_name.rpartition(".")
+            if class_name:
+                # A class has no value for an attribute of its instances, so check both ends.
+                assert member in vars(find(f"emulators.{module}", class_name))
+                names.append((f"emulators.{module}", f"{class_name}.{current_name}", ""))
+            else:
+                names.append((f"emulators.{module}", former_name, ""))
     assert_unchanged(names)
