@@ -654,6 +654,7 @@ MOVED = {
     "properties.linearizability.sequential_objects": "properties.linearizability.history",
     "properties.property": "properties.method_calls inspection.tolerant_readers base.cannot_tell "
     "properties.mistakes compat.envelope_readers",
+    "properties.property_verdict": "base.outcomes",
     "properties.run_watcher": "events.model",
     "properties.textbook.consensus": "properties.textbook.paxos",
     "properties.violation": "base.cannot_tell",
@@ -764,6 +765,10 @@ RENAMED = {
         "is_deeper": "is_nested_deeper_than",
         "literal": "parse_literal",
         "too_large": "too_large_error",
+    },
+    "base.outcomes": {
+        "NOTHING": "NOTHING_TO_JUDGE",
+        "holding": "describe_holds",
     },
     "base.phrases": {
         "kind_of": "describe_type",
@@ -1878,10 +1883,8 @@ RENAMED = {
     },
     "properties.property_verdict": {
         "Judgement": "PropertyVerdict",
-        "NOTHING": "NOTHING_TO_JUDGE",
         "NOT_OVER": "RUN_NOT_OVER",
         "exempt_in_words": "describe_exemptions",
-        "holding": "describe_holds",
     },
     "properties.run_watcher": {
         "RunWatcher.around": "handle_event",

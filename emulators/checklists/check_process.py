@@ -18,6 +18,7 @@ from pathlib import Path
 
 from emulators.base.blame import framework_failure
 from emulators.base.errors import UsageError
+from emulators.base.outcomes import BAD, OPEN
 from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.dependencies import ensure
 from emulators.checklists.case_results import OF_COURSE
@@ -32,7 +33,6 @@ from emulators.grading.grader import prepare_data
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
-from emulators.properties.property_verdict import BAD, OPEN
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT, describe_stuck_code, on_stuck_code
 from emulators.simulation.memory import load_psutil
 

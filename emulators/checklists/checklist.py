@@ -7,6 +7,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from emulators.base.errors import UsageError
+from emulators.base.outcomes import GOOD
 from emulators.base.phrases import listed
 from emulators.checklists.case_results import result_of
 from emulators.checklists.results import CaseNews, CaseResult, Verdict
@@ -19,7 +20,6 @@ from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Verdict as CaseVerdict
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
-from emulators.properties.property_verdict import GOOD
 from emulators.runs.config import RunConfig
 from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.program import load

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.base.source_locations import SourceLocation, is_library_file
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.checklists.results import Place, Verdict
 from emulators.commands.result import CommandResult
 from emulators.course.declaration import Score
 from emulators.inspection.device_classes import find_algorithms
-from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.load_errors import UnloadableFile
 

@@ -8,6 +8,7 @@ from itertools import zip_longest
 from pathlib import Path
 
 from emulators.base.files import temporary_folder
+from emulators.base.outcomes import BAD, GOOD
 from emulators.bootstrap.progress import Progress
 from emulators.commands.configuration import config_for, prepare_data
 from emulators.commands.result import CommandResult
@@ -16,7 +17,6 @@ from emulators.commands.run_request import RunRequest
 from emulators.events.recording import RecordingLine
 from emulators.events.recording_reader import Recorded
 from emulators.kernel.decisions import draw_seed
-from emulators.properties.property_verdict import BAD, GOOD
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import prepared
 from emulators.runs.replay import describe_recorded_event

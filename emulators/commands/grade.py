@@ -10,6 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.base.usage_error import UsageError, missing_folder_error, warn
 from emulators.bootstrap.course_folders import defines_lectures
 from emulators.bootstrap.file_locations import COURSE_VARIABLE, PROVIDED_COURSE_DIR
@@ -28,7 +29,6 @@ from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, check_imports, names_for, suite
 from emulators.grading.verdict import Verdict
-from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.runs.signal_handlers import handle_signals, suspend_process
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from importlib.util import find_spec
 from pathlib import Path
 
+from emulators.base.outcomes import GOOD, OPEN
 from emulators.base.usage_error import UsageError, write_text
 from emulators.bootstrap.progress import Progress, with_progress
 from emulators.bootstrap.required_packages import AUTO_INSTALLED_PACKAGES
@@ -29,7 +30,6 @@ from emulators.grading.grades import Grade
 from emulators.grading.reports.class_page import Overview
 from emulators.grading.reports.html_page import for_student
 from emulators.processes.child_process import available_cores
-from emulators.properties.property_verdict import GOOD, OPEN
 
 
 class ClassResult(CommandResult):

@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.base.outcomes import BAD, GOOD
 from emulators.base.source_locations import SourceLocation
 from emulators.commands.request import Request
-from emulators.properties.property_verdict import BAD, GOOD
 
 if TYPE_CHECKING:
     from emulators.course.declaration import Score

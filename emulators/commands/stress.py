@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from emulators.base.outcomes import BAD, OPEN
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import command
@@ -19,7 +20,6 @@ from emulators.commands.result import CommandResult, RecordedRun
 from emulators.commands.stress_request import StressRequest
 from emulators.explanation.answer import Why
 from emulators.processes.child_process import available_cores
-from emulators.properties.property_verdict import BAD, OPEN
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.runs.recording_reader import read_recording, with_recorded_decisions

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Any, NoReturn
 
 from emulators.base import input_limits
+from emulators.base.outcomes import BAD, OPEN
 from emulators.base.usage_error import warn
 from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.file_locations import IN_BROWSER
@@ -21,7 +22,6 @@ from emulators.experiments.experiment import Experiment, ensure_matplotlib
 from emulators.experiments.findings import needs_fit
 from emulators.experiments.plan import ExperimentPlan, distinct
 from emulators.experiments.results import BadRun, ExperimentResults
-from emulators.properties.property_verdict import BAD, OPEN
 from emulators.runs.signal_handlers import TERMINATION_SIGNALS, handle_signals
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 

@@ -13,11 +13,11 @@ from statistics import fmean
 from typing import TYPE_CHECKING, TypeVar
 
 from emulators.base.errors import describe
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.base.usage_error import warn
 from emulators.course.course_errors import describe_course_error
 from emulators.course.declaration import Picture, Score
 from emulators.inspection.attributes import variables_of
-from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.scenarios.topology import circle
 
 if TYPE_CHECKING:

@@ -24,6 +24,7 @@ from matplotlib.style import context as style_context
 from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFormatter
 from matplotlib.transforms import ScaledTranslation
 
+from emulators.base.outcomes import describe_holds
 from emulators.base.phrases import replace_unprintable
 from emulators.course.laws import CostLaw
 from emulators.experiments.findings import GrowthFinding
@@ -36,7 +37,6 @@ from emulators.experiments.measures import (
 )
 from emulators.experiments.plan import DEVICES, format_option_value
 from emulators.experiments.results import ExperimentResults, MeasuredCurve, PointResults
-from emulators.properties.property_verdict import describe_holds
 
 _COLORS = ("#0072B2", "#D55E00", "#009E73", "#CC79A7", "#E69F00", "#56B4E9", "#555555")
 """Based on Okabe and Ito's colorblind-safe palette, without the yellow, which is pale in print."""

@@ -6,6 +6,7 @@ import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
+from emulators.base.outcomes import describe_holds
 from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import closest_match
 from emulators.experiments.findings import GrowthFinding, has_size_axis, needs_fit
@@ -19,7 +20,6 @@ from emulators.experiments.measures import (
 from emulators.experiments.plan import DEVICES, format_option_value
 from emulators.experiments.results import ExperimentResults, PointResults, describe_point
 from emulators.experiments.summary import Summary
-from emulators.properties.property_verdict import describe_holds
 from emulators.properties.tally import format_tallies
 
 MAX_LISTED_BAD_RUNS = 10

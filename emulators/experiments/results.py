@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, NamedTuple
 
+from emulators.base.outcomes import BLOCKED, HOLDS, VIOLATED
 from emulators.bootstrap.file_locations import format_command_line
 from emulators.course.laws import CostLaw, parse_law
 from emulators.experiments.measures import (
@@ -27,7 +28,6 @@ from emulators.experiments.plan import (
 )
 from emulators.experiments.sampler import Sample
 from emulators.experiments.summary import Summary, summarize_proportion, summarize_values
-from emulators.properties.property_verdict import BLOCKED, HOLDS, VIOLATED
 from emulators.properties.tally import PropertyTally
 
 _AVERAGES = (MESSAGES_PER_ENTRY, "waiting_time")

@@ -9,10 +9,10 @@ from pathlib import Path
 import msgspec
 
 from emulators.base.blame import raise_if_framework_fault
+from emulators.base.outcomes import VIOLATED
 from emulators.course.used_files import FileUse
 from emulators.experiments.measures import MeasureReader
 from emulators.properties.guard import raise_first_mistake
-from emulators.properties.property_verdict import VIOLATED
 from emulators.properties.tally import TallyEntry
 from emulators.runs.config import NO_CHECKS, RunConfig, exercise_file
 from emulators.runs.prepared_run import Result, prepared

@@ -9,19 +9,13 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from emulators.base.outcomes import BAD, GOOD, NOTHING_TO_JUDGE, OPEN, UNDECIDED
 from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.kernel.decisions import Decision
-from emulators.properties.property_verdict import (
-    BAD,
-    GOOD,
-    NOTHING_TO_JUDGE,
-    OPEN,
-    UNDECIDED,
-    PropertyVerdict,
-)
+from emulators.properties.property_verdict import PropertyVerdict
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 

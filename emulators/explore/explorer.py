@@ -17,6 +17,8 @@ from types import ModuleType
 from typing import Any, NamedTuple
 
 from emulators.base.errors import UsageError
+from emulators.base.outcomes import HOLDS as PROPERTY_HOLDS
+from emulators.base.outcomes import NOTHING_TO_JUDGE, UNDECIDED
 from emulators.explore import budget
 from emulators.explore.answer import (
     BOUNDED,
@@ -71,8 +73,7 @@ from emulators.Medium import CallMedium, Medium
 from emulators.properties.factories import exempt_byzantine
 from emulators.properties.method_calls import report_method_calls
 from emulators.properties.property import Property
-from emulators.properties.property_verdict import HOLDS as PROPERTY_HOLDS
-from emulators.properties.property_verdict import NOTHING_TO_JUDGE, UNDECIDED, PropertyVerdict
+from emulators.properties.property_verdict import PropertyVerdict
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 from emulators.runs.program import load

@@ -9,11 +9,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
+from emulators.base.outcomes import UNDECIDED
 from emulators.base.usage_error import UsageError
 from emulators.explore import budget
 from emulators.explore.answer import UNKNOWN, ExploreAnswer
 from emulators.explore.search_options import SearchOptions
-from emulators.properties.property_verdict import UNDECIDED, PropertyVerdict
+from emulators.properties.property_verdict import PropertyVerdict
 from emulators.runs.verdict import untouched_parts
 
 _ALWAYS_CHECKED = ("deadlock", "no_failure")

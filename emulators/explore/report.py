@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import Failure
+from emulators.base.outcomes import GOOD
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import as_shown, has_chain, indented, lacks_faults
@@ -19,7 +20,7 @@ from emulators.explore.answer import (
     EventLine,
     ExploreAnswer,
 )
-from emulators.properties.property_verdict import GOOD, PropertyVerdict, describe_exemptions
+from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
 from emulators.properties.violation import Violation
 from emulators.runs.replay_hint import replay_hint_lines
 

@@ -15,6 +15,7 @@ from typing import Any, TypeVar
 from msgspec.structs import replace
 
 from emulators.base.input_limits import MAX_TEXT_BYTES, check_limit, read_bytes
+from emulators.base.outcomes import BAD
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import current_course
@@ -22,7 +23,6 @@ from emulators.course.declaration import Lecture
 from emulators.export import stored_story
 from emulators.export.run_data import MOST_SEEN, RunRecorder
 from emulators.export.watch_file import WatchFile, read_watch_file
-from emulators.properties.property_verdict import BAD
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig, prepared
 from emulators.runs.stepping.bookmarks import normalize_caption

@@ -8,10 +8,11 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from emulators.base.outcomes import BAD, GOOD, VIOLATED
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.events.model import Observer, RawEvent
 from emulators.export.event_table import event_table
-from emulators.properties.property_verdict import BAD, GOOD, VIOLATED, PropertyVerdict
+from emulators.properties.property_verdict import PropertyVerdict
 from emulators.properties.violation import Violation
 from emulators.runs.config import OWN_CLOCKS_LABEL, RunConfig
 from emulators.runs.run import Result

@@ -10,11 +10,12 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
+from emulators.base.outcomes import HOLDS
 from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.events.model import RawEvent
 from emulators.properties.describe_events import describe_event
 from emulators.properties.event_locator import EventLocator
-from emulators.properties.property_verdict import HOLDS, PropertyVerdict, describe_exemptions
+from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
 from emulators.properties.violation import Violation
 
 __all__ = ["devices", "listed", "format_verdicts", "verdict_as_dict", "wait_or_waits"]

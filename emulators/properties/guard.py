@@ -19,6 +19,14 @@ from typing import TYPE_CHECKING, Any, cast
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Unresponsive, UsageError, describe
+from emulators.base.outcomes import (
+    BLOCKED,
+    HOLDS,
+    NOT_JUDGED,
+    NOTHING_TO_JUDGE,
+    UNDECIDED,
+    VIOLATED,
+)
 from emulators.base.phrases import listed
 from emulators.events.model import (
     CALL,
@@ -52,16 +60,7 @@ from emulators.properties.mistakes import (
     is_user_defined,
 )
 from emulators.properties.property_interface import PropertyInterface
-from emulators.properties.property_verdict import (
-    BLOCKED,
-    HOLDS,
-    NOT_JUDGED,
-    NOTHING_TO_JUDGE,
-    RUN_NOT_OVER,
-    UNDECIDED,
-    VIOLATED,
-    PropertyVerdict,
-)
+from emulators.properties.property_verdict import RUN_NOT_OVER, PropertyVerdict
 from emulators.properties.snapshots.device_copies import (
     DeviceCopies,
     make_class_translator,

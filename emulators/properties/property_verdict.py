@@ -6,35 +6,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from emulators.base.outcomes import BAD, BLOCKED, GOOD, HOLDS, OPEN, VIOLATED, describe_holds
 from emulators.base.phrases import devices
 from emulators.properties.violation import Violation
 
-HOLDS = "holds"
-VIOLATED = "violated"
-BLOCKED = "blocked"
-"""Devices wait for something that a fault keeps from them, as the algorithm allows."""
-NOTHING_TO_JUDGE = "nothing to judge"
-UNDECIDED = "cannot tell"
-NOT_JUDGED = "not judged"
-"""The run is unfinished, or the property itself has a mistake."""
 RUN_NOT_OVER = "the run is not over"
-
-# The severities ("tones") of a verdict, which are shown in green, red and yellow.
-GOOD = "good"
-BAD = "bad"
-OPEN = "open"
-"""The severity of everything that is neither right nor wrong."""
-_TONES_BY_SEVERITY = (GOOD, OPEN, BAD)
-
-
-def worst(*tones: str) -> str:
-    """Return the most severe of the arguments, each of which is `GOOD`, `OPEN` or `BAD`."""
-    return max(tones, key=_TONES_BY_SEVERITY.index)
-
-
-def describe_holds(name: str) -> str:
-    """Return the phrase which says that the property of this name holds."""
-    return "no deadlock" if name == "deadlock" else f"{name} holds"
 
 
 @dataclass(frozen=True)

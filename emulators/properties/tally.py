@@ -6,12 +6,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from emulators.properties.property_verdict import (
-    HOLDS,
-    VIOLATED,
-    PropertyVerdict,
-    describe_exemptions,
-)
+from emulators.base.outcomes import HOLDS, VIOLATED
+from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
 
 
 class TallyEntry(NamedTuple):

@@ -15,21 +15,13 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import DEADLOCK_PROBLEM, UsageError
+from emulators.base.outcomes import BAD, BLOCKED, GOOD, NOT_JUDGED, OPEN, VIOLATED
 from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.events.model import as_event
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.fault_log import FaultLog, FaultSummary
-from emulators.properties.property_verdict import (
-    BAD,
-    BLOCKED,
-    GOOD,
-    NOT_JUDGED,
-    OPEN,
-    VIOLATED,
-    PropertyVerdict,
-    describe_exemptions,
-)
+from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
 from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
 from emulators.runs.untolerated_faults import describe_untolerated_faults

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import has_chain, indented, lacks_faults
-from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack

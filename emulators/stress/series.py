@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from itertools import chain, repeat
 from typing import NamedTuple
 
-from emulators.properties.property_verdict import BLOCKED, HOLDS
+from emulators.base.outcomes import BLOCKED, HOLDS
 from emulators.runs.config import RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.stress.trial import Trial

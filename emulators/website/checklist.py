@@ -9,6 +9,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from emulators.base.errors import UsageError
+from emulators.base.outcomes import OPEN
 from emulators.base.phrases import listed
 from emulators.checklists.case_results import OF_COURSE
 from emulators.checklists.checklist import Checklist
@@ -18,7 +19,6 @@ from emulators.course.catalog import default_exercises_folder
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
-from emulators.properties.property_verdict import OPEN
 from emulators.website.failed_runs import evidence_of, with_run
 from emulators.website.messages import Check, Outcome, Tell
 from emulators.website.sample_runs import SampleRuns

@@ -7,6 +7,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import PROGRAM_NAME
 from emulators.bootstrap.progress import Progress
@@ -21,7 +22,6 @@ from emulators.commands.run_request import RunRequest
 from emulators.explanation.answer import Why
 from emulators.export.html_page import page_of
 from emulators.export.repeated_run import replayed
-from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import RunConfig
 from emulators.runs.load_errors import UnknownAlgorithm

@@ -8,11 +8,11 @@ from io import StringIO
 from types import FrameType
 
 from emulators.base.errors import Unresponsive
+from emulators.base.outcomes import BAD
 from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.bootstrap.progress import current_progress
 from emulators.checklists.results import Place, ProgressNews, Verdict
 from emulators.cli.terminal.folded_output import FoldedOutput
-from emulators.properties.property_verdict import BAD
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.simulation import watchdog
 from emulators.website.messages import Ended, IfStopped

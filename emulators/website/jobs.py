@@ -10,9 +10,9 @@ from contextlib import ExitStack, contextmanager, redirect_stderr, redirect_stdo
 import msgspec
 
 from emulators.base.blame import framework_failure
+from emulators.base.outcomes import BAD
 from emulators.checklists.results import Verdict
 from emulators.checklists.wording import sentences
-from emulators.properties.property_verdict import BAD
 from emulators.runs.signal_handlers import handle_signals
 from emulators.simulation.watchdog import strict_watchdog
 from emulators.stand_ins import loader

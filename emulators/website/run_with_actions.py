@@ -11,6 +11,7 @@ from dataclasses import replace
 from functools import partial
 
 from emulators.base.errors import DEADLOCK_PROBLEM
+from emulators.base.outcomes import BAD
 from emulators.checklists.verdicts import Ending, ending_of
 from emulators.cli.handlers.run_summary import print_report
 from emulators.cli.terminal.presenter import print_last
@@ -20,7 +21,6 @@ from emulators.events.model import Trace, is_step_event
 from emulators.explanation.answer import Why
 from emulators.explanation.queries import explain
 from emulators.export.run_data import RunRecorder, about_run
-from emulators.properties.property_verdict import BAD
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import exercise_file
 from emulators.runs.prepared_run import Result, Run, prepared

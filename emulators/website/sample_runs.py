@@ -8,12 +8,12 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from emulators.base.outcomes import BAD, GOOD
 from emulators.checklists.results import Run
 from emulators.export.run_data import RunRecorder
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.graded_run import GradedRun
 from emulators.grading.submission import Submission
-from emulators.properties.property_verdict import BAD, GOOD
 from emulators.runs.config import RunConfig
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.program import default_device_count

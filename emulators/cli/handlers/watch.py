@@ -10,6 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from emulators.base.files import write_atomically
+from emulators.base.outcomes import OPEN
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import command
 from emulators.bootstrap.progress import Progress
@@ -41,7 +42,6 @@ from emulators.options.declaration import options_of
 from emulators.options.run_options import RunOptions
 from emulators.options.values import output_path, whole_number
 from emulators.options.values import path as input_path
-from emulators.properties.property_verdict import OPEN
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.visualization.story import Story
 

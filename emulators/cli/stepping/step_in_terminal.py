@@ -13,6 +13,7 @@ from queue import SimpleQueue
 from types import ModuleType
 
 from emulators.base.errors import UsageError
+from emulators.base.outcomes import BAD
 from emulators.cli.handlers import run_summary
 from emulators.cli.stepping import step_bookmarks
 from emulators.cli.stepping.keyboard import Keys, terminal_stream
@@ -25,7 +26,6 @@ from emulators.events.recording_reader import Recorded
 from emulators.explanation.queries import explain
 from emulators.export.saved_run import save_run
 from emulators.properties.guard import raise_first_mistake
-from emulators.properties.property_verdict import BAD
 from emulators.runs.prepared_run import open_recording_for_writing, report_recording_error
 from emulators.runs.run import Result, Run, RunConfig, in_steps, open_recording, save_recording
 from emulators.runs.signal_handlers import interruptible

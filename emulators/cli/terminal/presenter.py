@@ -8,12 +8,12 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.bootstrap.progress import Progress
 from emulators.cli.options.parser import write_json
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult
 from emulators.events.text_output import colorize
-from emulators.properties.property_verdict import BAD, GOOD, OPEN
 
 _COLORS = {GOOD: "green", BAD: "red", OPEN: "yellow"}
 

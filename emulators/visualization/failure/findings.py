@@ -9,18 +9,9 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.base import errors
+from emulators.base.outcomes import BAD, BLOCKED, GOOD, HOLDS, NOT_JUDGED, worst
 from emulators.base.phrases import listed
-from emulators.properties.property_verdict import (
-    BAD,
-    BLOCKED,
-    GOOD,
-    HOLDS,
-    NOT_JUDGED,
-    RUN_NOT_OVER,
-    PropertyVerdict,
-    describe_exemptions,
-    worst,
-)
+from emulators.properties.property_verdict import RUN_NOT_OVER, PropertyVerdict, describe_exemptions
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import (

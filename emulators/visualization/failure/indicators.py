@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from emulators.properties.property_verdict import BAD, BLOCKED, GOOD, NOT_JUDGED, OPEN
+from emulators.base.outcomes import BAD, BLOCKED, GOOD, NOT_JUDGED, OPEN
 from emulators.visualization.description import Light
 
 SIGNS = {GOOD: "✓", BAD: "✗", OPEN: "○"}

@@ -7,7 +7,7 @@ from itertools import groupby
 
 from msgspec.structs import replace
 
-from emulators.properties.property_verdict import BAD
+from emulators.base.outcomes import BAD
 from emulators.visualization.description import (
     ERROR,
     NOBODY,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from functools import lru_cache
 
+from emulators.base.outcomes import BAD
 from emulators.course.declaration import Score
-from emulators.properties.property_verdict import BAD
 from emulators.visualization.drawing import Shape
 from emulators.visualization.network.layout_canvas import Sheet
 from emulators.visualization.sentences import shown

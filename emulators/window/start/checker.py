@@ -8,13 +8,13 @@ from pathlib import Path
 
 from PyQt6.QtCore import QObject, QTimer
 
+from emulators.base.outcomes import BAD
 from emulators.bootstrap.dependencies import child_main_code
 from emulators.checklists.job import Concluded, Explanation, News, PassedAhead
 from emulators.checklists.lecture_version import lecture_digest
 from emulators.checklists.program_version import ProgramVersion
 from emulators.checklists.results import CaseNews, CaseResult, Place, Verdict
 from emulators.course.catalog import current_course
-from emulators.properties.property_verdict import BAD
 from emulators.stand_ins.loader import PROJECT_ROOT
 from emulators.window.start.job_process import WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.student_work import Origin, StudentWork

@@ -9,9 +9,9 @@ from pathlib import Path
 from PyQt6.QtCore import Qt
 from PyQt6.QtWidgets import QTabWidget
 
+from emulators.base.outcomes import BAD
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RunRequest
-from emulators.properties.property_verdict import BAD
 from emulators.window.start.result_card import Finding
 from emulators.window.start.run_form import other_program
 from emulators.window.start.run_view import RunView

@@ -9,6 +9,7 @@ from typing import Any
 from PyQt6.QtCore import QEvent, QObject, Qt
 from PyQt6.QtWidgets import QScrollArea, QVBoxLayout, QWidget
 
+from emulators.base.outcomes import BAD, OPEN
 from emulators.bootstrap.file_locations import (
     IS_INSTALLED,
     PROVIDED_COURSE_DIR,
@@ -17,7 +18,6 @@ from emulators.bootstrap.file_locations import (
 )
 from emulators.checklists.job import Concluded, Explanation, Finished, News
 from emulators.checklists.results import ProgressNews, Verdict
-from emulators.properties.property_verdict import BAD, OPEN
 from emulators.window.start.job_process import INTERRUPTED, WHAT_ENDS_PYTHON, JobProcess, sudden_end
 from emulators.window.start.output_view import OutputView
 from emulators.window.start.result_card import Finding, ResultCard

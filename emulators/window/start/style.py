@@ -9,7 +9,7 @@ from PyQt6.QtCore import Qt
 from PyQt6.QtGui import QPainter, QPaintEvent
 from PyQt6.QtWidgets import QApplication, QLabel, QProgressBar, QSizePolicy, QWidget
 
-from emulators.properties.property_verdict import BAD, GOOD, OPEN
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.window.widgets.basic import Button, describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, blend
 

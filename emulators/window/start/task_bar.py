@@ -8,7 +8,7 @@ from PyQt6.QtCore import QSignalBlocker, QSize, Qt
 from PyQt6.QtGui import QColor, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QSizePolicy, QTabBar
 
-from emulators.properties.property_verdict import BAD, GOOD
+from emulators.base.outcomes import BAD, GOOD
 from emulators.window.start.markdown_html import plain
 from emulators.window.start.student_work import StudentWork, names_of
 from emulators.window.start.style import SIGNS

@@ -6,10 +6,10 @@ from PyQt6.QtCore import QPoint, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QBoxLayout, QScrollArea, QVBoxLayout, QWidget
 
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.checklists.results import CaseResult
 from emulators.course.catalog import current_course
 from emulators.handout.site_tasks import SiteTask
-from emulators.properties.property_verdict import BAD, GOOD, OPEN
 from emulators.window.start.checker import Checker
 from emulators.window.start.markdown_html import details, plain
 from emulators.window.start.result_card import Finding, ResultCard

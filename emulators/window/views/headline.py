@@ -12,7 +12,7 @@ from PyQt6.QtCore import QEvent, QPoint, Qt
 from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QWidget
 
-from emulators.properties.property_verdict import BAD, GOOD
+from emulators.base.outcomes import BAD, GOOD
 from emulators.visualization.description import Light, Part, Step
 from emulators.visualization.failure.indicators import SIGNS, Label, label_of, lines_of
 from emulators.visualization.failure.wording import headed_by_failure

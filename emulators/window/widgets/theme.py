@@ -14,7 +14,7 @@ from PyQt6.QtCore import QEvent, QPointF, QSettings, Qt
 from PyQt6.QtGui import QColor, QFont, QPainter, QPalette, QPen
 from PyQt6.QtWidgets import QApplication, QToolTip
 
-from emulators.properties.property_verdict import BAD, GOOD, OPEN
+from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.visualization.shapes import Point
 
 PRODUCT = "Exercise Runner"

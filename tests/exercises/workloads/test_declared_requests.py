@@ -2,9 +2,9 @@
 
 import pytest
 
+from emulators.base.outcomes import BAD, UNDECIDED
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.course.workloads import load_workload
-from emulators.properties.property_verdict import BAD, UNDECIDED
 from emulators.runs.run import open_recording, save_recording
 from tests.exercises.workloads import lectures_0_to_12, lectures_13_to_20
 from tests.exercises.workloads.cases import played

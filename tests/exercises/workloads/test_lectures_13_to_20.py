@@ -2,9 +2,9 @@
 
 import pytest
 
+from emulators.base.outcomes import BAD
 from emulators.base.usage_error import UsageError
 from emulators.grading.mutants import mutants
-from emulators.properties.property_verdict import BAD
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.run import RunConfig
 from emulators.stand_ins.loader import PROJECT_ROOT

@@ -2,9 +2,9 @@
 
 import pytest
 
+from emulators.base.outcomes import BAD, GOOD
 from emulators.base.usage_error import UsageError
 from emulators.grading.mutants import mutants
-from emulators.properties.property_verdict import BAD, GOOD
 from emulators.runs.run import EXERCISES
 from emulators.visualization.narration.controls import Controls
 from tests.exercises.workloads.cases import Case, played
