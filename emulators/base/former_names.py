@@ -544,7 +544,7 @@ FORMER = {
     "why.scope_functions": "explanation.scope_functions",
     "why.sentence": "explanation.answer_sentence",
     "why.slicing": "explanation.slicing",
-    "why.snapshots": "explanation.snapshots",
+    "why.snapshots": "events.snapshots",
     "why.statements": "explanation.statements",
     "why.step_text": "explanation.step_text",
     "why.tracer": "explanation.tracer",

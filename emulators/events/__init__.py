@@ -5,6 +5,11 @@ Start with `model`, which defines events and observers.
 model             events, observers, and the trace that keeps all events in memory
 envelopes         messages in transit
 copies            fast deep copies of messages
+value_text        the text of a value or a message, within a length limit
+outlines          reads one level of any value, without running the program's code
+snapshots         a value as it is at one time
+labels            applies a lecture's labels for its classes
+library_text      the `repr` of a library's object, where it is safe to show
 causality         Lamport clocks, vector clocks and the happened-before relation
 statistics        counts of messages, bytes, rounds and faults
 text_output       events as text in the terminal

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from emulators.events.envelopes import RawEnvelope
+from emulators.events.snapshots import ABSENT
+from emulators.events.value_text import format_value
 from emulators.explanation.dependences import Graph
 from emulators.explanation.line_text import message_text, values_of
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.snapshots import ABSENT, text_of
 from emulators.explanation.step_text import event_text, fate_of, how_it_stands
 from emulators.properties import subjects
 
@@ -53,7 +54,7 @@ def _of_value(graph: Graph, lead: Lead) -> str:
     if not lead.changes:
         return f"Nothing has set {name}."
     change = lead.changes[-1]
-    old, new = text_of(change.old), text_of(change.new)
+    old, new = format_value(change.old), format_value(change.new)
     if change.is_restart:
         return f"{name} was lost in a restart: it was {old}, and is now {new}."
     if change.cause is None and change.execution is None:

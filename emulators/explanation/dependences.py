@@ -15,9 +15,9 @@ from itertools import islice, takewhile
 from operator import attrgetter
 from typing import Any, NamedTuple
 
+from emulators.events.snapshots import OPAQUE, scalars_in
 from emulators.explanation.executions import BATCH, MESSAGE, OUTSIDE, Call, Cause, Execution, Write
 from emulators.explanation.history import Happening, History
-from emulators.explanation.snapshots import OPAQUE, scalars_in
 from emulators.explanation.statements import Kind, Statement
 
 IsGiven = Callable[[Statement], bool]

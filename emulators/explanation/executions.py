@@ -14,7 +14,7 @@ from typing import Any, Protocol
 import msgspec
 
 from emulators.events.model import RawEvent
-from emulators.explanation.snapshots import ABSENT, CONTAINERS, OPAQUE, is_whole, part_of, snapshot
+from emulators.events.snapshots import ABSENT, CONTAINERS, OPAQUE, is_whole, part_of, snapshot
 from emulators.explanation.statements import Function, Statement
 from emulators.inspection.attributes import IMMUTABLE_TYPES, variables_of
 from emulators.Medium import Timer

@@ -6,17 +6,10 @@ import ast
 from collections.abc import Iterator
 from typing import Any
 
+from emulators.events.outlines import Collection, Record, Word
+from emulators.events.snapshots import ABSENT, OPAQUE, is_whole
+from emulators.events.value_text import format_message, format_value
 from emulators.explanation.executions import MOST_NOTED, Execution, Write
-from emulators.explanation.snapshots import (
-    ABSENT,
-    OPAQUE,
-    Collection,
-    Record,
-    Word,
-    is_whole,
-    of_message,
-    text_of,
-)
 from emulators.explanation.statements import Kind
 from emulators.inspection.syntax_trees import called_name
 
@@ -41,7 +34,7 @@ _UNKNOWN = object()
 
 def message_text(envelope: Any, most: int = 48) -> str:
     """Return a message with its fields, but without sender and destination."""
-    return text_of(of_message(envelope[4], envelope[5]), most)
+    return format_message(envelope, most)
 
 
 def values_of(execution: Execution) -> str:
@@ -177,7 +170,7 @@ class _Line:
 
     def _shown(self, node: ast.expr, most: int = 40) -> str:
         value = node.value if isinstance(node, ast.Constant) else self._values.get(node, OPAQUE)
-        return "" if value is OPAQUE or node in self._varying else text_of(value, most)
+        return "" if value is OPAQUE or node in self._varying else format_value(value, most)
 
     # -- effects
 
@@ -191,7 +184,7 @@ class _Line:
         value = getattr(statement.nodes[0], "value", None) if statement.nodes else None
         if not pairs or _is_literal(value):
             return
-        text = ", ".join(f"{name} = {text_of(taken)}" for name, taken in pairs)
+        text = ", ".join(f"{name} = {format_value(taken)}" for name, taken in pairs)
         if (
             len(pairs) == 1
             and type(pairs[0][1]) is bool
@@ -261,7 +254,7 @@ class _Line:
         if statement.kind is Kind.FILTER:
             bound = zip(statement.binds, self._execution.bound, strict=False)
             yield from (
-                f"{name} = {text_of(value, 30)}"
+                f"{name} = {format_value(value, 30)}"
                 for name, value in bound
                 if name in statement.reads and value is not OPAQUE
             )
@@ -281,7 +274,7 @@ class _Line:
                 and isinstance(node, _VALUES)
                 and _is_informative(node, value)
             ):
-                yield f"{_short(node)} = {text_of(value, 30)}"
+                yield f"{_short(node)} = {format_value(value, 30)}"
 
 
 _VALUES = (ast.Name, ast.Attribute, ast.Subscript)
@@ -290,12 +283,16 @@ _VALUES = (ast.Name, ast.Attribute, ast.Subscript)
 def change_text(name: str, old: Any, new: Any) -> str:
     """Return in words that something has a new value, or keeps its old one."""
     if old == new and not is_whole(new):
-        return f"{name} = {text_of(new)}"
+        return f"{name} = {format_value(new)}"
     if old == new:
-        return f"{name} stays {text_of(new)}" if new is not ABSENT else f"{name} is still not there"
+        return (
+            f"{name} stays {format_value(new)}"
+            if new is not ABSENT
+            else f"{name} is still not there"
+        )
     if new is ABSENT:
-        return f"{name} is removed, was {text_of(old)}"
-    before, after = text_of(old, 36), text_of(new)
+        return f"{name} is removed, was {format_value(old)}"
+    before, after = format_value(old, 36), format_value(new)
     if before == after and type(old) is type(new) is float:
         before, after = repr(old), repr(new)
     if before == after or "…" in after:
@@ -313,7 +310,7 @@ def _difference(old: Any, new: Any) -> str:
     lost = tuple(item for item in old.items if item not in new.items)
     parts = (("gets", gained), ("loses", lost))
     return " and ".join(
-        f"{verb} {text_of(Collection(new.kind, items, len(items)))[1:-1]}"
+        f"{verb} {format_value(Collection(new.kind, items, len(items)))[1:-1]}"
         for verb, items in parts
         if items
     )

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from itertools import islice
 
 from emulators.events.model import MESSAGE_KINDS
+from emulators.events.snapshots import ABSENT, attribute_names_in, scalars_in, snapshot
 from emulators.explanation.dependences import STABLE, Edge, Graph, Link, edges, has_turns, is_idle
 from emulators.explanation.executions import Call, Cause, Execution
 from emulators.explanation.history import Happening
-from emulators.explanation.snapshots import ABSENT, attribute_names_in, scalars_in, snapshot
 from emulators.explanation.statements import Kind
 from emulators.explanation.watched_values import Change
 from emulators.properties import subjects

@@ -8,12 +8,14 @@ from emulators.base.phrases import replace_unprintable
 from emulators.base.time_units import seconds
 from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
 from emulators.events.model import MESSAGE_KINDS
+from emulators.events.snapshots import ABSENT, snapshot
 from emulators.events.text_output import (
     DEVICE_EVENT_PHRASES,
     format_fault_reason,
     format_groups,
     format_refusal,
 )
+from emulators.events.value_text import format_value
 from emulators.explanation.answer import MOST_STEPS, WhyStep
 from emulators.explanation.dependences import Graph
 from emulators.explanation.executions import (
@@ -29,7 +31,6 @@ from emulators.explanation.executions import (
 from emulators.explanation.history import Happening
 from emulators.explanation.line_text import change_text, message_text
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.snapshots import ABSENT, snapshot, text_of
 from emulators.explanation.watched_values import WatchedValue
 from emulators.properties import subjects
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
@@ -65,9 +66,9 @@ def event_text(happening: Happening) -> str:
         whom = f"device {subject[3]}" if kind == "send" else "nobody"
         return f"sends {message_text(subject)} to {whom}"
     if kind == "call":
-        return f"calls {subject[0]}({text_of(snapshot(subject[1]))})"
+        return f"calls {subject[0]}({format_value(snapshot(subject[1]))})"
     if kind == "invoke":
-        given = (text_of(snapshot(part)) for part in subject[:0:-1] if part is not None)
+        given = (format_value(snapshot(part)) for part in subject[:0:-1] if part is not None)
         return f"invokes {subject[0]}({', '.join(given)})"
     if kind == "refuse":
         return format_refusal(subject)
@@ -77,7 +78,7 @@ def event_text(happening: Happening) -> str:
             "log": "logs",
             "cut": "records its state for snapshot",
         }[kind]
-        return f"{verb} {text_of(snapshot(subject), 60)}"
+        return f"{verb} {format_value(snapshot(subject), 60)}"
     return {"end": "ends", "fail": "fails", **DEVICE_EVENT_PHRASES}.get(kind, kind)
 
 

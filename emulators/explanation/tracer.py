@@ -13,6 +13,7 @@ from typing import Any
 from emulators.Device import Device
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.model import Observer, RawEvent, is_step_event
+from emulators.events.snapshots import part_of, snapshot
 from emulators.explanation.executions import (
     BATCH,
     MESSAGE,
@@ -30,7 +31,6 @@ from emulators.explanation.expression_hooks import TRACER
 from emulators.explanation.history import Happening, History
 from emulators.explanation.instrumentation import instrumented
 from emulators.explanation.scope_functions import SCOPE_FUNCTIONS
-from emulators.explanation.snapshots import part_of, snapshot
 from emulators.explanation.watched_values import Change
 from emulators.inspection.attributes import attributes_of, variables_of
 from emulators.inspection.source import read_source

@@ -6,8 +6,9 @@ from collections.abc import Callable, Hashable, Sequence
 from types import CodeType
 from typing import Any, NamedTuple
 
+from emulators.events.outlines import Word
+from emulators.events.snapshots import ABSENT, CONTAINERS, is_whole, part_of, snapshot
 from emulators.explanation.executions import Cause, Execution
-from emulators.explanation.snapshots import ABSENT, CONTAINERS, Word, is_whole, part_of, snapshot
 from emulators.inspection.attributes import class_attribute, variables_of
 from emulators.properties.subjects import Subject
 

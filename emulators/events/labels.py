@@ -1,0 +1,116 @@
+"""Applies the labels that a lecture declares for its classes in `Picture.labels`.
+
+A label never gets the program's objects, only `View`s of them. So it runs no code of the program,
+it works on a snapshot as it does on the value, and what it inserts reads as it does anywhere else.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from emulators.events.outlines import Collection, Record, Word, outline
+
+_Format = Callable[[Any], str]
+"""A function that returns the text of a part."""
+_MAX_ITEMS = 256
+
+
+def apply_label(record: Record, format_part: _Format) -> str:
+    """Return the text that an object's label gives it, or an empty string if it does not fit."""
+    label = record.label
+    if label is None:
+        return ""
+    fields = View(record, format_part)
+    try:
+        text = label.format_map(fields) if isinstance(label, str) else label(fields)
+    except Exception:  # students rename fields, and store other things in them
+        return ""
+    return " ".join(text.split()) if isinstance(text, str) else ""
+
+
+def display_name(attribute: object) -> str:
+    """Return the name of an attribute without the underscores and the class of a private one."""
+    if type(attribute) is not str:
+        return "?"
+    if not attribute.startswith("_"):
+        return attribute
+    _class, _, private_name = attribute.strip("_").partition("__")
+    return private_name or attribute.lstrip("_") or attribute
+
+
+class View:
+    """An object or a collection as a label sees it, with attributes, items, a length and a text.
+
+    Numbers and strings in it are plain, and a member of an enumeration is its name.
+    """
+
+    def __init__(self, top: Record | Collection, format_part: _Format) -> None:
+        self.__top = top  # mangled, so that it hides no field
+        self.__format_part = format_part
+
+    def __str__(self) -> str:
+        return self.__format_part(self.__top)
+
+    __repr__ = __str__
+
+    def __getattr__(self, name: str) -> Any:
+        if isinstance(self.__top, Record):
+            for attribute, value in self.__top.fields:
+                if name in (attribute, display_name(attribute)):
+                    return self.__view(value)
+        raise AttributeError(name)
+
+    def __bool__(self) -> bool:
+        return isinstance(self.__top, Record) or self.__top.length > 0
+
+    def __len__(self) -> int:
+        if isinstance(self.__top, Record):
+            raise TypeError("an object has no length")
+        return self.__top.length
+
+    def __getitem__(self, key: Any) -> Any:
+        top = self.__top
+        if isinstance(top, Record):
+            return self.__getattr__(key)
+        if top.kind is dict:
+            return dict(self.__entries())[key]
+        return self.__view(self.__items()[key])
+
+    def __iter__(self) -> Iterator[Any]:
+        if isinstance(self.__top, Collection) and self.__top.kind is dict:
+            return (key for key, _ in self.__entries())
+        return map(self.__view, self.__items())
+
+    def __entries(self) -> list[tuple[Any, Any]]:
+        return [(self.__view(key), self.__view(value)) for key, value in self.__items()]
+
+    def __items(self) -> tuple[Any, ...]:
+        top = self.__top
+        if isinstance(top, Record) or len(top.items) < top.length:
+            raise LookupError("not all items are known")
+        return top.items
+
+    def __view(self, value: Any) -> Any:
+        top = outline(value, _MAX_ITEMS)
+        if isinstance(top, (Record, Collection)):
+            return View(top, self.__format_part)
+        if isinstance(top, Word):
+            return top.text
+        if isinstance(top, float):
+            return _Float(top)
+        return top
+
+
+class _Float(float):
+    """A number that is rounded in a label as it is elsewhere, unless the label gives a format."""
+
+    def __str__(self) -> str:
+        return format_float(self)
+
+
+def format_float(number: float) -> str:
+    """Return a number with six decimal places at most, or six significant digits if it is small."""
+    if abs(number) >= 1:
+        return repr(round(number, 6)).removesuffix(".0")
+    return f"{number:.6g}"

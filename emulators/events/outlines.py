@@ -1,0 +1,333 @@
+"""Reads the outermost level of any value, without running code of the program.
+
+The *outline* of a value is a scalar, a `Word`, a `Collection` or a `Record`. The parts of the last
+two are still the program's own objects, so a reader descends only as far as it needs to: a snapshot
+to a fixed depth, and the formatter until its line is full.
+
+Values are tested with `issubclass(type(value), ...)` and read with the methods of built-in types,
+because `isinstance`, `len` and `for` would call whatever the program has overridden.
+"""
+
+from __future__ import annotations
+
+from collections import OrderedDict, deque
+from collections.abc import Callable, Iterable, Mapping
+from enum import Enum
+from functools import lru_cache, partial
+from itertools import chain, islice
+from types import BuiltinFunctionType, FunctionType, MethodType, ModuleType, SimpleNamespace
+from typing import Any
+
+import msgspec
+
+from emulators.Device import Device
+from emulators.events.copies import all_immutable
+from emulators.events.library_text import library_repr
+from emulators.inspection.attributes import (
+    ENGINE_AUTHOR,
+    IMMUTABLE_TYPES,
+    LIBRARY_AUTHOR,
+    author_of,
+    class_attribute,
+    is_written_in_python,
+    variables_of,
+)
+from emulators.inspection.legacy_syntax import CallableFlag
+from emulators.inspection.own_attributes import OwnAttributes
+from emulators.Medium import Medium, Timer
+from emulators.MessageStub import MessageStub
+
+Label = str | Callable[[Any], str | None]
+"""A lecture's short text for the instances of a class: a template, or a function of the fields."""
+_Reader = Callable[[Any, int], Any]
+"""A function of a value and a width, which returns an outline with at most that many parts."""
+
+_COLLECTIONS = (dict, list, set, deque, tuple, frozenset)
+_DICT_VIEWS = (type({}.keys()), type({}.values()), type({}.items()))
+_NOT_DATA = (
+    *(Device, Medium, type, ModuleType),
+    *(FunctionType, BuiltinFunctionType, MethodType, partial),
+)
+# By name, because a program has its own copy of `Queue`, which waits in virtual time.
+_CONTENT_ATTRIBUTES = {
+    ("queue", "Queue"): "queue",
+    ("collections", "UserList"): "data",
+    ("collections", "UserDict"): "data",
+    ("collections", "UserString"): "data",
+}
+"""The classes of the standard library that only wrap a value, and where they store it."""
+_ROUTE_FIELDS = frozenset({"_source", "_destination", "source", "destination"})
+
+# To find the first members of a set, all of them have to be sorted. These say how many times larger
+# than the width a set may be for that.
+_MAX_EXCESS_OF_SCALARS = 16
+_MAX_EXCESS_OF_OBJECTS = 4
+
+
+class Word(msgspec.Struct, frozen=True):
+    """A value without parts that is shown as `text`, such as a member of an enumeration."""
+
+    text: str
+    is_whole: bool = True
+    """Whether equal words stand for equal values."""
+
+
+class Name(Word, frozen=True):
+    """Something that is not data, such as a function or a device, and is shown by its name."""
+
+    is_whole: bool = False
+    is_participant: bool = False
+    """Whether it is a device or a medium. The text of an object omits such attributes."""
+
+
+class Collection(msgspec.Struct, frozen=True):
+    """The first `items` of a collection, in a dictionary as pairs, and how many it has in all."""
+
+    kind: type
+    items: tuple[Any, ...]
+    length: int
+
+
+class Record(msgspec.Struct, frozen=True):
+    """An object: the name of its class, and its first attributes as pairs of name and value."""
+
+    name: str
+    fields: tuple[tuple[str, Any], ...]
+    is_whole: bool = True
+    """Whether the object has no state besides `fields`."""
+    label: Label | None = None
+    text: str = ""
+    """What to show instead of the fields, for an object of a library or of the framework."""
+
+
+RUNNING = Word("running", is_whole=False)  # a timer may have been restarted
+_STOPPED = Word("stopped")
+
+
+def outline(value: Any, width: int) -> Any:
+    """Return the outermost level of a value, with at most `width` parts.
+
+    An outline or a snapshot is its own outline.
+    """
+    kind: Any = type(value)
+    return value if kind in IMMUTABLE_TYPES else reader_of(kind)(value, width)
+
+
+def outline_message(cls: type, fields: Mapping[str, Any]) -> Record:
+    """Return the outline of a message with all its fields, but without its route."""
+    return Record(class_name(cls), tuple(_without_route(fields)), label=label_of(cls))
+
+
+def class_name(cls: type) -> str:
+    """Return the name of a class, even if its metaclass computes `__name__`."""
+    return str.__str__(vars(type)["__name__"].__get__(cls))
+
+
+def label_of(cls: type) -> Label | None:
+    """Return the label that a lecture has declared for a class, if there is one."""
+    return None
+
+
+@lru_cache(maxsize=256)
+def reader_of(kind: Any) -> _Reader:
+    """Return the function that reads the outlines of a class's instances."""
+    if issubclass(kind, (Word, Collection, Record)):
+        return lambda value, width: value
+    if issubclass(kind, _NOT_DATA):
+        return _read_name
+    return _scalar_reader(kind) or _collection_reader(kind) or _object_reader(kind)
+
+
+# -- values without parts
+
+
+def _scalar_reader(kind: type) -> _Reader | None:
+    if issubclass(kind, Enum):
+        return _read_enum_member
+    if issubclass(kind, Timer):
+        return lambda timer, width: RUNNING if variables_of(timer).get("is_running") else _STOPPED
+    if issubclass(kind, (int, float, str, bytes)):
+        return _read_scalar_subclass
+    for base in kind.__mro__:
+        if _has_complete_text(base):
+            to_text: Any = base.__repr__ if base.__str__ is object.__str__ else base.__str__
+            return lambda value, width: Word(to_text(value))
+    return None
+
+
+def _has_complete_text(kind: type) -> bool:
+    """Return whether a class of the standard library has no parts, and a text that says all."""
+    if kind in (complex, range, bytearray):
+        return True
+    is_standard = kind.__module__ in ("datetime", "decimal", "fractions", "uuid")
+    return is_standard and kind.__repr__ is not object.__repr__ and not issubclass(kind, tuple)
+
+
+def _read_enum_member(member: Any, width: int) -> Any:
+    variables = variables_of(member)
+    name = variables.get("_name_")
+    if type(name) is str:
+        return Word(name)
+    return outline(variables.get("_value_"), width)  # a combination of flags may have no name
+
+
+def _read_scalar_subclass(value: Any, width: int) -> Any:
+    kind = type(value)
+    if kind is CallableFlag:
+        return bool(value)
+    if issubclass(kind, int):
+        return int.__add__(value, 0)
+    if issubclass(kind, float):
+        return float.__add__(value, 0)
+    if issubclass(kind, bytes):
+        return bytes.__getitem__(value, slice(None))
+    return str.__str__(value)
+
+
+def _read_name(value: Any, width: int) -> Name:
+    kind = type(value)
+    if issubclass(kind, (Device, Medium)):
+        return Name(class_name(kind), is_participant=True)
+    if issubclass(kind, type):
+        return Name(class_name(value))
+    if kind is MethodType:
+        return _read_name(value.__func__, width)
+    if kind is partial:
+        return _read_name(value.func, width)
+    if kind in (FunctionType, BuiltinFunctionType, ModuleType):
+        return Name(value.__name__.strip("<>"))  # as in "<lambda>"
+    return Name(class_name(kind))
+
+
+# -- collections
+
+
+def _collection_reader(kind: type) -> _Reader | None:
+    if issubclass(kind, tuple) and type(names := class_attribute(kind, "_fields")) is tuple:
+        return partial(_read_named_tuple, names)
+    if issubclass(kind, dict):
+        return partial(_read_dict, OrderedDict if issubclass(kind, OrderedDict) else dict)
+    if issubclass(kind, _DICT_VIEWS):
+        return lambda view, width: Collection(list, tuple(islice(view, width)), len(view))
+    for base in kind.__mro__:
+        if base in _COLLECTIONS:
+            return partial(_read_set if base in (set, frozenset) else _read_sequence, base)
+        if attribute := _CONTENT_ATTRIBUTES.get((base.__module__, class_name(base))):
+            return lambda wrapper, width: outline(variables_of(wrapper).get(attribute), width)
+    return None
+
+
+def _read_sequence(base: Any, value: Any, width: int) -> Collection:
+    return Collection(base, tuple(islice(base.__iter__(value), width)), base.__len__(value))
+
+
+def _read_dict(base: Any, value: Any, width: int) -> Collection:
+    return Collection(dict, tuple(islice(base.items(value), width)), dict.__len__(value))
+
+
+def _read_set(base: Any, value: Any, width: int) -> Collection:
+    """Read the smallest members of a set, so that they are the same in every run.
+
+    Of a set that is too large to sort, only the length is read.
+    """
+    length = base.__len__(value)
+    if length > width * _MAX_EXCESS_OF_SCALARS:
+        return Collection(base, (), length)
+    members = list(base.__iter__(value))
+    if not _sort_natively(members):
+        if length > width * _MAX_EXCESS_OF_OBJECTS:
+            return Collection(base, (), length)
+        members.sort(key=order_key)
+    return Collection(base, tuple(members[:width]), length)
+
+
+def _sort_natively(members: list[Any]) -> bool:
+    """Sort scalars, or tuples of scalars, which is fast. Return False for any other members."""
+    kinds = set(map(type, members))
+    if kinds == {tuple}:
+        kinds = set(map(type, chain.from_iterable(members)))
+    if not all_immutable(kinds):
+        return False
+    try:
+        members.sort()
+    except TypeError:
+        return False
+    return True
+
+
+def order_key(value: Any, depth: int = 4) -> tuple[Any, ...]:
+    """Return a key that puts values of any types into the same order in every run."""
+    top = outline(value, 8 if depth else 0)
+    if type(top) is Collection:
+        return "collection", [order_key(item, depth - 1) for item in top.items], top.length
+    if type(top) is Record:
+        fields = [order_key(item, depth - 1) for _, item in top.fields]
+        return "object", top.name, top.text, fields
+    if isinstance(top, Word):
+        return "word", top.text
+    if isinstance(top, (int, float)):
+        return "Number", top  # the capital letter puts numbers before all else but None
+    return type(top).__name__, top
+
+
+# -- objects
+
+
+def _object_reader(kind: type) -> _Reader:
+    name = class_name(kind)
+    if issubclass(kind, MessageStub):
+        return lambda value, width: _record(value, _without_route(variables_of(value)), width)
+    if issubclass(kind, BaseException):
+        return _read_exception
+    is_dataclass = "__dataclass_fields__" in vars(kind)
+    if _is_foreign(kind) and not is_dataclass and kind is not SimpleNamespace:
+        return partial(_read_foreign_object, name, is_written_in_python(kind), author_of(kind))
+    if not is_written_in_python(kind) and not issubclass(kind, SimpleNamespace):
+        return lambda value, width: Record(name, (), is_whole=False)  # it has hidden state
+    if any(map(_is_foreign, kind.__mro__[1:-1])) and not is_dataclass:
+        own_attributes = OwnAttributes(kind)
+        return lambda value, width: _record(value, own_attributes.of(value).items(), width)
+    return lambda value, width: _record(value, variables_of(value).items(), width)
+
+
+def _is_foreign(kind: type) -> bool:
+    """Return whether a class belongs to a library or the framework, whose fields are internals."""
+    return author_of(kind) in (LIBRARY_AUTHOR, ENGINE_AUTHOR)
+
+
+def _record(value: Any, fields: Iterable[tuple[str, Any]], width: int) -> Record:
+    kind = type(value)
+    label = label_of(kind)
+    pairs = tuple(fields)
+    if len(pairs) <= width or (label and width):  # a label may need any field
+        return Record(class_name(kind), pairs, True, label)
+    return Record(class_name(kind), pairs[:width], False)
+
+
+def _without_route(fields: Mapping[str, Any]) -> list[tuple[str, Any]]:
+    """Return the fields of a message, except those that repeat its sender and its destination."""
+    pairs = [pair for pair in fields.items() if pair[0] not in _ROUTE_FIELDS]
+    source = fields.get("_source")
+    for name in ("sender", "_sender"):
+        # In a message that is passed on, this may be another device than the source.
+        sender = fields.get(name)
+        if type(sender) is int and type(source) is int and sender == source:
+            pairs = [pair for pair in pairs if pair[0] != name]
+    return pairs
+
+
+def _read_named_tuple(names: tuple[str, ...], value: Any, width: int) -> Record:
+    return _record(value, zip(names, tuple.__iter__(value), strict=False), width)
+
+
+def _read_exception(error: BaseException, width: int) -> Record:
+    arguments = vars(BaseException)["args"].__get__(error)
+    return _record(error, [("", argument) for argument in arguments], width)
+
+
+def _read_foreign_object(name: str, is_python: bool, author: str, value: Any, width: int) -> Record:
+    """Read an object of a library or the framework. Its fields serve only to notice changes."""
+    text = library_repr(value) if author == LIBRARY_AUTHOR else ""
+    fields = tuple(variables_of(value).items()) if is_python else ()
+    is_whole = is_python and len(fields) <= width
+    return Record(name, fields[:width], is_whole, text=text or name)
