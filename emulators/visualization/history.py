@@ -40,7 +40,7 @@ _ENDS = {
 """Which spans of a device, or of the network, an event begins and ends."""
 
 
-@dataclass
+@dataclass(slots=True)
 class Arrow:
     """Arrow of a message from the row of its send to the row of its receive; `origin` is the send
     of the message of which this one is a copy. Equal messages of a broadcast have one `group`.

@@ -69,12 +69,7 @@ class Lookahead:
 
         In a `hurried` run the steps before it are not described, to save time.
         """
-        branch = stepper.branch
-        way = (stepper, id(branch.program), branch.seed, *branch.actions)
-        if way != self._way:
-            self.close()
-            self._way, self.findings, self.rows = way, Findings(), ()
-            self._follower = None
+        self._forget_other_branch(stepper)
         is_present = number == stepper.position
         if self._follower is not None and is_present:
             return self._as_it_stands(config, stepper)
@@ -85,6 +80,29 @@ class Lookahead:
         if is_present and not self._agrees(step, stepper):
             return self._as_it_stands(config, stepper)
         return judged(step, self.findings)
+
+    def keep_up(self, config: RunConfig, stepper: Stepper) -> None:
+        """Let the copy follow a run that is in the middle of a jump, without describing any step.
+
+        The copy stays far enough behind that the jump can end here, and be described at once.
+        """
+        self._forget_other_branch(stepper)
+        if self._follower is not None:
+            self._as_it_stands(config, stepper)
+        elif stepper.position not in self._known:
+            with suppress_output():
+                narrator, emulator = self._copy_before(config, stepper, stepper.position, _BEFORE)
+                with narrator:
+                    emulator.advance(self._first_seen - 1)
+
+    def _forget_other_branch(self, stepper: Stepper) -> None:
+        """Drop the copy and its steps if the stepper has moved to another branch or has acted."""
+        branch = stepper.branch
+        way = (stepper, id(branch.program), branch.seed, *branch.actions)
+        if way != self._way:
+            self.close()
+            self._way, self.findings, self.rows = way, Findings(), ()
+            self._follower = None
 
     def _agrees(self, step: Step, stepper: Stepper) -> bool:
         """Return whether the copy has made the step at which the run itself stands."""
@@ -144,10 +162,24 @@ class Lookahead:
         self._selected = index
 
     def _look(self, config: RunConfig, stepper: Stepper, number: int, before: int) -> None:
-        """Let the copy run until a step is described; begin it anew if it has passed that."""
-        narrator, emulator = self._narrator, self._emulator
-        if self._is_over and narrator is not None and number > narrator.count:
+        """Let the copy run until a step is described."""
+        if self._is_over and self._narrator is not None and number > self._narrator.count:
             return
+        narrator, emulator = self._copy_before(config, stepper, number, before)
+        with narrator:
+            while narrator.settled < number and not (emulator.ended or emulator.is_waiting):
+                emulator.advance(max(number, emulator.steps) + 1)
+        with emulator.watchdog:
+            self._keep(replace(config, actions=tuple(stepper.branch.actions)), narrator, emulator)
+
+    def _copy_before(
+        self, config: RunConfig, stepper: Stepper, number: int, before: int
+    ) -> tuple[Narrator, SteppingEmulator]:
+        """Return a copy that will describe a step and some `before` it.
+
+        That is the present copy, unless it has already passed the step.
+        """
+        narrator, emulator = self._narrator, self._emulator
         if narrator is not None and number - before > narrator.count:
             self._begin_at(stepper, number - before)
         if narrator is None or emulator is None or number <= max(self._first, narrator.settled):
@@ -161,11 +193,7 @@ class Lookahead:
             narrator.scene.selected = self._selected
             if any(action.step == 0 for action in stepper.branch.actions):
                 narrator.begin_with(partial(emulator.advance, 0, once=True))
-        with narrator:
-            while narrator.settled < number and not (emulator.ended or emulator.is_waiting):
-                emulator.advance(max(number, emulator.steps) + 1)
-        with emulator.watchdog:
-            self._keep(replace(config, actions=tuple(stepper.branch.actions)), narrator, emulator)
+        return narrator, emulator
 
     def _begin_at(self, stepper: Stepper, first: int) -> None:
         """Describe the steps after the `first`, which needs all of the batch that they begin in."""

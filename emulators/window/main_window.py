@@ -164,6 +164,7 @@ class MainWindow(QMainWindow):
         session.remote_changed.connect(self._on_remote)
         session.device_selected.connect(self._on_device)
         session.busy.connect(self._on_busy)
+        session.progressed.connect(lambda position: self._look.start())  # no step takes long
         self.caption.double_clicked.connect(self.editor.begin)
         self.editor.toggled.connect(self.caption.cover)
         self.editor.toggled.connect(lambda on: on or self.network.setFocus())

@@ -239,13 +239,25 @@ class Stepper:
             is_met = event is not None and condition(event)
             return is_met
 
-        self.emulator.stop_condition = test_condition
+        self._advance_until(test_condition, most)
+        return is_met or (self.ended and test_condition())
+
+    def run_for(self, seconds: float, most: float = float("inf")) -> None:
+        """Continue for some seconds of real time, and for at most `most` steps.
+
+        A live run stops when it becomes idle.
+        """
+        deadline = time.perf_counter() + seconds
+        self._advance_until(lambda: time.perf_counter() >= deadline, most)
+
+    def _advance_until(self, should_stop: Callable[[], bool], most: float) -> None:
+        """Continue for at most `most` steps, and ask after each of them whether to stop."""
+        self.emulator.stop_condition = should_stop
         try:
             self._advance(self.position + most)
         finally:
             self.emulator.stop_condition = None
         self._record_progress()
-        return is_met or (self.ended and test_condition())
 
     def interrupt(self) -> None:
         """Stop a run that another thread is advancing."""

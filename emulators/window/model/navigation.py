@@ -25,9 +25,7 @@ from emulators.window.model.snapshot_maker import SnapshotMaker
 from emulators.window.model.stop_search import none_found, stop_before, stops_after
 
 SLICE = 0.04
-"""Real seconds of running between two snapshots."""
-_LONG_SLICE = 0.15
-"""The same on the way to a place, where nobody watches every step."""
+"""Real seconds of running between two snapshots of Play, or two progress reports of a jump."""
 _FLOOD = 100
 """More messages in transit than anybody can follow."""
 _WAITS = "Nothing happens until you act: right-click a device, or press Enter to end the run"
@@ -62,6 +60,11 @@ class Goal:
         """Whether the run stops at a certain position, not at a condition or the end."""
         is_sought = self.search is not None and not self.breakpoints
         return self.target != float("inf") or bool(self.message) or is_sought
+
+    @property
+    def is_unconditional(self) -> bool:
+        """Whether nothing that happens on the way can stop the run before its target."""
+        return self.condition is None and not self.message and not self.breakpoints
 
 
 class Navigation:
@@ -101,6 +104,11 @@ class Navigation:
         """Whether the run stands still while its next stop is looked for."""
         goal = self.goal
         return goal is not None and goal.search is not None
+
+    @property
+    def is_jumping(self) -> bool:
+        """Whether the run is on its way to a goal, through steps that nobody looks at."""
+        return self.goal is not None and not self.is_playing and not self.is_searching
 
     def step_at(self, position: int) -> Step:
         """Return the description of a step of the present branch."""
@@ -299,7 +307,7 @@ class Navigation:
 
     def _run_towards(self, goal: Goal, most: float) -> None:
         stepper = self.stepper
-        until = time.perf_counter() + (SLICE if goal.breakpoints else _LONG_SLICE)
+        until = time.perf_counter() + SLICE
         reached = False
         marked, word = 0, ""
         if goal.breakpoints and self._marks:
@@ -313,7 +321,10 @@ class Navigation:
             return reached or is_early or self.is_stopping or time.perf_counter() >= until
 
         with self.output.capture():
-            stepper.run_until(there, most if most == float("inf") else int(most))  # type: ignore[arg-type]
+            if goal.is_unconditional:
+                stepper.run_for(SLICE, most)
+            else:
+                stepper.run_until(there, most if most == float("inf") else int(most))  # type: ignore[arg-type]
         if word and stepper.position == marked:
             reached = True
             self.report("noted", f"Breakpoint: {word}")
@@ -323,6 +334,10 @@ class Navigation:
         is_idle = stepper.is_idle and not goal.breakpoints and (stepper.is_waiting or is_open)
         if reached or stepper.ended or is_idle or stepper.position >= goal.target:
             self.goal = None
+        elif self.is_jumping:
+            self.report("progressed", stepper.position)
+            with self.output.capture():
+                self.maker.lookahead.keep_up(self.config, stepper)
 
     def _next_mark(self, steps: int) -> tuple[int, str]:
         """Return the first of the next steps with the mark of a breakpoint, or else the last."""

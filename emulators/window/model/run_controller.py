@@ -158,7 +158,10 @@ class Walk(Navigation):
         self.maker.ends = {stepper.branch.number: stepper.position} if stepper.ended else {}
         self.maker.undone = set()
         self.report("config", config)
-        failure = None if path is None else self.step_at(stepper.position).failure
+        failure = None
+        if path is not None:
+            # This describes the last few steps too, so that a failure among them needs no new copy.
+            failure = self.maker.lookahead.step(config, stepper, stepper.position).failure
         if step is not None:
             self.go_to(step)
         elif stepper.bookmarks.on_branch(stepper.branch):

@@ -168,7 +168,7 @@ class RunThread(QObject):
         if name == "open":  # not on the way to where it opens
             return self._walk.goal is None
         if name == "advance":
-            return not self._walk.is_searching
+            return not (self._walk.is_searching or self._walk.is_jumping)
         return self._walk.is_playing
 
     def _do(self, name: str, arguments: tuple[Any, ...]) -> None:

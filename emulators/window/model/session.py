@@ -47,10 +47,12 @@ class Session(QObject):
 
     `history` is the index of the events of the present branch up to where it stands; `snapshot` is
     None until the run is loaded. A `story` is played without a program, and has no `config`.
-    The run opens at its `first_step`, if it has one.
+    The run opens at its `first_step`, if it has one. A long jump has no snapshots on its way:
+    `progressed` brings the positions that it passes, and `moved` comes when it stops.
     """
 
     moved = signal(object)
+    progressed = signal(int)
     busy = signal(bool)
     running = signal(bool)
     failed = signal(str)

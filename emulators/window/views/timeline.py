@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from PyQt6.QtCore import QEvent, QPointF, QRectF, Qt
+from PyQt6.QtCore import QEvent, QPointF, QRectF, QSignalBlocker, Qt
 from PyQt6.QtGui import QFontMetricsF, QHelpEvent, QMouseEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSlider, QToolTip, QWidget
 
@@ -249,10 +249,21 @@ class TimelineRow(QWidget):
         layout.addWidget(self.label, 0, Qt.AlignmentFlag.AlignBottom)
         self.slider.valueChanged.connect(self._on_value)
         session.moved.connect(self._on_moved)
+        session.progressed.connect(self._on_progress)
 
     def _on_value(self, value: int) -> None:
         self.session.request("go_to", value)
         self._say(value)
+
+    def _on_progress(self, position: int) -> None:
+        """Show how far a jump has come."""
+        slider = self.slider
+        if slider.isSliderDown():
+            return
+        with QSignalBlocker(slider):
+            slider.setMaximum(max(slider.maximum(), position))
+            slider.setValue(position)
+        self._say(position)
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         story, slider = self.session.story, self.slider
