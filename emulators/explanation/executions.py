@@ -1,21 +1,21 @@
 """What a traced program does: calls, executions of statements, and writes, with their hooks.
 
-A message is recognized by the identity of its object. After `receive_all()`, a device is handling
-the message that it touched last, until the loop over the messages ends. Whatever follows belongs to
-all of them.
+A message is recognized by the identity of its object. A device has a message *in hand* while it
+works on that one alone: from the moment it receives or uses the message until the end of that turn
+of its loop. Whatever follows the loop belongs to all messages that it has received together.
 """
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable
-from typing import Any, Protocol
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple, Protocol
 
 import msgspec
 
 from emulators.events.model import RawEvent
 from emulators.events.snapshots import ABSENT, CONTAINERS, OPAQUE, is_whole, part_of, snapshot
-from emulators.explanation.statements import Function, Statement
+from emulators.explanation.statements import Function, Kind, Statement
 from emulators.inspection.attributes import IMMUTABLE_TYPES, variables_of
 from emulators.Medium import Timer
 
@@ -38,7 +38,10 @@ class Cause(msgspec.Struct, eq=False):
 
     `OUTSIDE` is a call by a check. `number` orders causes and events. Its steps of the run are
     those from `first_step` to `step` so far. `origin` has set the timer, or started the thread.
-    A message `is_merged` if a comprehension has read it among others.
+
+    `message` is the object that the program has received, in the execution `taken_by`. It `is_used`
+    once the program has read a field or passed it to a function, and `is_merged` if a comprehension
+    has read it among others.
     """
 
     kind: str
@@ -50,6 +53,9 @@ class Cause(msgspec.Struct, eq=False):
     event: RawEvent | None = None
     origin: Execution | None = None
     batch: list[Cause] = []
+    message: object = None
+    taken_by: Execution | None = None
+    is_used: bool = False
     is_merged: bool = False
 
 
@@ -59,7 +65,8 @@ class Execution(msgspec.Struct, eq=False):
     `values` are pairs of a part of the statement and its snapshot, `bound` those of the variables
     that it binds. `reads` are pairs of an attribute's name and its last write, and `messages` the
     causes whose messages it has read. `outcome` is that of a condition, or the turns of a loop.
-    `inner` has the calls that it makes, and the conditions of its comprehensions.
+    `inner` has the calls that it makes, and the conditions of its comprehensions. `in_hand` is the
+    one message that it works on, if any.
     """
 
     number: int
@@ -69,6 +76,7 @@ class Execution(msgspec.Struct, eq=False):
     step: int
     values: list[tuple[int | str, Any]]
     reads: list[tuple[str, Write | None]]
+    in_hand: Cause | None = None
     outcome: int | None = None
     bound: tuple[Any, ...] = ()
     messages: tuple[Cause, ...] = ()
@@ -76,6 +84,15 @@ class Execution(msgspec.Struct, eq=False):
     events: tuple[RawEvent, ...] = ()
     inner: list[Call | Execution] | None = None
     outer: Execution | None = None
+
+    def with_callers(self) -> Iterator[Execution]:
+        """Yield the whole statement of this execution, and then those that have called it."""
+        execution: Execution | None = self
+        while execution is not None:
+            while execution.outer is not None:
+                execution = execution.outer
+            yield execution
+            execution = execution.call.caller
 
 
 class Write(msgspec.Struct, eq=False):
@@ -102,6 +119,41 @@ class Write(msgspec.Struct, eq=False):
         return bool(self.old != self.new or not is_whole(self.new))
 
 
+class Scope(NamedTuple):
+    """The lines of a call in which a message stays in hand.
+
+    Within a scope that `is_firm`, a look at a message that was handled earlier, such as one in a
+    hold-back queue, is part of the work on the message in hand.
+    """
+
+    call: Call
+    lines: range
+    is_firm: bool
+
+
+def scope_of(cause: Cause, execution: Execution) -> Scope:
+    """Return how long a message stays in hand that an execution has received or used."""
+    whole = next(execution.with_callers())
+    call, statement = whole.call, whole.statement
+    if statement.repeats:
+        return Scope(call, statement.lines, is_firm=False)
+    takers = cause.taken_by.with_callers() if cause.taken_by else ()
+    taker = next((taker for taker in takers if taker.call is call), None)
+    if taker is None:
+        lasts = True
+    elif taker is whole:
+        lasts = len(whole.messages) <= 1
+    else:
+        # A loop that has taken all the messages in this turn, such as the device's main loop, is
+        # not about any single one. A `for` loop directly over them is.
+        is_in_loop = statement.loop is not None
+        is_main_loop = statement.loop is not None and taker.statement.lines[0] in statement.loop[1:]
+        lasts = is_in_loop and not is_main_loop
+    if not lasts:
+        return Scope(call, statement.lines, is_firm=False)
+    return Scope(call, statement.loop or _ALL_LINES, is_firm=statement.kind is not Kind.LOOP)
+
+
 class Thread:
     """A task of a device: the call that is running, and its cause, numbered 0 while it waits."""
 
@@ -110,17 +162,20 @@ class Thread:
         self.cause = cause
         self.batch: list[Cause] = []
         """The messages that it has received since it last waited."""
-        self.scope: tuple[Call, range] | None = None
-        """The call, and the lines of it, in which one of several messages is the cause."""
+        self.in_hand: Cause | None = None
+        self.scope: Scope | None = None
+        """Where the message that was in hand last remains the cause."""
 
-    def begin_with(self, cause: Cause, now: Execution | None) -> None:
-        """Let a message be the cause, as long as the loop goes on in which the program takes it."""
-        self.cause = cause
-        if now is not None and len(self.batch) > 1:
-            whole = (now.outer or now).statement
-            lines = whole.lines if whole.repeats else whole.loop
-            self.scope = now.call, lines or _ALL_LINES
-            cause.is_merged |= whole.repeats
+    def take_up(self, cause: Cause, scope: Scope) -> None:
+        """Let a message be in hand, and be the cause of what happens within a scope."""
+        self.cause = self.in_hand = cause
+        self.scope = scope
+
+    def wait(self) -> None:
+        """Forget the messages so far: whatever the thread does next has another cause."""
+        self.cause = Cause(RESUME, self.cause.device, 0, 0, 0, 0)
+        self.batch = []
+        self.in_hand = self.scope = None
 
     @property
     def now(self) -> Execution | None:
@@ -137,8 +192,9 @@ class Tracing(Protocol):
     collections: dict[int, Write]
     received: dict[int, Cause]
 
-    def at_limit(self) -> None:
-        """End the run, because it has executed `limit` statements."""
+    is_awake: bool
+    at_limit: Callable[[], None]
+    on_turn: Callable[[Cause | None, Execution | None], None] | None
 
     def resume(self, thread: Thread) -> Cause:
         """Give a thread that goes on after a wait its new cause."""
@@ -155,8 +211,8 @@ class Call:
     """
 
     __slots__ = (
-        *("_tracer", "_loops", "_statements", "_unsettled", "arguments", "caller", "executions"),
-        *("function", "key", "look", "now", "outer", "owner", "thread"),
+        *("_tracer", "_loops", "_statements", "_unsettled", "arguments", "caller", "depth"),
+        *("executions", "function", "key", "look", "now", "outer", "owner", "thread"),
     )
 
     def __init__(
@@ -165,6 +221,7 @@ class Call:
         self._tracer, self._statements = tracer, function.statements
         self.function, self.thread, self.outer = function, thread, outer
         self.caller: Execution | None = None
+        self.depth = 0
         self.arguments: tuple[Any, ...] = ()
         self.now: Any = None
         self.executions: list[Execution] = []
@@ -183,12 +240,16 @@ class Call:
         executions, cause = tracer.executions, thread.cause
         if not cause.number:
             cause = tracer.resume(thread)
-        elif (scope := thread.scope) and scope[0] is self and statement.lines[0] not in scope[1]:
+        elif (
+            (scope := thread.scope) and scope.call is self and statement.lines[0] not in scope.lines
+        ):
+            self._put_down(None)
             cause = tracer.join(thread)
         count = len(executions)
         if count >= tracer.limit:
             tracer.at_limit()
-        self.now = now = Execution(count, statement, self, cause, cause.step, [], [])
+        now = Execution(count, statement, self, cause, cause.step, [], [], thread.in_hand)
+        self.now = now
         executions.append(now)
         self.executions.append(now)
         thread.top = self
@@ -206,7 +267,8 @@ class Call:
         self.settle()
         thread, caller = self.thread, self.caller
         thread.top = caller.call if caller else None
-        if thread.scope and thread.scope[0] is self:
+        if thread.scope and thread.scope.call is self:
+            self._put_down(caller)
             self._tracer.join(thread)
         is_later = caller is not None and caller.cause.number < thread.cause.number
         if caller and is_later and caller.statement.uses_result and not caller.statement.repeats:
@@ -239,8 +301,24 @@ class Call:
         self.at(number)
         self.bound(values)
         statement = self.now.statement.controls[0]
-        loops: Any = self._loops
-        loops[statement if statement in loops else statement.controls[0]].outcome += 1
+        head = statement if statement.kind is Kind.LOOP else statement.controls[0]
+        if self._loops and head in self._loops:  # or the tracer slept when the loop began
+            loop = self._loops[head]
+            loop.outcome = (loop.outcome or 0) + 1
+
+    def end_turn(self, first_line: int) -> None:
+        """End a turn of the loop that begins at a line, and so the work on that turn's message."""
+        scope = self.thread.scope
+        if scope is not None and scope.call is self and scope.lines[0] == first_line:
+            self.settle()
+            self._put_down(None)
+
+    def _put_down(self, running: Execution | None) -> None:
+        """End the work on the message in hand. An execution may still be `running`."""
+        if self.thread.in_hand is not None:
+            self.thread.in_hand = None
+            if self._tracer.on_turn is not None:
+                self._tracer.on_turn(None, running)
 
     def filter(self, number: int, values: tuple[Any, ...]) -> None:
         """Begin a condition of a comprehension."""
@@ -273,22 +351,46 @@ class Call:
             return value
         tracer, identity = self._tracer, id(value)
         if identity in tracer.received:
-            self.handles(tracer.received[identity])
+            self.handles(tracer.received[identity], is_use=False)
             return OPAQUE
         if identity in tracer.collections and len(self.now.reads) < MOST_NOTED:
             self.now.reads.append(("", tracer.collections[identity]))
         return snapshot(value, 6, 1)
 
-    def handles(self, cause: Cause) -> None:
-        """Note that the program uses a message. If that has just come, it is handling it."""
-        now, thread = self.now, self.thread
-        if thread.cause is not cause and cause in thread.batch:
-            thread.begin_with(cause, now)
-            has_several = now is not None and now.statement.repeats and now.outer is None
-            if now is not None and not now.messages and not has_several:
-                now.cause, now.step = cause, cause.step
+    def handles(self, cause: Cause, is_use: bool = True) -> None:
+        """Note that the program touches a message. Unless that `is_use`, it only moves it."""
+        now = self.now
         if now is not None and cause not in now.messages and len(now.messages) < MOST_NOTED:
             now.messages += (cause,)
+        if self._begins_work_on(cause):
+            self._take_up(cause)
+        cause.is_used |= is_use
+
+    def _begins_work_on(self, cause: Cause) -> bool:
+        """Return whether touching a message puts it in hand, or keeps it there for longer."""
+        thread, scope = self.thread, self.thread.scope
+        if thread.in_hand is cause:
+            return scope is not None and not scope.is_firm and scope.call is self
+        is_busy = thread.in_hand is not None and scope is not None and scope.is_firm
+        return not (is_busy and cause.is_used) and cause in thread.batch
+
+    def _take_up(self, cause: Cause) -> None:
+        now, thread = self.now, self.thread
+        is_new = thread.in_hand is not cause
+        running = now or self.caller  # a function gets its arguments before its first statement
+        if running is None:
+            thread.take_up(cause, Scope(self, _ALL_LINES, is_firm=True))
+        else:
+            thread.take_up(cause, scope_of(cause, running))
+            cause.is_merged |= running.statement.repeats and len(thread.batch) > 1
+        if not is_new:
+            return
+        is_comprehension = now is not None and now.statement.repeats and now.outer is None
+        if now is not None and len(now.messages) == 1 and not is_comprehension:
+            now.cause = now.in_hand = cause
+            now.step = cause.step
+        if self._tracer.on_turn is not None:
+            self._tracer.on_turn(cause, running)
 
     def get(self, owner: Any, name: str) -> Any:
         """Note that an attribute is read."""

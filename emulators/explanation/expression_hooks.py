@@ -10,7 +10,6 @@ from collections.abc import Sequence
 from itertools import count
 from typing import Any
 
-from emulators.explanation.scope_functions import hook_variable
 from emulators.explanation.statements import (
     MUTATING_FUNCTIONS,
     MUTATORS,
@@ -20,6 +19,7 @@ from emulators.explanation.statements import (
 )
 from emulators.explanation.syntax_nodes import (
     LOAD,
+    STORE,
     constant_node,
     copy_node,
     line_range,
@@ -28,6 +28,7 @@ from emulators.explanation.syntax_nodes import (
     new_node,
 )
 from emulators.inspection.attributes import mangle_private_name
+from emulators.inspection.frames import hook_variable
 from emulators.inspection.syntax_trees import called_name
 
 TRACER = "__tracer__"
@@ -74,6 +75,28 @@ class ExpressionRewriter:
         if self._depth == 0:
             return f"__call of {self._function.file}__"
         return hook_variable(self._depth)
+
+    def _is_traced(self, at: ast.AST) -> ast.expr:
+        """Return the test of whether the tracer is awake, which also provides the `Call`.
+
+        A function that was entered while the tracer slept gets its `Call` here.
+        """
+        call = name_node(self._call, at)
+        if not self._function.is_body:  # in the body of a class, this would assign an attribute
+            number = self.functions.index(self._function)
+            entered = self._hook("enter", at, self._function.file, number, None, owner=TRACER)
+            target = name_node(self._call, at, STORE)
+            late = new_node(ast.NamedExpr, at, target=target, value=entered)
+            call = new_node(ast.BoolOp, at, op=ast.Or(), values=[call, late])
+        return new_node(ast.BoolOp, at, op=ast.And(), values=[self._is_awake(at), call])
+
+    def _is_awake(self, at: ast.AST) -> ast.expr:
+        return self._member("is_awake", at, TRACER)
+
+    def _if_awake(self, hooked: ast.expr, original: ast.expr) -> ast.expr:
+        """Return an expression that runs without its hooks while the tracer sleeps."""
+        test = self._is_awake(original)
+        return new_node(ast.IfExp, original, test=test, body=hooked, orelse=original)
 
     def _begin(
         self, kind: Kind, nodes: Sequence[ast.AST], lines: range, controls: tuple[Statement, ...]
@@ -126,10 +149,8 @@ class ExpressionRewriter:
         given = [name_node(name, node) for name in self._function.parameters]
         file = self._function.file
         (self._function, self._statement), self._depth = outer, self._depth - 1
-        return copy_node(
-            node,
-            body=self._hook("apply", node, body, file, number, outer_call, *given, owner=TRACER),
-        )
+        applied = self._hook("apply", node, body, file, number, outer_call, *given, owner=TRACER)
+        return copy_node(node, body=self._if_awake(applied, node.body))
 
     # -- expressions
 
@@ -267,11 +288,21 @@ class ExpressionRewriter:
                 number = self._begin(Kind.FILTER, [test], line_range(test), ())
                 start = self._hook("filter", test, number, self._values_of(names, test))
                 self._statement.repeats = True
-                tests.append(self._condition(test, start, "filtered"))
+                tests.append(self._if_awake(self._condition(test, start, "filtered"), test))
                 self._statement = whole
             generators.append(copy_node(generator, iter=items, ifs=tests))
         elements = {
-            name: self._field(getattr(node, name)) for name in node._fields if name != "generators"
+            name: self._element(getattr(node, name))
+            for name in node._fields
+            if name != "generators"
         }
         copied: ast.expr = copy_node(node, generators=generators, **elements)
         return copied
+
+    def _element(self, node: ast.expr | None) -> ast.expr | None:
+        """Return the element of a comprehension, during which the tracer may fall asleep."""
+        if node is None:  # since Python 3.15, a dictionary can unpack others
+            return None
+        if isinstance(node, ast.Starred):
+            return copy_node(node, value=self._element(node.value))
+        return self._if_awake(self._expression(node), node)

@@ -71,14 +71,21 @@ class History:
         """Free the history at once. It has cycles, for which a collection would take seconds."""
         for execution in self.executions:
             call = execution.call
-            call.executions, call.now, call.caller, call.thread.top = [], None, None, None
-            for write in execution.writes:
-                write.before = None
-            execution.inner, execution.writes, execution.cause.origin = None, (), None
-            execution.reads.clear()
+            call.now = call.caller = call.thread.top = None
+        self.unlink_executions()
         for name, kept in vars(self).items():
             if type(kept) in (list, dict) and name != "functions":  # a finalizer may need those
                 kept.clear()
+
+    def unlink_executions(self) -> None:
+        """Cut the links between the executions so far, which would keep one another in memory."""
+        for execution in self.executions:
+            execution.call.executions = []
+            for write in execution.writes:
+                write.before = None
+            execution.inner, execution.writes = None, ()
+            execution.cause.origin = execution.cause.taken_by = None
+            execution.reads.clear()
 
     @property
     def devices(self) -> list[int]:

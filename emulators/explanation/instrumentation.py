@@ -3,6 +3,9 @@
 A hook returns the value that it is given, and the operation itself stays in the program's frame.
 So every expression is evaluated once and in the same order, and lines keep their numbers.
 
+Each statement is compiled twice: with hooks, and as it was written. The second form runs while the
+tracer sleeps, so the parts of a run that nobody looks at are nearly as fast as in a plain run.
+
 This module rewrites functions, classes and statements. `expression_hooks` rewrites the expressions
 inside them.
 """
@@ -12,10 +15,13 @@ from __future__ import annotations
 import ast
 import warnings
 from collections.abc import Sequence
+from contextlib import suppress
 from functools import lru_cache
 from itertools import takewhile
+from pathlib import Path
 from types import CodeType
 from typing import Any, NamedTuple
+from weakref import WeakKeyDictionary
 
 from emulators.explanation.expression_hooks import TRACER, ExpressionRewriter
 from emulators.explanation.statements import (
@@ -34,8 +40,9 @@ from emulators.explanation.syntax_nodes import (
     names_bound_by,
     new_node,
 )
-from emulators.inspection.source import cached_syntax_tree, decode_source_leniently
+from emulators.inspection.source import cached_syntax_tree, decode_source_leniently, read_source
 from emulators.stand_ins.catch_all import compile_tree
+from emulators.stand_ins.loader import compile_program_file
 
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 _SIMPLE = (ast.Assign, ast.AugAssign, ast.AnnAssign, ast.Expr, ast.Return, ast.Delete)
@@ -61,6 +68,26 @@ def instrumented(source: bytes, file: str, tree: ast.Module | None = None) -> In
         )
 
 
+_by_original: WeakKeyDictionary[CodeType, InstrumentedFile] = WeakKeyDictionary()
+
+
+def instrumented_like(
+    original: CodeType, path: Path, tree: ast.Module | None
+) -> InstrumentedFile | None:
+    """Return the file with hooks from which some code was compiled, or None if that is lost.
+
+    The result is remembered, so the user can edit the file while they step through its run.
+    """
+    known = _by_original.get(original)
+    if known is not None and known.code.co_filename == original.co_filename:
+        return known
+    with suppress(OSError, SyntaxError, ValueError):  # it has been deleted, or is being edited
+        if compile_program_file(path, tree) == original:
+            _by_original[original] = instrumented(read_source(path), str(path), tree)
+            return _by_original[original]
+    return None
+
+
 def _is_docstring(node: ast.stmt) -> bool:
     return isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
 
@@ -74,6 +101,22 @@ class _Rewriter(ExpressionRewriter):
 
     def _do(self, name: str, at: ast.AST, *arguments: object) -> ast.stmt:
         return new_node(ast.Expr, at, value=self._hook(name, at, *arguments))
+
+    def _if_traced(
+        self, at: ast.AST, hooked: list[ast.stmt], original: Sequence[ast.stmt] = ()
+    ) -> ast.stmt:
+        """Return a statement that runs `hooked` if the tracer is awake, and else `original`."""
+        return new_node(ast.If, at, test=self._is_traced(at), body=hooked, orelse=list(original))
+
+    def _head(self, hooked: ast.expr, original: ast.expr) -> ast.expr:
+        """Return the same choice for the expression at the head of a compound statement."""
+        test = self._is_traced(original)
+        return new_node(ast.IfExp, original, test=test, body=hooked, orelse=original)
+
+    def _begun_by(self, hook: str, number: int, original: ast.expr) -> ast.expr:
+        """Return the head of a compound statement, with the `hook` that begins its execution."""
+        values = [self._hook(hook, original, number), self._expression(original)]
+        return self._head(new_node(ast.BoolOp, original, op=ast.Or(), values=values), original)
 
     # -- scopes
 
@@ -95,6 +138,8 @@ class _Rewriter(ExpressionRewriter):
             built_ins = name_node("__builtins__", at)
             key = constant_node(self._call, at)
             target = new_node(ast.Subscript, at, value=built_ins, slice=key, ctx=STORE)
+        else:
+            call = self._if_awake(call, constant_node(None, at))
         return new_node(ast.Assign, at, targets=[target], value=call, type_comment=None)
 
     def _definition(self, node: ast.FunctionDef | ast.AsyncFunctionDef) -> ast.stmt:
@@ -104,9 +149,9 @@ class _Rewriter(ExpressionRewriter):
         first = int(_is_docstring(node.body[0]))
         entered = self._entered(node, number, outer_call, self._function.parameters)
         body = self._block(node.body[first:], (), []) or [new_node(ast.Pass, node)]
-        guarded = new_node(
-            ast.Try, node, body=body, handlers=[], orelse=[], finalbody=[self._do("leave", node)]
-        )
+        has_call = name_node(self._call, node)
+        leave = new_node(ast.If, node, test=has_call, body=[self._do("leave", node)], orelse=[])
+        guarded = new_node(ast.Try, node, body=body, handlers=[], orelse=[], finalbody=[leave])
         self._function, self._depth = outer, self._depth - 1
         return copy_node(node, body=[*node.body[:first], entered, guarded])
 
@@ -188,7 +233,20 @@ class _Rewriter(ExpressionRewriter):
         targets = getattr(node, "targets", None) or [getattr(node, "target", None)]
         names = [name for target in targets for name in names_bound_by(target)]
         bound = [self._do("bound", node, self._values_of(names, node))] if names else []
-        return [start, copy_node(node, **fields), *bound]
+        ends_turn = [self._end_turn(node)] if isinstance(node, ast.Continue) else []
+        hooked = [start, *ends_turn, copy_node(node, **fields), *bound]
+        return [self._if_traced(node, hooked, [node])]
+
+    def _end_turn(self, at: ast.AST) -> ast.stmt:
+        """Return the hook for the end of a turn of the innermost loop."""
+        loop = self._loops.get(self._function)
+        return self._do("end_turn", at, loop[0] if loop else 0)
+
+    def _loop_body(
+        self, node: ast.For | ast.AsyncFor | ast.While, control: Statement, later: list[ast.stmt]
+    ) -> list[ast.stmt]:
+        body = self._block(node.body, (control,), later)
+        return [*body, self._if_traced(node, [self._end_turn(node)])]
 
     def _target(self, target: Any) -> Any:
         """Let the target of an augmented assignment, which has its hook, count as read too."""
@@ -202,15 +260,20 @@ class _Rewriter(ExpressionRewriter):
     ) -> ast.stmt:
         number = self._begin(Kind.TEST, [node.test], line_range(node, node.test), controls)
         head, is_loop = self._statement, isinstance(node, ast.While)
-        test = self._condition(node.test, self._hook("at", node, number), "decided")
+        hooked = self._condition(node.test, self._hook("at", node, number), "decided")
+        test = self._head(hooked, node.test)
         head.is_while = is_loop
+        head.block = line_range(node)
         head.branches = {False: [*node.body], True: [*node.orelse]}
         if is_loop:
             head.branches[True] += later
         for outcome, taken in ((True, node.body), (False, node.orelse)):
             if not is_loop and jumps_in(taken):
                 head.branches[outcome] += later
-        body = self._block(node.body, (head,), later)
+        if isinstance(node, ast.While):
+            body = self._loop_body(node, head, later)
+        else:
+            body = self._block(node.body, (head,), later)
         return copy_node(
             node, test=test, body=body, orelse=self._block(node.orelse, (head,), later)
         )
@@ -220,16 +283,14 @@ class _Rewriter(ExpressionRewriter):
     ) -> list[ast.stmt]:
         lines = line_range(node, node.iter)
         number = self._begin(Kind.LOOP, [node.iter], lines, controls)
-        head, items = self._statement, self._expression(node.iter)
+        head = self._statement
+        items = self._begun_by("loop", number, node.iter)
         head.branches = {False: node.body, True: node.body}
         item = self._begin(Kind.ITEM, [], lines, (head,))
         turn = self._do("turn", node, item, self._values_of(names_bound_by(node.target), node))
-        body = self._block(node.body, (self._statement,), later)
+        body = [self._if_traced(node, [turn]), *self._loop_body(node, self._statement, later)]
         orelse = self._block(node.orelse, (head,), later)
-        return [
-            self._do("loop", node, number),
-            copy_node(node, iter=items, body=[turn, *body], orelse=orelse),
-        ]
+        return [copy_node(node, iter=items, body=body, orelse=orelse)]
 
     def _with(
         self, node: ast.With | ast.AsyncWith, controls: tuple[Statement, ...], later: list[ast.stmt]
@@ -238,17 +299,19 @@ class _Rewriter(ExpressionRewriter):
             Kind.PLAIN, node.items, line_range(node, node.items[-1].context_expr), controls
         )
         self._statement.binds = names_in(node.items, ast.Store)
-        items = [
-            copy_node(item, context_expr=self._expression(item.context_expr)) for item in node.items
-        ]
+        # Later items get no hooks, because the tracer may wake up while the first one waits.
+        first, *others = node.items
+        hooked = copy_node(first, context_expr=self._begun_by("at", number, first.context_expr))
         body = self._block(node.body, controls, later)
-        return [self._do("at", node, number), copy_node(node, items=items, body=body)]
+        return [copy_node(node, items=[hooked, *others], body=body)]
 
     def _match(
         self, node: ast.Match, controls: tuple[Statement, ...], later: list[ast.stmt]
     ) -> list[ast.stmt]:
         number = self._begin(Kind.LOOP, [node.subject], line_range(node, node.subject), controls)
-        head, subject, cases = self._statement, self._expression(node.subject), []
+        head = self._statement
+        subject = self._begun_by("loop", number, node.subject)
+        cases = []
         bodies = [inner for case in node.cases for inner in case.body]
         head.branches = {False: bodies}
         for case in node.cases:
@@ -258,15 +321,17 @@ class _Rewriter(ExpressionRewriter):
                     "at", guard, self._begin(Kind.TEST, [guard], line_range(guard), above)
                 )
                 self._statement.branches = {False: case.body}
-                above, guard = (self._statement,), self._condition(guard, start, "decided")
+                above = (self._statement,)
+                guard = self._head(self._condition(guard, start, "decided"), guard)
             item = self._begin(Kind.ITEM, [pattern], line_range(pattern), above)
             captured = (getattr(part, "name", None) for part in ast.walk(pattern))
             turn = self._do(
                 "turn", pattern, item, self._values_of([*filter(None, captured)], pattern)
             )
             body = self._block(case.body, (self._statement,), later)
-            cases.append(copy_node(case, guard=guard, body=[turn, *body]))
-        return [self._do("loop", node, number), copy_node(node, subject=subject, cases=cases)]
+            start_of_case = self._if_traced(pattern, [turn])
+            cases.append(copy_node(case, guard=guard, body=[start_of_case, *body]))
+        return [copy_node(node, subject=subject, cases=cases)]
 
     def _try(self, node: Any, controls: tuple[Statement, ...], later: list[ast.stmt]) -> ast.stmt:
         statements, handlers = self._function.statements, []
@@ -277,7 +342,7 @@ class _Rewriter(ExpressionRewriter):
             line = range(handler.lineno, handler.lineno + 1)
             start = self._do("at", handler, self._begin(Kind.PLAIN, [], line, tried or controls))
             handling = self._block(handler.body, (self._statement,), later)
-            handlers.append(copy_node(handler, body=[start, *handling]))
+            handlers.append(copy_node(handler, body=[self._if_traced(handler, [start]), *handling]))
         rest = {
             name: self._block(getattr(node, name), controls, later)
             for name in ("orelse", "finalbody")

@@ -6,21 +6,11 @@ its variables must not see it, or the traced run would differ from the run that 
 
 from __future__ import annotations
 
-import re
 import sys
 from types import FrameType
 from typing import Any
 
-_HOOK_VARIABLE = re.compile(r"__call\d+__")
-
-
-def hook_variable(depth: int) -> str:
-    """Return the name of that variable in a function that is nested to some depth."""
-    return f"__call{depth}__"
-
-
-def _is_hook_variable(name: object) -> bool:
-    return isinstance(name, str) and _HOOK_VARIABLE.fullmatch(name) is not None
+from emulators.inspection.frames import is_hook_variable
 
 
 def _variables_of(frame: FrameType) -> Any:
@@ -29,7 +19,7 @@ def _variables_of(frame: FrameType) -> Any:
         variables = dict(variables)
     # Otherwise the program needs the very same dictionary, because it may write to it.
     if type(variables) is dict:
-        for name in list(filter(_is_hook_variable, variables)):
+        for name in list(filter(is_hook_variable, variables)):
             del variables[name]
     return variables
 

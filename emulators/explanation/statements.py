@@ -85,6 +85,11 @@ class Function:
         return any(base.endswith(("Enum", "Flag")) for base in self.bases)
 
     @cached_property
+    def variables(self) -> frozenset[str]:
+        """Its parameters, and the variables to which it assigns."""
+        return frozenset((*self.parameters, *names_in([self.node], ast.Store)))
+
+    @cached_property
     def aliases(self) -> dict[str, set[str]]:
         """For each variable, the attributes out of which its value is taken."""
         found: dict[str, set[str]] = {}
@@ -122,6 +127,8 @@ class Statement:
     is_while: bool = False
     loop: range | None = None
     """The lines of the innermost loop or comprehension that it is a part of."""
+    block: range = range(0)
+    """The lines of the whole ``if`` or ``while`` statement, if this is the head of one."""
     repeats: bool = False
     """Whether it has a comprehension, or is a condition of one."""
     parts: dict[int, ast.expr] = field(default_factory=dict)

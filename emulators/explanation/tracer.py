@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import ast
 import sys
-from collections.abc import Callable, Hashable, Iterable
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from types import CodeType, FrameType
@@ -26,10 +27,11 @@ from emulators.explanation.executions import (
     Execution,
     Thread,
     add_inner,
+    scope_of,
 )
 from emulators.explanation.expression_hooks import TRACER
 from emulators.explanation.history import Happening, History
-from emulators.explanation.instrumentation import instrumented
+from emulators.explanation.instrumentation import instrumented, instrumented_like
 from emulators.explanation.scope_functions import SCOPE_FUNCTIONS
 from emulators.explanation.watched_values import Change
 from emulators.inspection.attributes import attributes_of, variables_of
@@ -37,11 +39,11 @@ from emulators.inspection.source import read_source
 from emulators.kernel.coroutines import Killed
 from emulators.kernel.scheduler import Task
 from emulators.kernel.thread_state import thread_state
-from emulators.Medium import Timer
+from emulators.Medium import Medium, Timer
 from emulators.properties.subjects import Subject
 from emulators.simulation.port import Port
 from emulators.simulation.simulation import Simulation
-from emulators.stand_ins.loader import RewrittenProgram
+from emulators.stand_ins.loader import ProgramCode, RewrittenProgram
 
 MOST_EXECUTIONS = 150_000
 """Statements that are traced in one run."""
@@ -50,17 +52,32 @@ _MOST_MESSAGES = 40
 _RING = Timer._ring.__code__
 
 
+def is_in_receive_all(task: object) -> bool:
+    """Return whether a task is suspended before `receive_all` has returned its messages."""
+    if not isinstance(task, Task) or task.coroutine is None:
+        return False
+    return any(frame.f_code is Medium.receive_all.__code__ for frame in task.coroutine.frames())
+
+
 class Tracer(History, Observer):
     """Traces one run, which is loaded with its `program`, and given to `watch` before it begins.
 
     When `is_enough` says so, after an event or a task, that is the `moment`, and the run ends as
-    soon as it `may_stop`. It is cut after `limit` executions.
+    soon as it `may_stop`. Between `sleep` and `wake`, the program runs without its hooks.
     """
 
     def __init__(self, about: Iterable[Subject]) -> None:
         super().__init__(about)
         self.program = RewrittenProgram(self._compile, {TRACER: self, **SCOPE_FUNCTIONS})
+        self.original: ProgramCode = {}
+        """The code of an earlier run that this one repeats, whatever its files say by now."""
+        self.is_awake = True
         self.limit = MOST_EXECUTIONS
+        self.max_depth = sys.maxsize
+        self.at_limit: Callable[[], None] = self._cut
+        """Called after `limit` executions, or beyond `max_depth` calls. By default the run ends."""
+        self.on_turn: Callable[[Cause | None, Execution | None], None] | None = None
+        """Called with the message that is now in hand, or None, and the execution that goes on."""
         self.is_enough: Callable[[Happening | None], bool] = lambda happening: False
         self.may_stop: Callable[[], bool] = lambda: True
         self._is_reached = self.has_stopped = False
@@ -74,10 +91,14 @@ class Tracer(History, Observer):
         self._kept: list[object] = []  # so that no other object gets their identity
         self.is_closed = False
         self._number = 0
-        self._aside: Tracer | None = None
 
     def _compile(self, path: Path, tree: ast.Module | None) -> CodeType:
-        file = instrumented(read_source(path), str(path), tree)
+        if path not in self.original:
+            file = instrumented(read_source(path), str(path), tree)
+        elif (same := instrumented_like(self.original[path], path, tree)) is not None:
+            file = same
+        else:
+            return self.original[path]
         self.functions[str(path)] = file.functions
         return file.code
 
@@ -103,8 +124,8 @@ class Tracer(History, Observer):
         def deliver(port: Port, envelope: RawEnvelope) -> Any:
             message = kind.deliver(port, envelope)
             if envelope[1] in self.receipts:
-                self.received[id(message)] = self.receipts[envelope[1]]
-                self._kept.append(message)
+                cause = self.received[id(message)] = self.receipts[envelope[1]]
+                cause.message = message
             return message
 
         return type(kind.__name__, (kind,), {"__slots__": (), "deliver": deliver})
@@ -112,34 +133,71 @@ class Tracer(History, Observer):
     def _set_timer(
         self, set_timer: Callable[..., None], index: int, delay: float, callback: Any
     ) -> None:
-        self._starters[id(getattr(callback, "__self__", None))] = self._thread().now
+        if self.is_awake:
+            self._starters[id(getattr(callback, "__self__", None))] = self._thread().now
         set_timer(index, delay, callback)
 
     def _spawn(self, spawn: Callable[..., Task], *arguments: Any, **named: Any) -> Task:
         task = spawn(*arguments, **named)
-        self._starters[id(task)] = self._thread().now
+        if self.is_awake:
+            self._starters[id(task)] = self._thread().now
         return task
 
     def untraced(self, function: Callable[[Any], Any], device: Any) -> Any:
         """Call a function with a device; the program's code that it runs leaves no history."""
-        self._aside = aside = Tracer(())
-        aside.functions, aside.is_closed = self.functions, True
-        try:
+        with self.paused():
             return function(device)
+
+    @contextmanager
+    def paused(self) -> Iterator[None]:
+        """Context manager: the program's code that runs inside it leaves no history."""
+        was_awake, self.is_awake = self.is_awake, False
+        try:
+            yield
         finally:
-            self._aside = None
+            self.is_awake = was_awake
+
+    def sleep(self) -> None:
+        """Stop tracing. A statement that has begun with hooks also ends with them."""
+        self.is_awake = False
+
+    def wake(self) -> None:
+        """Go on tracing, with no assumptions about what the threads have done in the meantime."""
+        if not self.is_awake:
+            self.is_awake = True
+            for thread in self._threads.values():
+                thread.top = None
+                thread.wait()
+
+    def discard_past(self) -> None:
+        """Free the history so far, while the run goes on."""
+        self.unlink_executions()
+        for table in (self.executions, self.happenings, self._kept):
+            table.clear()
+        for index in (self.calls, self.attributes, self.collections, self.sends, self._sent):
+            index.clear()
+        self._starters.clear()
+        self._threads = {
+            task: thread
+            for task, thread in self._threads.items()
+            if not isinstance(task, Task) or task.alive
+        }
+        unhandled = {cause for thread in self._threads.values() for cause in thread.batch}
+        self.received = {key: cause for key, cause in self.received.items() if cause in unhandled}
+        self.receipts = {key: cause for key, cause in self.receipts.items() if cause in unhandled}
 
     # -- hooks of the program
 
     def enter(self, file: str, number: int, outer: Call | None, *arguments: Any) -> Call:
         """Begin a call of a function of a file."""
-        if self._aside is not None:
-            return self._aside.enter(file, number, outer, *arguments)
         function, thread = self.functions[file][number], self._thread()
         call, top = Call(self, function, thread, outer), thread.top
         if top is not None and top.now is not None:
             call.caller = top.now
+            call.depth = top.depth + 1
             add_inner(top.now, call)
+            if call.depth > self.max_depth:
+                self.at_limit()
         if look := self._looks.get(thread.cause.device):
             call.look = look
             if top is None or top.now is None or top.now.statement.may_write:
@@ -162,7 +220,7 @@ class Tracer(History, Observer):
         finally:
             call.leave()
 
-    def at_limit(self) -> None:
+    def _cut(self) -> None:
         """End the run, because it has executed `limit` statements."""
         if not self.is_cut and self.run is not None:
             self._close()
@@ -192,9 +250,10 @@ class Tracer(History, Observer):
 
     def join(self, thread: Thread) -> Cause:
         """Let all messages that a thread has just received be its cause."""
-        last = thread.cause
-        thread.cause, thread.scope = self._cause(BATCH, last.device, last.time), None
-        thread.cause.batch = thread.batch
+        thread.in_hand = thread.scope = None
+        if len(thread.batch) > 1:
+            thread.cause = self._cause(BATCH, thread.cause.device, thread.cause.time)
+            thread.cause.batch = thread.batch
         return thread.cause
 
     def _first_cause(self, scheduler: Any, owner: Port | None) -> Cause:
@@ -225,21 +284,23 @@ class Tracer(History, Observer):
             device = thread.cause.device
             if device in self._looks:
                 self._look(device, thread.now, thread)
-            thread.cause, thread.batch = Cause(RESUME, device, 0, 0, 0, 0), []
-            thread.scope = None
+            if not (thread.batch and is_in_receive_all(task)):  # as when its device is paused
+                thread.wait()
         self._check(None)
 
     # -- events
 
     def on_event(self, event: RawEvent) -> None:
         """Keep an event, with the execution that has caused it."""
-        kind, time, device, subject = event
+        kind, _, device, subject = event
         if self.is_closed:
             self._late.append(
                 Happening(event, self._number, self.steps, len(self.executions), None, None)
             )
             return
         self.steps += is_step_event(event)
+        if not self.is_awake:
+            return
         self._number += 1
         thread = self._thread()
         is_own = device is not None and thread.cause.device == device
@@ -263,10 +324,18 @@ class Tracer(History, Observer):
             self.receipts.get(subject[1]) if kind == "receive" else cause,
             now,
         )
+        self._keep(happening)
+        self._check(happening)
+
+    on_call = on_event
+
+    def _keep(self, happening: Happening) -> None:
+        """Add an event to the history, and to the indexes of its kind."""
+        kind, time, device, subject = happening.event
         self.happenings.append(happening)
         if kind in ("send", "undeliverable"):
             self.sends[subject[1]] = happening
-            self._sent.setdefault(cause, []).append(subject[1])
+            self._sent.setdefault(happening.cause, []).append(subject[1])
         elif kind == "duplicate":
             self._originals[subject[1]] = self.original_of(subject.original)
         elif kind == "crash" and self.run is not None:
@@ -274,25 +343,23 @@ class Tracer(History, Observer):
         elif kind == "restart":
             self._join_lives(device, happening.number)
             self._look_at_new_device(device, self._cause(START, device, time))
-        self._check(happening)
-
-    on_call = on_event
 
     def _receive(self, event: RawEvent, thread: Thread, now: Execution | None) -> None:
         """Let a message be the cause; several that one statement takes are so together."""
         _, time, device, envelope = event
         cause = self.receipts[envelope[1]] = self._cause(MESSAGE, device, time)
-        cause.event = event
+        cause.event, cause.taken_by = event, now
         thread.batch.append(cause)
-        if now is None:
+        if now is None:  # untraced code takes it, so it is in hand only when traced code uses it
             thread.cause = cause
+            thread.in_hand = thread.scope = None
             return
         is_further = now.number == len(self.executions) - 1 and len(thread.batch) > 1
         if is_further and thread.batch[-2] in now.messages:
-            now.cause = self.join(thread)
+            now.cause, now.in_hand = self.join(thread), None
         else:
-            thread.begin_with(cause, now)
-            now.cause = cause
+            thread.take_up(cause, scope_of(cause, now))
+            now.cause = now.in_hand = cause
         now.step = self.steps
         now.messages = (*now.messages[-_MOST_MESSAGES:], cause)
 

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Iterable
 
 from emulators.base.source_locations import is_framework_file
+from emulators.inspection.frames import local_variables, position_in_code
 from emulators.kernel.scheduler import Task
 from emulators.properties.snapshots.value_snapshot import snapshot_of
 
@@ -66,9 +67,8 @@ def _position_key(task: Task) -> Hashable | None:
     Return None if the task has not entered the program's code yet.
     """
     assert task.coroutine is not None
-    # The code and the offset of the current instruction (`f_lasti`) identify a position.
     frames = [
-        (id(frame.f_code), frame.f_lasti, dict(frame.f_locals))
+        (id(frame.f_code), position_in_code(frame), local_variables(frame))
         for frame in task.coroutine.frames()
         if not is_framework_file(frame.f_code.co_filename)
     ]

@@ -34,7 +34,7 @@ from emulators.runs.loaded_run import LoadedRun, ensure_seed
 from emulators.runs.recording_header import build_header, config_of
 from emulators.runs.validation import validate_config
 from emulators.simulation.simulation import Simulation
-from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.loader import ProgramCode, program_for
 from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # imported where they are used, so that an ordinary run starts faster
@@ -270,7 +270,7 @@ def prepared(
     all_observers = [*internal_observers, *observers]
 
     with contextlib.ExitStack() as stack:
-        loaded = LoadedRun(config, scheduler, program, properties)
+        loaded = LoadedRun(config, scheduler, program_for(all_observers, program), properties)
         stack.enter_context(activate_scheduler(scheduler))
         recorder = None
         if record is not None and recording is not None:

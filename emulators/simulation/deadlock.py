@@ -17,6 +17,7 @@ from emulators.base.errors import DEADLOCK_PROBLEM, Failure
 from emulators.base.source_locations import SourceLocation, is_framework_file, is_library_file
 from emulators.base.time_units import NEVER, ticks
 from emulators.events.envelopes import as_envelope
+from emulators.inspection.frames import local_variables, position_in_code
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
 
@@ -234,7 +235,9 @@ class DeadlockDetector:
         run = self._run
         devices = run.lifecycle.devices
         frames = _suspended_frames(run.scheduler)
-        calls = [(id(frame.f_code), frame.f_lasti, _local_variables(frame)) for frame in frames]
+        calls = [
+            (id(frame.f_code), position_in_code(frame), local_variables(frame)) for frame in frames
+        ]
 
         if not with_library_globals:
             frames = [frame for frame in frames if not is_library_file(frame.f_code.co_filename)]
@@ -254,15 +257,6 @@ def _suspended_frames(scheduler: Scheduler) -> list[FrameType]:
         if task.coroutine is not None:
             frames += task.coroutine.frames()
     return [frame for frame in frames if not is_framework_file(frame.f_code.co_filename)]
-
-
-def _local_variables(frame: FrameType) -> dict[str, Any]:
-    """Return the local variables of a frame, without the `__dunder__` names that a tracer adds."""
-    return {
-        name: value
-        for name, value in frame.f_locals.items()
-        if not (name.startswith("__") and name.endswith("__"))
-    }
 
 
 def _defined_values(namespace: Mapping[str, Any]) -> list[Any]:

@@ -23,7 +23,7 @@ import copy
 import importlib
 import os
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from functools import cache, lru_cache, partial
 from importlib.util import find_spec, module_from_spec, resolve_name, spec_from_file_location
@@ -75,6 +75,23 @@ class RewrittenProgram(ProgramCode):
         super().__init__()
         self.compiler = compiler
         self.built_ins = built_ins
+
+
+class ProgramRewriter:
+    """Base class of observers that need a run to execute its program in a rewritten form."""
+
+    def rewrite(self, original: ProgramCode | None) -> ProgramCode | None:
+        """Return the program to run in place of `original`, the code of an earlier run or None."""
+        raise NotImplementedError
+
+
+def program_for(observers: Iterable[object], program: ProgramCode | None) -> ProgramCode | None:
+    """Return the program that a run with these observers executes: usually `program` itself."""
+    if not isinstance(program, RewrittenProgram):
+        for observer in observers:
+            if isinstance(observer, ProgramRewriter):
+                return observer.rewrite(program)
+    return program
 
 
 class Loader:

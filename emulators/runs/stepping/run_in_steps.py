@@ -22,7 +22,7 @@ from emulators.runs.recording_reader import (
 )
 from emulators.runs.validation import validate_config
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.stand_ins.loader import ProgramCode
+from emulators.stand_ins.loader import ProgramCode, program_for
 from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # What an ordinary run does not need is imported where it is used.
@@ -86,7 +86,7 @@ def in_steps(
         branch = replace(config, seed=seed, actions=tuple(actions), steps=None)
         try:
             scheduler = branch.create_scheduler(branch.decision_source(Seeded(seed)))
-            loaded = LoadedRun(branch, scheduler, program)
+            loaded = LoadedRun(branch, scheduler, program_for(observers, program))
         except UsageError:
             program.clear()  # Drop the cached code, so that a corrected file is read again.
             raise

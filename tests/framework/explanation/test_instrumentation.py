@@ -159,6 +159,27 @@ def events(config, tracer=None):
         return [encode_lines([event_to_line(event)]) for event in run.trace]
 
 
+def asleep():
+    tracer = Tracer(())
+    tracer.sleep()
+    return tracer
+
+
+def dozing(executions):
+    """Return a tracer that falls asleep after some executions, and wakes at the next event."""
+    tracer = Tracer(())
+    tracer.limit, tracer.at_limit = executions, tracer.sleep
+    hear = tracer.on_event
+
+    def on_event(event):
+        tracer.wake()
+        tracer.limit = len(tracer.executions) + executions
+        hear(event)
+
+    tracer.on_event = on_event
+    return tracer
+
+
 @pytest.mark.sampled(every=3)
 @pytest.mark.parametrize("code", CONSTRUCTS.values(), ids=CONSTRUCTS)
 def test_hooks_change_no_construct_of_the_language(code, tmp_path):
@@ -173,6 +194,9 @@ def test_hooks_change_no_construct_of_the_language(code, tmp_path):
     plain = events(config)
     assert b'"log"' in b"".join(plain)
     assert events(config, Tracer(())) == plain
+    assert events(config, asleep()) == plain
+    for executions in range(3, 12):
+        assert events(config, dozing(executions)) == plain
 
 
 @pytest.mark.parametrize("call", ["vars(5)", "dir(1, 2)", "locals(1)", "vars(value=5)"])
@@ -195,6 +219,34 @@ def test_devices_that_poll_for_ever_are_a_deadlock_with_hooks_too(tmp_path):
     """
     config = config_of(tmp_path, text)
     assert events(config, Tracer(())) == events(config)
+
+
+@pytest.mark.parametrize("executions", range(4, 14, 3))
+def test_a_deadlock_comes_at_the_same_time_whenever_the_tracer_falls_asleep(executions, tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.medium.log("ready")
+            while self.medium.receive() is None:
+                self.medium.wait_for_next_round()
+    """
+    config = config_of(tmp_path, text)
+    assert events(config, dozing(executions)) == events(config)
+
+
+def test_a_tracer_that_wakes_inside_a_loop_traces_only_the_later_turns(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            for turn in range(3 if self.index == 0 else 0):
+                self.medium.log(turn)
+                self.last = turn
+    """
+    tracer = asleep()
+    tracer.on_log = lambda event: event[3] == "1" and tracer.wake()
+    events(config_of(tmp_path, text), tracer)
+    written = {write.new for execution in tracer.executions for write in execution.writes}
+    assert written == {1, 2}
 
 
 @pytest.mark.slow

@@ -1,0 +1,50 @@
+"""Reads a running function in the same way, whether or not the tracer has rewritten its code."""
+
+from __future__ import annotations
+
+import re
+import sys
+from collections.abc import Hashable
+from functools import lru_cache
+from itertools import islice
+from types import CodeType, FrameType
+from typing import Any
+
+_HOOK_VARIABLE = re.compile(r"__call\d+__")
+
+
+def hook_variable(depth: int) -> str:
+    """Return the name of the variable that the tracer adds to a function of some nesting depth."""
+    return f"__call{depth}__"
+
+
+def is_hook_variable(name: object) -> bool:
+    """Return whether a name is that of a variable that the tracer has added."""
+    return isinstance(name, str) and _HOOK_VARIABLE.fullmatch(name) is not None
+
+
+@lru_cache(maxsize=1024)
+def _hook_variables(code: CodeType) -> list[str]:
+    names = (*code.co_varnames, *code.co_cellvars, *code.co_freevars)
+    return [name for name in names if is_hook_variable(name)]
+
+
+def local_variables(frame: FrameType) -> dict[str, Any]:
+    """Return the local variables of a frame, without those that the tracer has added."""
+    variables = dict(frame.f_locals)
+    for name in _hook_variables(frame.f_code):
+        variables.pop(name, None)
+    return variables
+
+
+def position_in_code(frame: FrameType) -> Hashable:
+    """Return a key for the point at which a function stands.
+
+    That is the offset of its instruction. But rewritten code has each statement twice, with and
+    without hooks, so there it is the position in the source.
+    """
+    if not _hook_variables(frame.f_code):
+        return frame.f_lasti
+    if sys.version_info >= (3, 11):
+        return next(islice(frame.f_code.co_positions(), frame.f_lasti // 2, None))
+    return frame.f_lineno
