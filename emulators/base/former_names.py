@@ -609,7 +609,7 @@ MOVED = {
     "events.copies": "inspection.attributes",
     "events.model": "events.envelopes events.copies",
     "events.recording": "events.recorder events.recording_reader events.canonical_json",
-    "events.text_output": "events.log_files",
+    "events.text_output": "events.event_text base.phrases events.log_files",
     "explanation.instrumentation": "explanation.expression_hooks",
     "explore.answer": "explore.report runs.replay_hint",
     "explore.counterexample.schedule_replay": "explore.counterexample.policies",
@@ -648,7 +648,9 @@ MOVED = {
     "processes.history": "processes.history_files",
     "processes.rendezvous": "processes.hosts",
     "processes.separate_memory": "processes.process_timing",
-    "properties.describe_violations": "properties.describe_events properties.event_locator",
+    "properties.describe_events": "events.event_text",
+    "properties.describe_violations": "events.event_text properties.describe_events "
+    "properties.event_locator",
     "properties.guard": "properties.guarded_calls",
     "properties.linearizability.linearizable": "properties.linearizability.checker",
     "properties.linearizability.sequential_objects": "properties.linearizability.history",
@@ -684,6 +686,8 @@ MOVED = {
     "stress.series": "stress.series_runner",
     "todo": "course.unfinished inspection.class_source inspection.fingerprints",
     "visualization.narration.condition_text": "inspection.safe_evaluation",
+    "visualization.narration.guarded_calls": "simulation.read_only",
+    "visualization.sentences": "base.device_names",
     "website.messages": "checklists.results",
     "window.actions": "window.widgets.basic window.views.device_menu",
     "window.main_window": "window.run_files",
@@ -771,6 +775,7 @@ RENAMED = {
         "holding": "describe_holds",
     },
     "base.phrases": {
+        "LIAR": "BYZANTINE_LABEL",
         "kind_of": "describe_type",
         "legible": "replace_unprintable",
         "wait": "wait_or_waits",
@@ -1035,6 +1040,9 @@ RENAMED = {
         "copied_envelope": "duplicate_envelope",
         "new": "new_object",
     },
+    "events.event_text": {
+        "groups_as_text": "format_groups",
+    },
     "events.header_schema": {
         "is_intact": "is_valid_header",
     },
@@ -1069,13 +1077,9 @@ RENAMED = {
     },
     "events.text_output": {
         "Console": "ConsolePrinter",
-        "DEVICE_EVENTS": "DEVICE_EVENT_PHRASES",
-        "LIAR": "BYZANTINE_LABEL",
         "colored": "colorize",
         "colored_device": "colorize_for_device",
         "from_liar": "byzantine_sender_note",
-        "groups_as_text": "format_groups",
-        "marked": "format_device_index",
         "wants_color": "supports_color",
     },
     "experiments.data_files": {

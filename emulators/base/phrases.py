@@ -6,7 +6,10 @@ import re
 from collections.abc import Collection, Iterable
 from typing import Any
 
-_MAX_LISTED_ITEMS = 10
+BYZANTINE_LABEL = "(byzantine)"
+"""The label that follows the name of a Byzantine device."""
+
+MAX_LISTED_ITEMS = 10
 
 _UNPRINTABLE = "[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff\ufffe\uffff]"
 """Control characters that terminals obey, characters that XML or UTF-8 cannot represent, and
@@ -26,9 +29,9 @@ def listed(things: Iterable[Any]) -> str:
     texts = [str(item) for item in things]
     if len(texts) <= 1:
         return "".join(texts)
-    if len(texts) > _MAX_LISTED_ITEMS:
-        omitted = len(texts) - _MAX_LISTED_ITEMS
-        return f"{', '.join(texts[:_MAX_LISTED_ITEMS])} and {omitted} more"
+    if len(texts) > MAX_LISTED_ITEMS:
+        omitted = len(texts) - MAX_LISTED_ITEMS
+        return f"{', '.join(texts[:MAX_LISTED_ITEMS])} and {omitted} more"
     return f"{', '.join(texts[:-1])} and {texts[-1]}"
 
 

@@ -12,6 +12,8 @@ labels            applies a lecture's labels for its classes
 library_text      the `repr` of a library's object, where it is safe to show
 causality         Lamport clocks, vector clocks and the happened-before relation
 statistics        counts of messages, bytes, rounds and faults
+wording           the one table of what is said about each kind of event
+event_text        fills in that table's sentences
 text_output       events as text in the terminal
 log_files         one log file for each device
 recording         the file format from which a run is replayed

@@ -14,8 +14,8 @@ from emulators.course.declaration import Picture
 from emulators.inspection.attributes import has_static_attribute
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.properties.guarded_calls import interrupt_endless_loop
+from emulators.simulation.read_only import only_reading
 from emulators.visualization.marks import marks_of
-from emulators.visualization.narration.guarded_calls import only_reading
 
 
 def as_number(value: object) -> float | None:

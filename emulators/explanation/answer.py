@@ -66,10 +66,21 @@ class Why(msgspec.Struct, frozen=True):
     """The number of the message to ask about next, or 0."""
     problem: str = ""
     """Why the run could not be traced, or an empty string."""
+    names: tuple[str, ...] = ()
+    """What the devices are called, by index, such as `"server 0"`. A device whose entry is empty or
+    missing has no name of its own.
+    """
+
+    @property
+    def device_names(self) -> dict[int, str]:
+        """The `names` of those devices that have one, by index."""
+        return {index: name for index, name in enumerate(self.names) if name}
 
     def as_dict(self) -> dict[str, Any]:
         """Return the explanation as a dictionary for JSON."""
         plain: dict[str, Any] = msgspec.json.decode(msgspec.json.encode(self))
+        if not self.names:
+            del plain["names"]
         return plain
 
     @classmethod

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from emulators.base.device_names import capitalize_first
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.snapshots import ABSENT
-from emulators.events.value_text import format_value
+from emulators.events.value_text import format_message, format_value
 from emulators.explanation.dependences import Graph
-from emulators.explanation.line_text import message_text, values_of
+from emulators.explanation.line_text import values_of
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.step_text import event_text, fate_of, how_it_stands
+from emulators.explanation.step_text import describer_at, fate_of, how_it_stands, name_of
 from emulators.properties import subjects
 
 
@@ -23,12 +24,12 @@ def sentence_on(graph: Graph, lead: Lead) -> str:
         return _of_handling(graph, lead, happening.event[3])
     if happening is not None:
         where = _line(lead) if happening.execution else "given code"
-        return f"Device {happening.event[2]} {event_text(happening)} in {where}."
+        return f"In {where}, {describer_at(graph.history, happening).clause(happening.event)}."
     if decisive is None:
         return "No line of the program caused this."
     if decisive is lead.refusal:
         return f"{_line(lead).capitalize()} skipped the code for {subject.path[0]}."
-    values = values_of(decisive)
+    values = values_of(decisive, graph.history.names)
     return f"{_line(lead).capitalize()} caused this{': ' * bool(values)}{values}."
 
 
@@ -37,20 +38,22 @@ def _line(lead: Lead) -> str:
 
 
 def _of_handling(graph: Graph, lead: Lead, envelope: RawEnvelope) -> str:
-    _, serial, sender, receiver, *_ = envelope
-    what = f"{message_text(envelope)} from device {sender}"
+    _, serial, sender, destination, *_ = envelope
+    receiver = name_of(destination, graph.history.names)
+    what = f"{format_message(envelope)} from {name_of(sender, graph.history.names)}"
     if not lead.handled:
         return f"{what} {fate_of(graph, serial)}."
     if graph.has_had_effect(lead.handled[0]):
         together = " together with others" * lead.handled[0].is_merged
-        return f"Device {receiver} handled {what}{together}."
+        return f"{capitalize_first(receiver)} handled {what}{together}."
     if lead.refusal is not None:
-        return f"{_line(lead).capitalize()} of device {receiver} ignored {what}."
-    return f"No line of device {receiver}'s program changed or sent anything in response to {what}."
+        return f"{_line(lead).capitalize()} of {receiver} ignored {what}."
+    return f"No line of {receiver}'s program changed or sent anything in response to {what}."
 
 
 def _of_value(graph: Graph, lead: Lead) -> str:
-    name = f"{graph.history.values[lead.subject].name} of device {lead.subject.device}"
+    owner = name_of(lead.subject.device, graph.history.names)
+    name = f"{graph.history.values[lead.subject].name} of {owner}"
     if not lead.changes:
         return f"Nothing has set {name}."
     change = lead.changes[-1]

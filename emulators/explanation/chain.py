@@ -13,6 +13,7 @@ from emulators.explanation.dependences import Graph, IsGiven, Link, may_have_eff
 from emulators.explanation.executions import OUTSIDE
 from emulators.explanation.history import History
 from emulators.explanation.listing import listing_of, on_one_screen
+from emulators.explanation.reporting import with_device_names
 from emulators.explanation.slicing import FARTHEST, Reached, Shown, chosen, nearest
 from emulators.explanation.slicing_criteria import Lead, Leads
 from emulators.explanation.statements import Function
@@ -118,7 +119,7 @@ def _told(
     lines = {
         line: told
         for function, own in functions.items()
-        for line, told in listing_of(function, own, filters, marked, places)
+        for line, told in listing_of(function, own, filters, marked, places, graph.history.names)
     }
     why = Why(
         steps=tuple(steps.values()),
@@ -126,7 +127,7 @@ def _told(
         step=_step_of(graph.history, leads[0]) if leads else None,
         message=_message_behind(leads[0]) if leads else 0,
     )
-    return on_one_screen(why, lines)
+    return on_one_screen(with_device_names(why, graph.history.names, lines.values()), lines)
 
 
 def _step_of(history: History, lead: Lead) -> int | None:

@@ -6,6 +6,8 @@ import sys
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
+from emulators.base.device_names import Names
+from emulators.events.event_text import EventDescriber
 from emulators.events.model import RawEvent
 from emulators.explanation.executions import Call, Cause, Execution, Write
 from emulators.explanation.statements import Function, Statement
@@ -39,6 +41,8 @@ class History:
 
     def __init__(self, about: Iterable[Subject]) -> None:
         self.run: Simulation | None = None
+        self.describer = EventDescriber()
+        """Puts the events into words. It gets the names of the devices once the run is over."""
         self.functions: dict[str, list[Function]] = {}
         self.executions: list[Execution] = []
         self.happenings: list[Happening] = []
@@ -86,6 +90,11 @@ class History:
             execution.inner, execution.writes = None, ()
             execution.cause.origin = execution.cause.taken_by = None
             execution.reads.clear()
+
+    @property
+    def names(self) -> Names:
+        """The names of the devices."""
+        return self.describer.names
 
     @property
     def devices(self) -> list[int]:

@@ -6,6 +6,7 @@ import ast
 from collections.abc import Iterator
 from typing import Any
 
+from emulators.base.device_names import NO_NAMES, Names, device_name
 from emulators.events.outlines import Collection, Record, Word
 from emulators.events.snapshots import ABSENT, OPAQUE, is_whole
 from emulators.events.value_text import format_message, format_value
@@ -37,20 +38,21 @@ def message_text(envelope: Any, most: int = 48) -> str:
     return format_message(envelope, most)
 
 
-def values_of(execution: Execution) -> str:
+def values_of(execution: Execution, names: Names = NO_NAMES) -> str:
     """Return what an execution has found or done, with the values that it has used."""
-    return _Line(execution).text()
+    return _Line(execution, names).text()
 
 
-def effect_of(execution: Execution) -> str:
+def effect_of(execution: Execution, names: Names = NO_NAMES) -> str:
     """Return only what an execution has found or done."""
-    return "; ".join(_Line(execution).facts())
+    return "; ".join(_Line(execution, names).facts())
 
 
 class _Line:
     """The words for one execution. `_said` has the expressions whose values they show."""
 
-    def __init__(self, execution: Execution) -> None:
+    def __init__(self, execution: Execution, names: Names) -> None:
+        self._names = names
         self._execution, self._statement = execution, execution.statement
         parts = execution.statement.parts
         own = (pair for pair in execution.values if pair[0] in parts)  # not a generator's
@@ -244,7 +246,7 @@ class _Line:
         ]
         if sent:
             self._said.update(self._values)
-            whom = f"device {sent[0][3]!r}" if type(sent[0][3]) is int else "nobody"
+            whom = device_name(sent[0][3], self._names) if type(sent[0][3]) is int else "nobody"
             yield f"sends {message_text(sent[0], 50)} to {whom}{' and others' * (len(sent) > 1)}"
 
     # -- the values that were used

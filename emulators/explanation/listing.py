@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from msgspec import structs
 
+from emulators.base.device_names import NO_NAMES, Names, device_name
 from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import display_path
 from emulators.explanation.answer import MOST_ROWS, Why, WhyLine
@@ -27,7 +28,7 @@ def on_one_screen(why: Why, lines: dict[Shown, WhyLine]) -> Why:
         rows = len(why.text())
         if rows <= MOST_ROWS or shown is None:
             break
-        line, whose = lines[shown], _whose(shown.execution.cause)
+        line, whose = lines[shown], _whose(shown.execution.cause, why.device_names)
         for rest in () if line.is_marked else (whose * line.values.startswith(whose), ""):
             bare = {**lines, shown: structs.replace(line, values=rest)}
             if len(structs.replace(why, lines=tuple(bare.values())).text()) < rows:
@@ -46,6 +47,7 @@ def listing_of(
     filters: list[Execution],
     marked: set[Statement],
     places: dict[object, int],
+    names: Names = NO_NAMES,
 ) -> Iterator[tuple[Shown, WhyLine]]:
     """Return the lines of a function in order. Values of another step say of which.
 
@@ -63,12 +65,13 @@ def listing_of(
         told = (
             [*inner[:1], *[execution] * (homes.get(execution) == line.line)] if line.has_run else []
         )
-        texts = [*map(values_of, told[:1]), *map(effect_of, told[1:])]
+        texts = [values_of(first, names) for first in told[:1]]
+        texts += [effect_of(later, names) for later in told[1:]]
         values = "; ".join(filter(None, texts)) or _skipped(line, shown)
         if values and (when := _when(execution.cause, anchor, places)):
             values += f" ({when})"
         if len(devices) > 1 and (values or homes.get(execution) == line.line):
-            values = ": ".join(filter(None, (_whose(execution.cause), values)))
+            values = ": ".join(filter(None, (_whose(execution.cause, names), values)))
         is_marked = any(other.statement in marked for other in told)
         file, code = display_path(function.file), _code_of(function.source[line.line - 1])
         yield (
@@ -110,8 +113,8 @@ def _number(line: Shown) -> int:
     return line.line
 
 
-def _whose(cause: Cause) -> str:
-    return "" if cause.device is None else f"device {cause.device}"
+def _whose(cause: Cause, names: Names) -> str:
+    return "" if cause.device is None else device_name(cause.device, names)
 
 
 def _when(cause: Cause, anchor: Cause, places: dict[object, int]) -> str:

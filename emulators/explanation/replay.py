@@ -6,15 +6,19 @@ import contextlib
 import io
 import sys
 from collections.abc import Callable, Iterator, Sequence
+from functools import partial
 from pathlib import Path
 
 from emulators.base.errors import Unresponsive, describe
 from emulators.base.source_locations import is_library_file
+from emulators.events.event_text import EventDescriber
 from emulators.explanation.answer import Why
+from emulators.explanation.reporting import with_device_names
 from emulators.explanation.tracer import Tracer
 from emulators.kernel.coroutines import Killed
 from emulators.properties.subjects import Subject
 from emulators.runs.config import RunConfig
+from emulators.runs.device_names import read_device_names
 from emulators.runs.prepared_run import Run, prepared
 from emulators.runs.program import substitute_syntax_tree
 from emulators.runs.recording_reader import read_recording
@@ -94,6 +98,11 @@ def trace(
                 raise
     if keyboard.was_read:
         raise Untraceable("the program asks for input")
+    if config is not None and tracer.run is not None:
+        picture = config.declared_lecture.picture
+        with suppress_output():
+            names = tracer.untraced(partial(read_device_names, picture=picture), tracer.run)
+        tracer.describer = EventDescriber(names, picture.sentences)
 
 
 class _NoInput(io.StringIO):
@@ -129,4 +138,4 @@ def with_tracer(about: Sequence[Subject], answer: Callable[[Tracer], Why]) -> Wh
             reason = describe(error)
         finally:
             tracer.forget()
-    return Why(problem=f"The run could not be traced: {reason}.")
+    return with_device_names(Why(problem=f"The run could not be traced: {reason}."), tracer.names)

@@ -6,8 +6,9 @@ from collections.abc import Iterable
 
 from msgspec.structs import replace
 
+from emulators.base.device_names import NO_NAMES, Names, explain_indices
 from emulators.base.source_locations import SourceLocation, is_program_file
-from emulators.explanation.answer import Why, WhyLine
+from emulators.explanation.answer import Why, WhyLine, WhyStep
 
 
 def has_chain(why: Why | None) -> bool:
@@ -18,6 +19,27 @@ def has_chain(why: Why | None) -> bool:
 def lacks_faults(why: Why | None, faults: int) -> bool:
     """Return whether the steps of a chain leave out some of so many faults of its run."""
     return faults > sum(step.is_fault for step in (why.steps if why else ()))
+
+
+def with_device_names(why: Why, names: Names, lines: Iterable[WhyLine] = ()) -> Why:
+    """Return an explanation that carries the names of its run's devices.
+
+    It gets a note with the index of each device in its steps and `lines` whose name hides that.
+    """
+    if not names:
+        return why
+    parts: list[WhyStep | WhyLine] = [*why.steps, *lines]
+    note = explain_indices((part.device for part in parts if part.device is not None), names)
+    return replace(
+        why,
+        names=tuple(names.get(index, "") for index in range(max(names) + 1)),
+        notes=(*why.notes, note) if note else why.notes,
+    )
+
+
+def names_in(why: Why | None) -> Names:
+    """Return the names of the devices of an explained run. Without an explanation, none."""
+    return NO_NAMES if why is None else why.device_names
 
 
 def marked_lines(why: Why | None) -> tuple[tuple[str, int], ...]:

@@ -4,18 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
+from emulators.base.device_names import Names, capitalize_first, device_name, with_names
 from emulators.base.phrases import replace_unprintable
 from emulators.base.time_units import seconds
-from emulators.events.envelopes import ForgedEnvelope, RawEnvelope
+from emulators.events.envelopes import CLASS, DESTINATION, SENDER, ForgedEnvelope, RawEnvelope
+from emulators.events.event_text import EventDescriber
 from emulators.events.model import MESSAGE_KINDS
-from emulators.events.snapshots import ABSENT, snapshot
-from emulators.events.text_output import (
-    DEVICE_EVENT_PHRASES,
-    format_fault_reason,
-    format_groups,
-    format_refusal,
-)
-from emulators.events.value_text import format_value
+from emulators.events.snapshots import ABSENT
+from emulators.events.text_output import format_fault_reason
+from emulators.events.value_text import format_message
+from emulators.events.wording import WORDINGS
 from emulators.explanation.answer import MOST_STEPS, WhyStep
 from emulators.explanation.dependences import Graph
 from emulators.explanation.executions import (
@@ -28,8 +26,8 @@ from emulators.explanation.executions import (
     Cause,
     Execution,
 )
-from emulators.explanation.history import Happening
-from emulators.explanation.line_text import change_text, message_text
+from emulators.explanation.history import Happening, History
+from emulators.explanation.line_text import change_text
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.watched_values import WatchedValue
 from emulators.properties import subjects
@@ -37,74 +35,53 @@ from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
 
 _MOST_FAULTS = 3
 _MOST_WAITING = 3
-_FATES = {
-    "lose": "is lost",
-    "duplicate": "is duplicated",
-    "delay": "is delayed",
-    "corrupt": "is changed in transit",
-}
 
 
-def cause_text(cause: Cause) -> str:
-    """Return why a device runs, as a sentence without its full stop."""
-    who = f"Device {cause.device}"
+def cause_text(cause: Cause, describer: EventDescriber) -> str:
+    """Return why a device runs, without a capital letter or a full stop."""
     if cause.kind == MESSAGE and cause.event is not None:
-        envelope = cause.event[3]
-        copy = "a copy of " * (getattr(envelope, "original", envelope[1]) != envelope[1])
-        return f"{who} receives {copy}{message_text(envelope)} from device {envelope[2]}"
+        return describer.clause(cause.event)
+    name = name_of(cause.device, describer.names)
+    if cause.kind == TIMER:
+        return f"a timer of {name} fires"
     if cause.kind == BATCH:
-        return f"{who} receives {len(cause.batch)} messages at once"
-    return {START: f"{who} starts", TIMER: f"A timer of device {cause.device} fires"}.get(
-        cause.kind, f"{who} continues"
-    )
+        action = f"receives {len(cause.batch)} messages together"
+    else:
+        action = "starts" if cause.kind == START else "continues"
+    return f"{name} {action}"
 
 
-def event_text(happening: Happening) -> str:
-    """Return what a device does in an event, without the device."""
-    kind, _, _, subject = happening.event
-    if kind in ("send", "undeliverable"):
-        whom = f"device {subject[3]}" if kind == "send" else "nobody"
-        return f"sends {message_text(subject)} to {whom}"
-    if kind == "call":
-        return f"calls {subject[0]}({format_value(snapshot(subject[1]))})"
-    if kind == "invoke":
-        given = (format_value(snapshot(part)) for part in subject[:0:-1] if part is not None)
-        return f"invokes {subject[0]}({', '.join(given)})"
-    if kind == "refuse":
-        return format_refusal(subject)
-    if kind in ("respond", "log", "cut"):
-        verb = {
-            "respond": "gets the result",
-            "log": "logs",
-            "cut": "records its state for snapshot",
-        }[kind]
-        return f"{verb} {format_value(snapshot(subject), 60)}"
-    return {"end": "ends", "fail": "fails", **DEVICE_EVENT_PHRASES}.get(kind, kind)
+def name_of(device: int | None, names: Names) -> str:
+    """Return the name of a device, or "the run" for code that runs outside any device."""
+    return "the run" if device is None else device_name(device, names)
 
 
-def fault_text(happening: Happening) -> str:
+def describer_at(history: History, happening: Happening) -> EventDescriber:
+    """Return the run's describer, which has been told of the operation that an event may end."""
+    kind, _, device, _ = happening.event
+    if kind in ("respond", "refuse"):
+        for earlier in reversed(history.happenings):
+            earlier_kind, _, earlier_device, _ = earlier.event
+            is_call = earlier_kind == "invoke" and earlier_device == device
+            if is_call and earlier.number < happening.number:
+                history.describer.note(earlier.event)
+                break
+    return history.describer
+
+
+def fault_text(happening: Happening, describer: EventDescriber) -> str:
     """Return a fault as a sentence without its full stop."""
-    kind, _, device, subject = happening.event
-    if kind == "switch":
-        line = f" (line {happening.execution.statement.lines[0]})" if happening.execution else ""
-        return f"Device {device} switches threads: {subject}{line}"
-    if kind == "corrupt" and isinstance(subject, ForgedEnvelope):
-        return (
-            f"Device {subject.sender} lies: it makes up {message_text(subject)} for device {device}"
-        )
-    if kind in MESSAGE_KINDS:
-        return f"{_with_route(subject)} {_FATES[kind]}"
-    if kind in ("partition", "heal"):
-        return (
-            f"The network is split: {format_groups(subject)}"
-            if kind == "partition"
-            else "The partition heals"
-        )
-    return f"Device {device} {DEVICE_EVENT_PHRASES[kind]}"
+    kind, _, _, _ = happening.event
+    text = describer.sentence(happening.event)
+    if kind == "switch" and happening.execution:
+        text += f" (line {happening.execution.statement.lines[0]})"
+    return text
 
 
-def _with_route(envelope: RawEnvelope) -> str:
-    return f"{message_text(envelope)} from device {envelope[2]} to device {envelope[3]}"
+def _with_route(envelope: RawEnvelope, names: Names) -> str:
+    sender = device_name(envelope[SENDER], names)
+    destination = device_name(envelope[DESTINATION], names)
+    return f"{format_message(envelope)} from {sender} to {destination}"
 
 
 def _change_of(watched: WatchedValue, old: object, new: object) -> str:
@@ -123,7 +100,8 @@ class Steps:
     def __init__(self, graph: Graph, clock: int) -> None:
         self._graph, self._history, self._clock = graph, graph.history, clock
         self._effects: dict[Cause, dict[str, int]] = {}
-        self._deeds: set[str] = set()  # the effects that are events
+        self._clauses: dict[tuple[int | None, str], str] = {}
+        """By device and effect: an effect that is an event, with the device as its subject."""
         self._events: dict[int, tuple[Happening, str]] = {}
 
     def of(self, leads: Sequence[Lead], shown: Iterable[Execution]) -> dict[object, WhyStep]:
@@ -182,8 +160,15 @@ class Steps:
         if happening is not None and happening.event[0] in FAULT_BY_EVENT:
             self._events.setdefault(happening.number, (happening, ""))
         elif happening is not None and not lead.handled:
-            self._deeds.add(deed := event_text(happening))
-            self._add(happening.cause, deed, happening.clock)
+            self._add(happening.cause, self._describe_effect(happening), happening.clock)
+
+    def _describe_effect(self, happening: Happening) -> str:
+        """Return what a device does in an event, without the device."""
+        describer = describer_at(self._history, happening)
+        effect = describer.predicate(happening.event)
+        _, _, device, _ = happening.event
+        self._clauses[device, effect] = describer.clause(happening.event)
+        return effect
 
     def _add_loss(self, number: int, effect: str) -> None:
         restart = next(known for known in self._history.happenings if known.number == number)
@@ -215,17 +200,20 @@ class Steps:
     def _step(self, cause: Cause) -> WhyStep:
         effects = sorted(self._effects[cause], key=self._effects[cause].__getitem__)
         if not effects and (sent := self._history.sent_for(cause)):
-            effects = [
-                event_text(self._history.sends[sent[0]])
-                + f", and {len(sent) - 1} more" * (len(sent) > 1)
-            ]
+            effects = [self._describe_effect(self._history.sends[sent[0]])]
+            if len(sent) > 1:
+                effects[0] += f", and {len(sent) - 1} more"
         serial = cause.event[3][1] if cause.event else 0
         step = min(cause.first_step, self._history.steps + 1)
-        text, effect = cause_text(cause), "; ".join(effects[-2:])
-        if cause.kind == RESUME and effects and effects[0] in self._deeds:
-            text, effect = f"Device {cause.device} {effects[0]}", "; ".join(effects[1:][-2:])
+        text = cause_text(cause, self._history.describer)
+        # That a device continues says little, so the first thing that it does takes that place.
+        if cause.kind == RESUME and effects and (cause.device, effects[0]) in self._clauses:
+            text = self._clauses[cause.device, effects.pop(0)]
+        effect = "; ".join(effects[-2:])
         if cause.kind in (RESUME, TIMER):
-            text = f"{self._when(cause)}, {text[0].lower()}{text[1:]}"
+            text = f"{self._when(cause)}, {text}"
+        else:
+            text = capitalize_first(text)
         return WhyStep(
             replace_unprintable(f"{text}."), replace_unprintable(effect), step, cause.device, serial
         )
@@ -241,7 +229,7 @@ class Steps:
 
     def _fault(self, fault: Happening, effect: str) -> WhyStep:
         return WhyStep(
-            replace_unprintable(f"{fault_text(fault)}."),
+            replace_unprintable(f"{fault_text(fault, self._history.describer)}."),
             replace_unprintable(effect),
             fault.step,
             fault.event[2],
@@ -298,16 +286,20 @@ def notes_on(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
             and not lead.changes
             and len(lead.subject.path) == 1
         ):
-            yield f"Device {lead.subject.device} has never had a value for {lead.subject.path[0]}."
+            yield f"{_subject(graph, lead)} has never had a value for {lead.subject.path[0]}."
     for lead in leads[:2]:
         if lead.subject.kind == subjects.IGNORED and lead.happening and not lead.handled:
             envelope = lead.happening.event[3]
-            yield f"{_with_route(envelope)} {fate_of(graph, envelope[1])}."
+            yield f"{_with_route(envelope, graph.history.names)} {fate_of(graph, envelope[1])}."
 
 
 def how_it_stands(graph: Graph, lead: Lead) -> str:
     """Return where a device waits or that it has ended, and the fate of the last message to it."""
-    return f"Device {lead.subject.device} {_place(graph, lead)}. {_last_message(graph, lead)}"
+    return f"{_subject(graph, lead)} {_place(graph, lead)}. {_last_message(graph, lead)}"
+
+
+def _subject(graph: Graph, lead: Lead) -> str:
+    return capitalize_first(name_of(lead.subject.device, graph.history.names))
 
 
 def _place(graph: Graph, lead: Lead) -> str:
@@ -325,17 +317,16 @@ def _place(graph: Graph, lead: Lead) -> str:
         if happening.event[2] == device
     )
     last = next((kind for kind in own if kind in ("crash", "fail", "end")), "end")
-    return {"crash": "has crashed", "fail": "has failed", "end": "has ended"}[last]
+    return "has crashed" if last == "crash" else WORDINGS[last].past
 
 
 def _others_waiting(graph: Graph, leads: Sequence[Lead]) -> Iterator[str]:
-    places: dict[str, list[int | None]] = {}
+    places: dict[str, list[Lead]] = {}
     for lead in leads:
-        places.setdefault(_place(graph, lead), []).append(lead.subject.device)
+        places.setdefault(_place(graph, lead), []).append(lead)
     for place, (first, *others) in places.items():
-        yield f"Device {first} {place}" + (
-            f", and {len(others)} more do the same." if others else "."
-        )
+        ending = f", and {len(others)} more do the same" if others else ""
+        yield f"{_subject(graph, first)} {place}{ending}."
 
 
 def _last_message(graph: Graph, lead: Lead) -> str:
@@ -358,18 +349,19 @@ def _last_message(graph: Graph, lead: Lead) -> str:
         and not graph.has_had_effect(lead.refusal.cause)
     ):
         fate += f", and line {lead.refusal.statement.lines[0]} ignored it"
-    return f"The last message sent to it, {last[4].__name__} from device {last[2]}, {fate}."
+    sender = device_name(last[SENDER], graph.history.names)
+    return f"The last message sent to it, {last[CLASS].__name__} from {sender}, {fate}."
 
 
 def fate_of(graph: Graph, serial: int) -> str:
     """Return what has become of a message, as the end of a sentence."""
     history = graph.history
     if history.receipt_of(serial):
-        return "was received"
+        return WORDINGS["receive"].past
     losses = (
         event for event, *_ in history.happenings if event[0] == "lose" and event[3][1] == serial
     )
     if lost := next(losses, None):
-        return f"was lost{format_fault_reason(lost[3])}"
+        return WORDINGS["lose"].past + with_names(format_fault_reason(lost[3]), history.names)
     is_cut_off = history.run is not None and history.run.stopped_by == "moves"
     return "was not received" + " so far" * (history.is_cut or is_cut_off)

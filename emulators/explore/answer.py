@@ -9,6 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from emulators.base.device_names import Names
 from emulators.base.outcomes import BAD, GOOD, NOTHING_TO_JUDGE, OPEN, UNDECIDED
 from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
@@ -66,6 +67,8 @@ class Counterexample:
     """A configuration that repeats the run by itself, if `config` does not."""
     why: Why | None = None
     """The chain of causes, once it has been traced."""
+    names: Names = field(default_factory=dict)
+    """What the devices are called at the end of the run."""
 
     def trace_causes(self) -> Why:
         """Repeat the run, and return the chain of causes from the violation back to the program."""

@@ -12,8 +12,8 @@ from typing import Any
 
 from emulators.base.outcomes import HOLDS
 from emulators.base.phrases import devices, listed, wait_or_waits
+from emulators.events.event_text import describe_event
 from emulators.events.model import RawEvent
-from emulators.properties.describe_events import describe_event
 from emulators.properties.event_locator import EventLocator
 from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
 from emulators.properties.violation import Violation

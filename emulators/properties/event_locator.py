@@ -21,12 +21,12 @@ from emulators.base.source_locations import (
 )
 from emulators.base.time_units import seconds
 from emulators.events.envelopes import SERIAL
+from emulators.events.event_text import describe_event
 from emulators.events.model import (
     MESSAGE_KINDS,
     Observer,
     RawEvent,
 )
-from emulators.properties.describe_events import describe_event
 
 EventOrigin = tuple[int, tuple[tuple[CodeType, int], ...]]
 """The round of an event, and its call stack as (code, instruction offset) pairs, innermost first.

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.phrases import devices
 from emulators.events.model import Event, Observer
+from emulators.events.wording import WORDINGS
 from emulators.properties.describe_events import message_label
 
 if TYPE_CHECKING:
@@ -90,10 +91,10 @@ class FaultLog(Observer):
         """
         if self._down:
             crashed = sorted(self._down)
-            text = f"{devices(crashed)} crashed"
+            text = f"{devices(crashed)} {WORDINGS['crash'].past}"
         elif self._last_crashes:
             crashed = sorted(self._last_crashes)
-            text = f"{devices(crashed)} crashed and restarted"
+            text = f"{devices(crashed)} {WORDINGS['crash'].past} and {WORDINGS['restart'].past}"
         else:
             return None
         return FaultSummary(text, tuple(self._last_crashes[device] for device in crashed))
@@ -122,6 +123,6 @@ class FaultLog(Observer):
         message = f"{label} from device {sender} to device {destination}"
         other_count = sum(self._loss_counts[channel] for channel in channels) - 1
         if other_count == 0:
-            return FaultSummary(f"{message} was lost", (event,))
+            return FaultSummary(f"{message} {WORDINGS['lose'].past}", (event,))
         noun = "message" if other_count == 1 else "messages"
         return FaultSummary(f"{message} and {other_count:,} other {noun} were lost", (event,))

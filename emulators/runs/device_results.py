@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator
 from functools import partial
 from itertools import groupby
 
-from emulators.events.text_output import BYZANTINE_LABEL
+from emulators.base.phrases import BYZANTINE_LABEL
 from emulators.runs.stuck_code import redirect_output
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.output_capture import TextCapture

@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from contextvars import ContextVar
 from dataclasses import replace
-from typing import Any
+from functools import cache
+from typing import TYPE_CHECKING, Any
 
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.events.text_output import ConsolePrinter
@@ -32,6 +33,9 @@ from emulators.runs.run_network import build_network
 from emulators.scenarios.network import fixed_byzantine_devices
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import Loader, ProgramCode
+
+if TYPE_CHECKING:
+    from emulators.runs.device_names import CurrentDescriber
 
 AttachHook = Callable[[Simulation], None]
 """A function to call with the emulator of a run, once its devices have been constructed."""
@@ -130,7 +134,21 @@ class LoadedRun:
         emulator.declared_workload = config.workload
         for attach in self._attach_hooks:
             attach(emulator)
+        if console is not None:
+            _name_devices_on(console, emulator, config)
         return emulator
+
+
+def _name_devices_on(console: ConsolePrinter, emulator: Simulation, config: RunConfig) -> None:
+    """Let a console call the devices by their names, which are read only once a line needs one."""
+
+    @cache
+    def create_describer() -> CurrentDescriber:
+        from emulators.runs.device_names import CurrentDescriber
+
+        return CurrentDescriber(emulator, config.declared_lecture.picture)
+
+    console.get_describer = lambda: create_describer().get()
 
 
 def ensure_seed(config: RunConfig) -> tuple[RunConfig, int]:

@@ -20,6 +20,7 @@ from emulators.events.canonical_json import NON_FINITE_NAMES
 from emulators.events.model import Observer, RawEvent
 from emulators.events.recording import RecordingLine, encode_lines, event_to_line
 from emulators.events.recording_reader import Recorded
+from emulators.events.wording import WORDINGS, sentence_template
 from emulators.kernel.decisions import (
     Decision,
     DecisionSource,
@@ -222,18 +223,26 @@ def _json_matches(recorded: Any, actual: Any) -> bool:
 
 
 def describe_recorded_event(line: RecordingLine) -> str:
-    """Describe a line of a recording, as in ``device 1 receive message 3 at 0.2 s``."""
+    """Describe a line of a recording, as in ``device 1 receives message 3 at 0.2 s``.
+
+    The subject is always shown as it is stored, because two lines may differ in nothing else.
+    """
     kind = line.e
-    subject = line.s
-    serial = line.m
-    fields = line.f
     when = f"at {seconds(line.t):.6g} s"
-    device = "" if line.d is None else f"device {line.d} "
     if kind == "round":
-        return f"round {subject} {when}"
-    if kind in ("send", "undeliverable"):
-        return f"{device}{kind} message {serial}, {line.type} {fields}, {when}"
-    if kind == "receive":
-        return f"{device}receive message {serial} {when}"
-    details = "" if subject is None else f" {subject!r}"
-    return f"{device}{kind}{details} {when}"
+        return f"round {line.s} {when}"
+    message = f"message {line.m}"
+    if line.type is not None and kind in ("send", "undeliverable"):
+        message += f", {line.type} {line.f},"
+    subject = "" if line.s is None else repr(line.s)
+
+    # A line has only one device, so the route of its message is left out.
+    template = re.sub(r" (from|to) \{\1\}", "", sentence_template(kind, line.d, subject))
+    if kind not in WORDINGS:  # the last line of a recording
+        template = kind
+    if subject and "{text}" not in template:
+        template += " ({text})"
+    text = template.format(
+        device=f"device {line.d}", message=message, operation="operation", text=subject
+    )
+    return f"{text} {when}"

@@ -2,7 +2,7 @@
 
 The run is repeated with an observer that groups its events into steps. The text of a step is put
 together only after the run, because what is said about a send depends on whether the message
-arrives later.
+arrives later, and a device may get its name late.
 """
 
 from __future__ import annotations
@@ -11,23 +11,27 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from emulators.base.device_names import NO_NAMES, Names, device_name, list_devices, with_names
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.base.phrases import listed
 from emulators.base.time_units import seconds
+from emulators.course.declaration import Picture
 from emulators.events.envelopes import ForgedEnvelope, RawEnvelope, as_envelope
+from emulators.events.event_text import EventDescriber
 from emulators.events.model import Observer, RawEvent
-from emulators.events.text_output import format_device_index
+from emulators.events.value_text import format_value
+from emulators.events.wording import WORDINGS
 from emulators.kernel.scheduler import Resumable, Task
-from emulators.properties.describe_events import describe_event, describe_message
 from emulators.runs.config import RunConfig
+from emulators.runs.device_names import read_device_names
 from emulators.scenarios.attack import Attack
+from emulators.simulation.read_only import beside_run
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stress.channels import CLOCK_READ_TICKS, fields_of, serial_of
 from emulators.stress.moves import cue_calls_of
 from emulators.stress.trial import Trial
 from emulators.visualization.description import Mark
 from emulators.visualization.marks import marks_of
-from emulators.visualization.narration.guarded_calls import beside_run
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
@@ -42,7 +46,7 @@ _STEP_TICKS = 5 * CLOCK_READ_TICKS
 _LONG_WAIT_TICKS = 200 * CLOCK_READ_TICKS
 """If a device's own clock advances this far before a message arrives, the wait is mentioned."""
 LOCAL_WAIT_TEXT = "on its clock"
-_LOST = " (lost)"
+_LOST = f" ({WORDINGS['lose'].note})"
 _HELD = " (held back)"
 _PLAIN_LOSS_REASONS = ("", "on its way")
 """The reasons for a loss that say nothing more than that the message is lost."""
@@ -72,6 +76,8 @@ class RunNarrative(NamedTuple):
 
     lines: Sequence[NarrativeLine]
     unreceived: int
+    names: Names = NO_NAMES
+    """What the devices are called in the lines."""
 
     def format_lines(self, in_full: bool = False) -> Iterator[str]:
         """Yield the numbered lines. The middle of a long run is omitted unless `in_full` is set."""
@@ -106,11 +112,28 @@ class RunNarrative(NamedTuple):
 
 def narrate_run(config: RunConfig) -> RunNarrative:
     """Perform a run up to its first defect, and describe it. May raise `UsageError`."""
-    narrator = _Narrator(config.attack or Attack())
+    narrator = _Narrator(config.attack or Attack(), config.declared_lecture.picture)
     trial = Trial(config, ProgramCode(), observers=[narrator]).build()
     narrator.watch(trial.emulator)
     trial.run()
     return narrator.build_narrative()
+
+
+class _Sent(NamedTuple):
+    """A sent message, whose fate is known only after the run."""
+
+    envelope: RawEnvelope
+
+
+class _Told(NamedTuple):
+    """An event that is put into words after the run, followed by a `remark` in parentheses."""
+
+    event: RawEvent
+    remark: str = ""
+
+
+_Action = str | _Sent | _Told
+"""A part of a step. A string is a finished phrase."""
 
 
 @dataclass
@@ -120,8 +143,7 @@ class _Step:
     time: int
     when: str
     device: int | None
-    actions: list[str | RawEnvelope] = field(default_factory=list)
-    """Finished phrases, and sent messages, whose fate is known only after the run."""
+    actions: list[_Action] = field(default_factory=list)
     state: str = ""
     has_fault: bool = False
 
@@ -129,7 +151,9 @@ class _Step:
 class _Narrator(Observer):
     """An observer that groups the events of a run into steps."""
 
-    def __init__(self, attack: Attack) -> None:
+    def __init__(self, attack: Attack, picture: Picture) -> None:
+        self._picture = picture
+        self._describer = EventDescriber(declared=picture.sentences)
         self._has_own_clocks = attack.steps is not None
         self._cues = cue_calls_of(attack)
         self._held_names = {fault.message for fault in attack.faults if fault.kind == "hold"}
@@ -203,7 +227,7 @@ class _Narrator(Observer):
             return ""
         return f"round {self._round}" if self._round else f"{seconds(time):.3f} s"
 
-    def _begin_step(self, device: int | None, time: int, cause: str | None = None) -> _Step:
+    def _begin_step(self, device: int | None, time: int, cause: _Action | None = None) -> _Step:
         """Append a new step whose text starts with `cause`, and return it.
 
         `device` is None for an event of the network. If a device with its own clock has waited long
@@ -214,7 +238,8 @@ class _Narrator(Observer):
         waited = self._advance_local_clock(device)
         if cause is not None:
             # A long wait is mentioned, because the device may have been waiting for this message.
-            if waited >= _LONG_WAIT_TICKS and cause.startswith("receives"):
+            is_receipt = isinstance(cause, _Told) and cause.event[0] == "receive"
+            if waited >= _LONG_WAIT_TICKS and is_receipt:
                 step.actions.append(f"waits {seconds(waited):.3g} s {LOCAL_WAIT_TEXT}")
             step.actions.append(cause)
         return step
@@ -258,14 +283,14 @@ class _Narrator(Observer):
         if kind == "round":
             self._round = subject
         elif kind == "receive":
-            self._record_receipt(device, time, subject)
+            self._record_receipt(event)
         elif kind == "duplicate":
             self._originals[subject.serial] = self._original_serial(subject.original)
         elif kind == "lose":
             self._loss_reasons[serial_of(subject)] = getattr(subject, "reason", "")
         elif kind == "crash" and self._is_crashing_mid_step():
             step = self._ensure_step(device, time)
-            step.actions.append("crashes right after that")
+            step.actions.append(f"{self._describer.predicate(event)} right after that")
             step.has_fault = True
         else:
             self._record_other_event(event)
@@ -276,12 +301,10 @@ class _Narrator(Observer):
         if kind == "log" and subject in self._cues:
             self._begin_step(device, time, subject)
         elif kind in _FAULT_EVENTS:
-            step = self._begin_step(device, time, _describe_action(event))
+            step = self._begin_step(device, time, _Told(event))
             step.has_fault = True
-        elif kind in _DEVICE_ACTIONS:
-            self._ensure_step(device, time).actions.append(_describe_action(event))
-        elif kind == "fail" and device is not None:
-            self._ensure_step(device, time).actions.append(f"fails: {_one_line(subject.problem)}")
+        elif kind in _DEVICE_ACTIONS or (kind == "fail" and device is not None):
+            self._ensure_step(device, time).actions.append(_Told(event))
 
     def on_send(self, event: RawEvent) -> None:
         """Add a message to its sender's step. A forged one is mentioned only where it arrives."""
@@ -290,7 +313,7 @@ class _Narrator(Observer):
             when = self._format_time(time)
         else:
             step = self._ensure_step(device, time)
-            step.actions.append(envelope)
+            step.actions.append(_Sent(envelope))
             when = step.when
         self._sent[serial_of(envelope)] = (envelope, when)
 
@@ -300,24 +323,19 @@ class _Narrator(Observer):
         _, time, device, _ = event
         step = self._ensure_step(device, time)
         location = self._run.diagnostics.current_location()
-        text = _describe_action(event)
-        if location is not None:
-            text += f" (line {location.line})"
-        step.actions.append(text)
+        step.actions.append(_Told(event, f"line {location.line}" if location else ""))
         step.has_fault = True
 
     def _is_crashing_mid_step(self) -> bool:
         return self._run is not None and self._run.lifecycle.is_crashing_mid_step
 
-    def _record_receipt(self, device: int, time: int, envelope: RawEnvelope) -> None:
+    def _record_receipt(self, event: RawEvent) -> None:
         """Begin a step in which a device receives a message, with the faults that have hit it."""
+        _, time, device, envelope = event
         self._record_state_change(device, time)  # any change so far belongs to the previous step
-        text = f"receives {_one_line(describe_message(envelope))}"
         faults = self._describe_message_faults(envelope)
-        if faults:
-            text += f" ({'; '.join(faults)})"
         self._received.add(self._original_serial(serial_of(envelope)))
-        step = self._begin_step(device, time, text)
+        step = self._begin_step(device, time, _Told(event, "; ".join(faults)))
         step.has_fault = bool(faults)
 
     def _describe_message_faults(self, envelope: RawEnvelope) -> list[str]:
@@ -328,14 +346,21 @@ class _Narrator(Observer):
         if serial in self._received:
             phrases.append("again")
         elif serial != serial_of(envelope):
-            phrases.append(f"a copy, from {sent_when}" if sent_when else "a copy")
+            phrases.append(
+                f"first sent {self._preposition} {sent_when}"
+                if sent_when
+                else "before the original"
+            )
         if type(original) is ForgedEnvelope:
             phrases.append("a lie: made up")
         phrases.extend(_describe_changed_fields(fields_of(original), fields_of(envelope)))
         if self._is_held(serial):
-            preposition = "in" if self._round else "at"
-            phrases.append(f"late: sent {preposition} {sent_when}")
+            phrases.append(f"late: sent {self._preposition} {sent_when}")
         return phrases
+
+    @property
+    def _preposition(self) -> str:
+        return "in" if self._round else "at"
 
     def _original_serial(self, serial: int) -> int:
         """Return the serial number of the first copy of a message, which may be its own."""
@@ -357,33 +382,44 @@ class _Narrator(Observer):
         if was_cut_off and self._last_device is not None:
             # The last device may have caused the defect without any event, and still needs a line.
             self._ensure_step(self._last_device, scheduler.now)
+        names = read_device_names(self._run, self._picture)
+        self._describer.names = names
         lines = [self._build_line(step) for step in self._steps]
-        return RunNarrative(lines, unreceived=len(self._sent.keys() - self._received))
+        return RunNarrative(lines, len(self._sent.keys() - self._received), names)
 
     def _build_line(self, step: _Step) -> NarrativeLine:
         """Put a step into words, now that the fates of its messages are known."""
-        assert self._run is not None
         text = ", ".join(self._describe_actions(step.actions)) or "continues"
         if step.device is not None:
-            text = f"device {format_device_index(step.device, self._run.liars)} {text}"
-        sends = [action for action in step.actions if not isinstance(action, str)]
+            name = device_name(step.device, self._describer.names)
+            text = (
+                f"{name}'s {text.removeprefix('its ')}"
+                if text.startswith("its ")
+                else f"{name} {text}"
+            )
+        sends = [action.envelope for action in step.actions if isinstance(action, _Sent)]
         has_faulty_send = any(self._fate_of(serial_of(sent)) in (_LOST, _HELD) for sent in sends)
         has_fault = step.has_fault or has_faulty_send
         return NarrativeLine(step.when, step.device, text, step.state, has_fault)
 
-    def _describe_actions(self, actions: list[str | RawEnvelope]) -> Iterator[str]:
+    def _describe_actions(self, actions: list[_Action]) -> Iterator[str]:
         """Yield the phrases of a step. Consecutive sends are combined into one phrase."""
         sends: list[RawEnvelope] = []
         for action in actions:
-            if not isinstance(action, str):
-                sends.append(action)
+            if isinstance(action, _Sent):
+                sends.append(action.envelope)
                 continue
             if sends:
                 yield self._describe_sends(sends)
                 sends = []
-            yield action
+            yield action if isinstance(action, str) else self._describe_event(action)
         if sends:
             yield self._describe_sends(sends)
+
+    def _describe_event(self, told: _Told) -> str:
+        """Describe an event in one line, without the device, with which its step's line begins."""
+        text = _one_line(self._describer.predicate(told.event))
+        return f"{text} ({told.remark})" if told.remark else text
 
     def _fate_of(self, serial: int) -> str | None:
         """Return the suffix that tells what became of a sent message, empty if it was received.
@@ -394,11 +430,13 @@ class _Narrator(Observer):
             return ""
         reason = self._loss_reasons.get(serial)
         if reason is not None:
-            return _LOST if reason in _PLAIN_LOSS_REASONS else f" (lost: {reason})"
+            if reason in _PLAIN_LOSS_REASONS:
+                return _LOST
+            return f" ({WORDINGS['lose'].note}: {with_names(reason, self._describer.names)})"
         return _HELD if self._is_held(serial) else None
 
     def _describe_sends(self, envelopes: list[RawEnvelope]) -> str:
-        """Return a phrase such as ``sends Vote to 1, 2 and Ack to 0 (lost) (+1 not received)``."""
+        """Return a phrase such as "sends Vote to devices 1 and 2 (each lost) (+1 not received)"."""
         groups: dict[tuple[str, str], list[int]] = {}  # destinations, by class name and fate
         in_transit = 0
         for envelope in map(as_envelope, envelopes):
@@ -413,7 +451,7 @@ class _Narrator(Observer):
             return f"sends {in_transit} {noun} (not received)"
 
         phrases = [
-            _format_send_group(class_name, destinations, fate)
+            _format_send_group(class_name, destinations, fate, self._describer.names)
             for (class_name, fate), destinations in groups.items()
         ]
         text = f"sends {listed(phrases)}"
@@ -422,24 +460,18 @@ class _Narrator(Observer):
         return text
 
 
-def _format_send_group(class_name: str, destinations: list[int], fate: str) -> str:
-    """Return a phrase such as ``Vote to 1 (lost)`` or ``Vote to 1, 2 (each lost)``."""
+def _format_send_group(class_name: str, destinations: list[int], fate: str, names: Names) -> str:
+    """Return a phrase such as "Vote to device 1 (lost)" or "Vote to devices 1 and 2"."""
     if len(destinations) > 1:
         fate = fate.replace("(", "(each ", 1)
-    return f"{class_name} to {', '.join(map(str, destinations))}{fate}"
-
-
-def _describe_action(event: RawEvent) -> str:
-    """Describe an event in one line, without the device, with which its step's line begins."""
-    _, _, device, _ = event
-    return _one_line(describe_event(event).removeprefix(f"device {device} "))
+    return f"{class_name} to {list_devices(destinations, names)}{fate}"
 
 
 def _describe_changed_fields(sent: dict[str, Any], received: dict[str, Any]) -> Iterator[str]:
     """Yield a phrase with the original value of each field that was changed in transit."""
     for name, value in sent.items():
         if received.get(name) is not value:
-            yield f"a lie: {name.lstrip('_')} was {_one_line(safe_str(value))}"
+            yield f"a lie: {name.lstrip('_')} was {format_value(value)}"
 
 
 def _one_line(text: str) -> str:

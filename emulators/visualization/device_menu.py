@@ -6,8 +6,11 @@ from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
 
+from emulators.base.device_names import list_devices
+from emulators.events.wording import WORDINGS
 from emulators.scenarios.actions import combine_partitions
 from emulators.visualization.description import DeviceView, RequestView, Step
+from emulators.visualization.sentences import names_of
 
 
 class Offer(Struct, frozen=True):
@@ -27,14 +30,18 @@ def offers(step: Step, index: int) -> list[Offer]:
     if {"crashed", "failed", "ended"} & {*view.flags}:
         is_client = view.flags == ("ended",)  # one that has done its work takes requests again
         requests = _requests(step, view) if is_client else ()
-        return [*requests, Offer("Restart", f"restart {index}"), *_sides(step, index)]
+        return [*requests, _fault("restart", index), *_sides(step, index)]
     pause = "resume" if "paused" in view.flags else "pause"
     return [
         *_requests(step, view),
         *([] if "paused" in view.flags else [Offer("Time out now", f"timeout {index}")]),
         *_sides(step, index),
-        *(Offer(word.capitalize(), f"{word} {index}") for word in ("crash", "restart", pause)),
+        *(_fault(kind, index) for kind in ("crash", "restart", pause)),
     ]
+
+
+def _fault(kind: str, index: int) -> Offer:
+    return Offer(WORDINGS[kind].label.capitalize(), f"{kind} {index}")
 
 
 def with_values(request: RequestView, values: Sequence[str]) -> Offer:
@@ -56,15 +63,12 @@ def _requests(step: Step, view: DeviceView) -> Iterator[Offer]:
 
 
 def _sides(step: Step, index: int) -> Iterator[Offer]:
-    groups, labels = combine_partitions(step.network.splits), [view.label for view in step.devices]
-    if len({*labels}) < len(labels):
-        labels = [str(view.index) for view in step.devices]
+    groups = combine_partitions(step.network.splits)
     if [index] not in groups or sum(map(len, groups)) < len(step.devices):
         yield Offer("Isolate", f"isolate {index}")
     for group in groups:
         if index not in group:
-            yield Offer(
-                f"Move to {' '.join(labels[at] for at in group)}", f"move {index} to {group[0]}"
-            )
+            side = list_devices(group, names_of(step.devices))
+            yield Offer(f"Move to the side of {side}", f"move {index} to {group[0]}")
     if step.network.splits:
         yield Offer("Heal the network", "heal")

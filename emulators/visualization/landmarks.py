@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from emulators.base.device_names import Names
+from emulators.events.wording import wording_of
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.scenarios.actions import Action
 from emulators.visualization.description import EventRow
-from emulators.visualization.sentences import Names, words_of
+from emulators.visualization.sentences import words_of
 
 FAULT, REPAIR, ACTION, INSIDE = "fault", "repair", "action", "inside"
 _KINDS = {
@@ -44,7 +46,8 @@ def _label(row: EventRow) -> str:
         return row.text
     if row.kind in ("lose", "enter") and not row.by_person:
         return ""
-    return row.kind if row.device is None or row.message else f"{row.kind} {row.device}"
+    label = wording_of(row.kind).label
+    return label if row.device is None or row.message else f"{label} {row.device}"
 
 
 def with_actions(

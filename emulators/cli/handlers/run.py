@@ -22,7 +22,7 @@ from emulators.commands.run import RunListener
 from emulators.commands.run_request import RunRequest
 from emulators.commands.run_result import RunResult
 from emulators.events.model import Observer, RawEvent
-from emulators.events.text_output import ConsolePrinter, colorize, colorize_for_device
+from emulators.events.text_output import ConsolePrinter, colorize
 from emulators.kernel.decisions import ReplayDiverged
 from emulators.properties.textbook.election import leader_of
 from emulators.runs.config import REAL_PROCESS_TYPES, RunConfig
@@ -78,13 +78,14 @@ class _Printer(Printer, RunListener):
     def __init__(self, options: argparse.Namespace, scratch: Path | None) -> None:
         super().__init__(options, scratch)
         self.is_quiet = options.quiet or options.json
-        self._stdout, self._leaders = sys.stdout, _Leaders()
+        console = ConsolePrinter(not options.quiet, reports=False, logs=not options.quiet)
+        self._stdout, self._leaders = sys.stdout, _Leaders(console)
         self._folded: FoldedOutput | None = None
         self.observers = [_Pace(options.pace)] if options.pace else []
         if not self.is_quiet:
             self.observers = [*self.observers, self._leaders]
         if not options.json:
-            self.console = ConsolePrinter(not options.quiet, reports=False, logs=not options.quiet)
+            self.console = console
 
     @contextlib.contextmanager
     def output(self, is_real: bool) -> Iterator[None]:
@@ -203,7 +204,8 @@ class _Pace(Observer):
 class _Leaders(Observer):
     """Observer that prints which device becomes the leader: its attribute `leader` names itself."""
 
-    def __init__(self) -> None:
+    def __init__(self, console: ConsolePrinter) -> None:
+        self._console = console
         self.devices: dict[int, Any] = {}
         self._leading: set[int] = set()
         self._last: int | None = None
@@ -216,7 +218,6 @@ class _Leaders(Observer):
             if leads is True or (leads == index and type(leads) is int):
                 if index not in self._leading:
                     self._leading.add(index)
-                    text = f"Device {index} becomes leader"
-                    print(f"\t{colorize_for_device(text, index, sys.stdout)}")
+                    self._console.print_action(index, "becomes leader")
             else:
                 self._leading.discard(index)

@@ -11,15 +11,19 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+from emulators.base.device_names import Names, device_name, with_names
 from emulators.base.errors import UsageError, safe_str
 from emulators.base.time_units import seconds
 from emulators.bootstrap.progress import Progress
 from emulators.cli.stepping.step_printer import Teller
 from emulators.cli.stepping.step_why import Answers
 from emulators.cli.terminal.folded_output import FoldedOutput
+from emulators.events.event_text import EventDescriber
+from emulators.events.model import RawEvent
 from emulators.events.text_output import byzantine_sender_note
+from emulators.events.wording import wording_of
 from emulators.export.saved_run import left_out_of_watch, save_run
-from emulators.properties.describe_events import describe_event
+from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.breakpoints import parse_condition, parse_mark_name
@@ -30,7 +34,6 @@ from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import NOBODY
 from emulators.visualization.device_menu import offers
 from emulators.visualization.mark_search import seek_mark
-from emulators.visualization.sentences import names_of, with_names
 from emulators.visualization.step_filter import StepFilter
 
 _MOST_SHOWN = 50
@@ -187,11 +190,20 @@ class Walk:
         at = f"step {stepper.position}" if stepper.position else "the beginning"
         what = OVER if stepper.ended else stepper.emulator.describe_time()
         if last is not None and last.envelope is None and not stepper.ended:
-            what += f": {describe_event(last)}"
+            what += f": {self._describe(last)}"
         elif last is not None and not stepper.ended:
-            what += f": {last.kind.capitalize()} {safe_str(last.message)}"
+            what += f": {wording_of(last.kind).label.capitalize()} {safe_str(last.message)}"
             what += byzantine_sender_note(last.subject, stepper.emulator.liars)
         print(f"{how} {at}, {what}{why}" if stepper.position else f"{how} {at}{why}")
+
+    def _describe(self, event: RawEvent) -> str:
+        describer = EventDescriber(self._names(), self.config.declared_lecture.picture.sentences)
+        for invocation in self.stepper.trace.of("invoke"):
+            describer.note(invocation)
+        return describer.clause(event)
+
+    def _names(self) -> Names:
+        return read_device_names(self.stepper.emulator, self.config.declared_lecture.picture)
 
     # -- fewer steps
 
@@ -218,7 +230,7 @@ class Walk:
         self.teller.filter = self.teller.filter._replace(
             device=devices[0] if devices else NOBODY, type="".join(classes)
         )
-        whose = "".join(f" from and to device {device}" for device in devices)
+        whose = "".join(f" from and to {device_name(device, self._names())}" for device in devices)
         which = " ".join([*classes, f"messages{whose}"])
         print(
             f"Only {which}; type only by itself to show all again"
@@ -237,7 +249,7 @@ class Walk:
             for pending in self.stepper.waiting()
             if device in (None, pending.envelope.destination)
         ]
-        whose = "" if device is None else f" to device {device}"
+        whose = "" if device is None else f" to {device_name(device, self._names())}"
         if not waiting:
             print(f"No message is in transit{whose}")
             return
@@ -304,13 +316,13 @@ class Walk:
         with self._folded():
             self.stepper.follow()
         if len(self.stepper.trace) == events:
-            print(f"Done: {describe_action(action)}")
+            print(f"Done: {with_names(describe_action(action), self._names())}")
 
     def undo(self) -> None:
         """Take back the last action."""
         with self._progress():
             action = self.stepper.undo()
-        names = names_of(self.teller.step().devices)
+        names = self._names()
         self._say_where(f"Undone: {with_names(describe_action(action), names)}. Now at")
 
     def menu(self, device: int) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from emulators.base.device_names import capitalize_first, name_with_index
 from emulators.base.source_locations import display_path
 from emulators.cli.stepping.step_text import (
     device_lines,
@@ -12,12 +13,13 @@ from emulators.cli.stepping.step_text import (
     marks_in_words,
     state_lines,
 )
-from emulators.events.text_output import format_device_index
+from emulators.events.wording import WORDINGS
 from emulators.inspection.source import cached_source_lines
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Stepper
 from emulators.visualization.description import NOBODY, Failure, Step
 from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.sentences import names_of
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.why_questions.inquiry import Inquiry
 
@@ -73,10 +75,12 @@ class Teller:
     def tell_state(self, index: int) -> None:
         """Print the line at which a device stands, its marks and its state."""
         self._lookahead.select(self._config, index)
-        view, emulator = self.step().devices[index], self._stepper.emulator
-        who = f"Device {format_device_index(index, emulator.liars)}"
+        views = self.step().devices
+        view = views[index]
+        emulator = self._stepper.emulator
+        who = capitalize_first(name_with_index(index, names_of(views)))
         if emulator.ports[index].ended or "ended" in view.flags:
-            print(f"{who} has ended")
+            print(f"{who} {WORDINGS['end'].past}")
         elif view.place is None:
             has_begun = emulator.is_live and emulator.ports[index].has_started
             print(f"{who} {'is waiting for your requests' if has_begun else 'has not started'}")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator, Sequence
 
+from emulators.base.device_names import name_with_index
 from emulators.events.text_output import colorize, colorize_for_device
 from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, Step
 from emulators.visualization.marks import value_in_words
@@ -54,7 +55,7 @@ def device_lines(step: Step, views: Sequence[DeviceView]) -> Iterator[str]:
     """Return a line for each of some devices that shows anything."""
     names = names_of(step.devices)
     shown = [
-        (view.index, names.get(view.index, f"device {view.index}"), words)
+        (view.index, name_with_index(view.index, names), words)
         for view in views
         if (words := marks_in_words(view) or "; ".join(map(_changed, view.changes)))
     ]

@@ -12,9 +12,11 @@ from dataclasses import replace
 from pathlib import Path
 
 from emulators.base.blame import raise_if_framework_fault
+from emulators.base.device_names import Names
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation, location_of_method
 from emulators.course.unchanged_code import UnchangedCode
+from emulators.events.event_text import EventDescriber
 from emulators.events.model import CHANNEL_FAULT_KINDS, MESSAGE_KINDS, Observer, RawEvent
 from emulators.explore.answer import Counterexample, EventLine
 from emulators.explore.counterexample.policies import EndOfSchedule, ReplayPolicy, SchedulingPolicy
@@ -25,11 +27,11 @@ from emulators.explore.monitors.property_monitors import NoFailure
 from emulators.explore.search_options import RunChecks
 from emulators.explore.transition import BoundedDecisions
 from emulators.kernel.decisions import Recording
-from emulators.properties.describe_events import describe_event
 from emulators.properties.guard import raise_first_mistake
 from emulators.properties.subjects import IGNORED, MESSAGE
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, program_digest
+from emulators.runs.device_names import read_device_names
 from emulators.runs.prepared_run import Run, prepared
 from emulators.runs.untolerated_faults import describe_untolerated_faults
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
@@ -205,8 +207,10 @@ class ScheduledRun(Observer):
     def to_counterexample(self, violation: Violation) -> Counterexample:
         """Return this recorded run as the counterexample for a violation."""
         violation = self._with_events_of_this_run(violation)
-        lines = self._describe_events()
         emulator = self._emulator
+        with suppress_output():
+            names = read_device_names(emulator, self.config.declared_lecture.picture)
+        lines = self._describe_events(names)
         fault_warning = describe_untolerated_faults(
             self.config, emulator.statistics, emulator.liars
         )
@@ -218,6 +222,7 @@ class ScheduledRun(Observer):
             self.schedule,
             self.config,
             lines=lines,
+            names=names,
             message_event_count=self.message_event_count,
             decisions=tuple(self._decisions.taken),
             broken_assumptions="; ".join(warnings),
@@ -242,8 +247,9 @@ class ScheduledRun(Observer):
         )
         return replace(violation, events=(), notes=(), about=remaining_subjects)
 
-    def _describe_events(self) -> list[EventLine]:
-        """Return the recorded events as lines of a report, with Byzantine devices marked."""
+    def _describe_events(self, names: Names) -> list[EventLine]:
+        """Return the recorded events as lines of a report."""
+        describer = EventDescriber(names, self.config.declared_lecture.picture.sentences)
         lines = []
         current_round = 0
         for event, location in self._trace:
@@ -251,7 +257,7 @@ class ScheduledRun(Observer):
             if kind == "round":
                 current_round = subject
             elif kind not in ("end", "fail"):
-                text = describe_event(event, self._emulator.liars)
+                text = describer.clause(event)
                 is_fault = kind in FAULT_BY_EVENT
                 lines.append(EventLine(text, location, current_round, is_fault=is_fault))
         return lines

@@ -11,12 +11,15 @@ from emulators.explanation.answer import MOST_LINES, Why
 
 _MOST_TEXT = 500
 """Characters of each text."""
+_MAX_NAMES = 1000
 
 
 def received_why(plain: Any) -> Why | None:
     """Return the chain in plain values of which nothing is known; None if they are none."""
     try:
-        return Why.from_dict(_bounded(Why.from_dict(plain).as_dict()))
+        why = Why.from_dict(plain)
+        names = [_bounded(name) for name in why.names[:_MAX_NAMES]]
+        return Why.from_dict(_bounded(why.as_dict()) | {"names": names})
     except (msgspec.MsgspecError, ValueError):
         return None
 

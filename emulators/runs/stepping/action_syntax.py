@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from emulators.base.input_limits import check_digits, parse_literal
 from emulators.base.usage_error import UsageError, closest_match
-from emulators.events.text_output import format_groups
+from emulators.events.event_text import format_groups
 from emulators.scenarios.actions import LINK_BASE, Action
 
 _ActionFields = dict[str, Any]

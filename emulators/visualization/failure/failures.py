@@ -10,36 +10,27 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise, zip_longest
 
 from emulators.base import errors
-from emulators.base.phrases import devices, listed, wait_or_waits
+from emulators.base.device_names import Names, list_devices
+from emulators.base.phrases import BYZANTINE_LABEL, devices, listed, wait_or_waits
 from emulators.events.model import CALL, RawEvent
-from emulators.events.text_output import BYZANTINE_LABEL
+from emulators.events.wording import WORDINGS, wording_of
 from emulators.properties import subjects
-from emulators.properties.describe_violations import DEVICE_LIST_PATTERN, devices_mentioned_in
+from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.fault_log import FaultSummary
 from emulators.properties.textbook.invariant import IS_FALSE_PREFIX
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import setbacks_of
-from emulators.visualization.description import ERROR, Failure, Focus, Part, Sentence
+from emulators.visualization.description import ERROR, Failure, Focus, Sentence
 from emulators.visualization.failure.answers import sources_of
 from emulators.visualization.failure.focus import Clue, Past, focus_on
 from emulators.visualization.failure.waits import Wait, circle_in, waits_of
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.narration.rows import row_of
-from emulators.visualization.sentences import Names, shown, with_devices
+from emulators.visualization.sentences import shown, with_devices
 
 DEADLOCK = "deadlock"
-_LOST = "{0.text} from device {0.source} was lost"
-_NOTES = {
-    "ask": "asks",
-    "enter": "enters",
-    "leave": "leaves",
-    "cut": "records",
-    "end": "ends",
-    "fail": "fails",
-    "crash": "crashes",
-    "lose": "lost",
-}
+_LOST = "{0.text} from device {0.source} " + WORDINGS["lose"].past
 _NUMBERED = re.compile(r"\b\w+ \d+\b")
 _MOST_FOLLOWED = 4
 """Guilty devices whose last events are shown, where a failure has no events of its own."""
@@ -97,7 +88,7 @@ class Failures:
             if last is not None and (last.step == step or not last.message):
                 guilty = [Clue(last, f"violates {title}")]
             elif lost := past.missed(violation.changed, sighting.rows):  # it acts on a timeout
-                guilty = [Clue(lost, _NOTES["lose"])]
+                guilty = [Clue(lost, WORDINGS["lose"].note)]
         blamed = self._among(_blamed(violation, devices_mentioned_in(text)))
         named = self._among([*blamed, *devices_mentioned_in(text)])
         beside = self._sources(past, guilty) if guilty else self._about(past, violation, blamed)
@@ -133,7 +124,7 @@ class Failures:
             note = note or f"{subject[0]} {reprlib.repr(subject[1])}"
         else:
             row = row_of(past.rows, event)
-        return None if row is None else Clue(row, shown(note or _NOTES.get(kind, "")))
+        return None if row is None else Clue(row, shown(note or wording_of(kind).note))
 
     def _sources(self, past: Past, guilty: Iterable[Clue]) -> list[Clue]:
         """Return the calls of the guilty operations with a result, and from whom that has come."""
@@ -160,7 +151,7 @@ class Failures:
         problem = " ".join(error.problem.split())
         problem = problem if len(problem) <= _MOST_OF_ERROR else f"{problem[:_MOST_OF_ERROR]}…"
         blamed = self._among([error.device])
-        guilty = [Clue(row, _NOTES["fail"])] if row else []
+        guilty = [Clue(row, WORDINGS["fail"].note)] if row else []
         focus = focus_on(past, guilty) if blamed and row else None
         focus = focus or focus_on(past, [], self._last_events(past, blamed))
         sentence = self._sentence(f"{who} fails{where}: {problem}")
@@ -212,7 +203,10 @@ class Failures:
         lanes = [lane for device, lane in past.lanes.items() if lane and device is not None]
         rows = [lane[-1] for lane in lanes if not indices or lane[-1].device in indices]
         rows.sort(key=lambda row: -row.row)
-        return [Clue(row, "ends" if row.kind == "end" else note) for row in rows[:_MOST_FOLLOWED]]
+        return [
+            Clue(row, WORDINGS["end"].note if row.kind == "end" else note)
+            for row in rows[:_MOST_FOLLOWED]
+        ]
 
     def _focus_on_end(
         self,
@@ -238,7 +232,7 @@ class Failures:
         return f"{text}, with {devices(liars)} {BYZANTINE_LABEL} in the run" if liars else text
 
     def _sentence(self, text: str) -> Sentence:
-        return _with_all_devices(shown(text), self._names)
+        return with_devices(shown(text), self._names)
 
 
 def _blamed(violation: Violation, named: Iterable[int]) -> set[int | None]:
@@ -282,12 +276,7 @@ def _last_answer(past: Past, device: int) -> list[Clue]:
 
 def _together(indices: Sequence[int], names: Names) -> str:
     """Return some devices in a few words; those of one kind as in ``nodes 4 and 5``."""
-    called = [names.get(index, f"device {index}") for index in indices]
-    kinds, _, numbers = zip(*(name.partition(" ") for name in called), strict=True)
-    if len(called) > _MOST_WAITS:
-        return f"{len(called)} devices"
-    is_alike = len(called) > 1 and len(set(kinds)) == 1 and all(numbers)
-    return f"{kinds[0]}s {listed(numbers)}" if is_alike else listed(called)
+    return f"{len(indices)} devices" if len(indices) > _MOST_WAITS else list_devices(indices, names)
 
 
 def _by_numbers(text: str, names: Names) -> str:
@@ -298,24 +287,3 @@ def _by_numbers(text: str, names: Names) -> str:
     return _NUMBERED.sub(
         lambda found: f"device {indices[found[0]]}" if found[0] in indices else found[0], text
     )
-
-
-def _with_all_devices(text: str, names: Names) -> Sentence:
-    """Return a text as a sentence in which lists of devices have names and colors, too."""
-
-    def one_by_one(found: re.Match[str]) -> str:
-        indices = devices_mentioned_in(found[0])
-        if names.keys().isdisjoint(indices) or len(indices) > _MOST_BY_NAME:
-            return found[0]
-        return listed(f"device {index}" for index in indices)
-
-    parts: list[Part] = []
-    for part in with_devices(DEVICE_LIST_PATTERN.sub(one_by_one, text), names):
-        start = 0
-        for found in DEVICE_LIST_PATTERN.finditer(part.text) if part.device < 0 else ():
-            for number in re.finditer(r"\d+\b(?! more)", found[0]):
-                at = found.start() + number.start()
-                parts += [Part(part.text[start:at]), Part(number[0], int(number[0]))]
-                start = at + len(number[0])
-        parts.append(Part(part.text[start:], part.device))
-    return tuple(part for part in parts if part.text)

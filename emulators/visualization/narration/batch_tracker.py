@@ -13,11 +13,12 @@ from typing import Any
 from emulators.course.layout import LectureLayout
 from emulators.events.model import RawEvent
 from emulators.Medium import Medium
+from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.narration.batch_narration import Retelling, Told
 from emulators.visualization.narration.device_inspection import Look
-from emulators.visualization.narration.guarded_calls import beside_run, call_of, of_program, stack
+from emulators.visualization.narration.guarded_calls import call_of, of_program, stack
 from emulators.visualization.narration.handled_messages import follow_loops
 from emulators.visualization.narration.receive_batch import Batch, Sight
 from emulators.visualization.narration.rows import EventRows

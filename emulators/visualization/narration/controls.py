@@ -12,9 +12,9 @@ from emulators.base.errors import Unresponsive
 from emulators.scenarios.workload import matches_selector
 from emulators.simulation.live.requests import accepted_requests, request_template, suggest_values
 from emulators.simulation.live.timeouts import RunningTimeout, running_timeouts
+from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import RequestView, RunningTimer
-from emulators.visualization.narration.guarded_calls import beside_run
 from emulators.visualization.narration.scene import MOST_INSPECTED
 
 

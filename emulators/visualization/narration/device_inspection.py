@@ -9,12 +9,14 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 
+from emulators.base.device_names import choose_name
 from emulators.base.errors import Unresponsive, safe_str
 from emulators.course.layout import LectureLayout
+from emulators.simulation.read_only import only_reading
 from emulators.visualization.description import DeviceView, Mark, Place
 from emulators.visualization.marks import LOOKS, compared, marks_of, merged, short
 from emulators.visualization.narration import state
-from emulators.visualization.narration.guarded_calls import StudentCalls, only_reading
+from emulators.visualization.narration.guarded_calls import StudentCalls
 from emulators.visualization.narration.state_changes import changed_lines, in_short
 from emulators.visualization.sentences import shown
 
@@ -166,7 +168,7 @@ def view_of(index: int, look: Look, before: Look, flags: Collection[str], role: 
     """Return a device as it is shown, with what has changed since the look `before`."""
     own = look.own
     text = " ".join(own.get("text", "").split())
-    name = own.get("name") or (role if role[-1:].isdecimal() else role and f"{role} {index}")
+    name = choose_name(index, own.get("name", ""), role)
     number = name.rpartition(" ")[2]
     marks = look.marks if before.marks == look.marks else compared(before.marks, look.marks)
     is_same = before.tree is look.tree or before.tree.form == state.VALUE

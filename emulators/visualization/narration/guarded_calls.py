@@ -3,18 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
 from functools import lru_cache
 from types import FrameType
-from typing import Any, TypeVar
+from typing import TypeVar
 
 from emulators.base.errors import Unresponsive
 from emulators.base.source_locations import is_program_file
-from emulators.kernel.decisions import Seeded
-from emulators.kernel.scheduler import Scheduler, active_scheduler, set_active_scheduler
+from emulators.kernel.scheduler import Scheduler
 
 _Value = TypeVar("_Value")
-_ANY_NUMBERS = Seeded(0)
 
 
 class StudentCalls:
@@ -40,50 +37,6 @@ class StudentCalls:
     def reset(self) -> None:
         """Allow all calls again, because the exercise file was loaded anew."""
         self._endless.clear()
-
-
-@contextmanager
-def beside_run(scheduler: Scheduler) -> Iterator[None]:
-    """Context manager: code inside it reads the clock of a run, but takes no time or numbers."""
-    active, state = (
-        active_scheduler(),
-        (scheduler.current, scheduler.choices, scheduler.input_count),
-    )
-    set_active_scheduler(scheduler)
-    scheduler.current, scheduler.choices = None, _ANY_NUMBERS
-    try:
-        yield
-    finally:
-        scheduler.current, scheduler.choices, scheduler.input_count = state
-        set_active_scheduler(active)
-
-
-class _MediumToRead:
-    """Stands for the medium of a device while it is looked at: nothing can be done with it."""
-
-    def __init__(self, medium: object) -> None:
-        self._own = medium
-
-    def __call__(self) -> _MediumToRead:
-        return self
-
-    def __getattr__(self, name: str) -> object:
-        if name not in ("ids", "ids_of", "now", "neighbors"):
-            raise RuntimeError("it must only read, but this call would change the run")
-        return getattr(self._own, name)
-
-
-@contextmanager
-def only_reading(device: Any) -> Iterator[None]:
-    """Context manager: a device cannot use its medium to send, wait or ask for work."""
-    medium = getattr(device, "_medium", None)
-    if medium is not None:
-        device._medium = _MediumToRead(medium)
-    try:
-        yield
-    finally:
-        if medium is not None:
-            device._medium = medium
 
 
 def stack(frame: FrameType | None) -> Iterator[FrameType]:

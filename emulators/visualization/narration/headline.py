@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
+from emulators.base.device_names import Names
 from emulators.base.phrases import listed
 from emulators.visualization.description import (
     DeviceView,
@@ -18,7 +19,7 @@ from emulators.visualization.description import (
 )
 from emulators.visualization.marks import NO_VALUE
 from emulators.visualization.narration.reasons import NO_ANSWER
-from emulators.visualization.sentences import Names, filled, named, sentence_of, with_devices
+from emulators.visualization.sentences import filled, named, sentence_of, with_devices
 
 _MOST_TOLD = 3
 BETWEEN = Part("   ·   ")

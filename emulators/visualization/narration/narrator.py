@@ -20,6 +20,7 @@ from emulators.events.model import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_s
 from emulators.kernel.scheduler import Resumable, Task
 from emulators.Medium import Medium
 from emulators.simulation.port import Port
+from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization import sentences
 from emulators.visualization.description import (
@@ -35,13 +36,7 @@ from emulators.visualization.description import (
 from emulators.visualization.narration.batch_tracker import Batches
 from emulators.visualization.narration.controls import Controls
 from emulators.visualization.narration.device_inspection import Look, Looks
-from emulators.visualization.narration.guarded_calls import (
-    StudentCalls,
-    beside_run,
-    call_of,
-    of_program,
-    stack,
-)
+from emulators.visualization.narration.guarded_calls import StudentCalls, call_of, of_program, stack
 from emulators.visualization.narration.headline import Draft, headline
 from emulators.visualization.narration.program_text import forget_programs
 from emulators.visualization.narration.reasons import Handling

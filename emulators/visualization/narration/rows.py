@@ -3,26 +3,30 @@
 from __future__ import annotations
 
 import contextlib
-import re
 from bisect import bisect_right
 from collections.abc import Sequence
 from types import SimpleNamespace
+from typing import Any
 
 from msgspec.structs import replace
 
-from emulators.base.errors import Unresponsive, safe_str
+from emulators.base.errors import Unresponsive
 from emulators.course.layout import LectureLayout
 from emulators.events.copies import copy_message_fields
-from emulators.events.envelopes import ForgedEnvelope, RawEnvelope, open_envelope
+from emulators.events.envelopes import RawEnvelope, open_envelope
+from emulators.events.event_text import EventDescriber, escape_braces, format_groups, subject_text
 from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
-from emulators.events.text_output import format_refusal
+from emulators.events.wording import WORDINGS, sentence_template
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.properties.describe_events import message_label
 from emulators.visualization.description import EventRow, Mark
 from emulators.visualization.narration.device_inspection import Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls
-from emulators.visualization.sentences import MADE_UP, REFUSED, event_text, shown
+from emulators.visualization.sentences import shown
+
+_REFUSED = WORDINGS["refuse"].label
+"""What stands in place of the result of an operation that was refused."""
 
 
 class EventRows:
@@ -37,8 +41,9 @@ class EventRows:
         self._layout, self._looks, self._student_calls = layout, looks, student_calls
         self._sent: dict[int, EventRow] = {}
         self._first_round = 0
-        self._calls: dict[int | None, tuple[str, Invocation]] = {}
-        """The last operation of each client, in words and as it was invoked."""
+        self._describer = EventDescriber(declared=layout.picture.sentences or {})
+        self._calls: dict[int | None, Invocation] = {}
+        """The last operation of each client."""
 
     def add(self, event: RawEvent, step: int, line: int, is_acting: bool = False) -> None:
         """Add an event of a step, which has happened at a line, perhaps while a person acts."""
@@ -56,8 +61,7 @@ class EventRows:
         elif kind in ("invoke", "respond", "refuse"):
             rows.append(self._of_operation(event, device, step, line))
         elif kind != "round":
-            text = event_text(kind, subject)
-            text = text if kind in ("partition", "heal") else shown(text)  # groups are read from it
+            text = _row_text(kind, subject)
             where = len(rows), kind, time, device, step
             rows.append(EventRow(*where, text, line, begins_step=is_step_event(event)))
         elif rows and rows[-1].kind == kind and rows[-1].step == step:
@@ -69,31 +73,30 @@ class EventRows:
     def _of_operation(self, event: RawEvent, device: int | None, step: int, line: int) -> EventRow:
         """Return the call of an operation, or its answer. Without an argument None is a result."""
         kind, time, _, subject = event
-        text = shown(event_text(kind, subject))
         if kind == "invoke":
-            self._calls[device] = text, subject
-        operation, call = self._calls.get(device, ("operation", Invocation("", "")))
-        name, argument, key = call
-        if kind == "refuse":  # it is drawn as an answer
-            return EventRow(
-                *(len(self.rows), "respond", time, device, step, REFUSED, line),
-                operation=operation,
-                is_quiet=getattr(call, "is_quiet", False),
-                wording="{device}'s " + _literal(f"{operation} {format_refusal(subject)}"),
-            )
-        if kind == "respond" and subject is not None:
-            text = text or "''"
-        elif kind == "respond" and argument is None:
+            self._calls[device] = subject
+        call = self._calls.get(device, Invocation("", ""))
+        _, argument, _ = call
+        wording = self._describer.special_template(event)
+        text = _row_text(kind, subject)
+        if kind == "refuse":  # It is drawn as an answer.
+            wording = sentence_template(kind, device, text).replace("{text}", escape_braces(text))
+            kind = "respond"
+            text = _REFUSED
+        elif kind == "respond" and subject is None and argument is None:
             text = "None"
-        template = (self._layout.picture.sentences or {}).get(f"{kind}:{safe_str(name)}", "")
-        fields = {"key": key, "value": argument, "result": text or None}
-        texts = {field: _literal(safe_str(value)) for field, value in fields.items()}
         return EventRow(
-            *(len(self.rows), kind, time, device, step, text, line),
-            operation=operation if kind == "respond" else "",
+            row=len(self.rows),
+            kind=kind,
+            time=time,
+            device=device,
+            step=step,
+            text=text,
+            line=line,
+            operation=self._describer.operation_text(device) if kind == "respond" else "",
             begins_step=is_step_event(event),
             is_quiet=getattr(call, "is_quiet", False),
-            wording=template.format(device="{device}", **texts),
+            wording=wording,
         )
 
     def _of_message(self, event: RawEvent, device: int | None, step: int, line: int) -> EventRow:
@@ -104,8 +107,8 @@ class EventRows:
         to = int(to) if isinstance(to, int) or (isinstance(to, float) and to.is_integer()) else None
         where = len(self.rows), kind, time, device, step
         row = EventRow(*where, text, line, serial, sender, to, cls.__name__, marks)
-        if kind == "corrupt" and isinstance(envelope, ForgedEnvelope):
-            row = replace(row, wording=MADE_UP)
+        if type(envelope) is not tuple and (wording := self._describer.special_template(event)):
+            row = replace(row, wording=wording)
         if before is None:
             self._sent[serial] = row
             if self._layout.picture.chain is not None:
@@ -141,17 +144,18 @@ class EventRows:
             self._student_calls.call(envelope[4], "chain", note)
 
 
-def _literal(text: str) -> str:
-    """Return a text as a part of a template."""
-    return re.sub("[{}]", r"\g<0>\g<0>", shown(text))
+def _row_text(kind: str, subject: Any) -> str:
+    if kind in ("partition", "heal"):
+        return format_groups(subject)  # This is never shortened, because the groups are read back.
+    return shown(subject_text(kind, subject))
 
 
 def row_of(rows: Sequence[EventRow], event: RawEvent) -> EventRow | None:
     """Return the row of an event, or of a copy of it; None if it has none."""
     kind, time, device, subject = event
     serial = subject[1] if kind in MESSAGE_KINDS else 0
-    text = "" if serial else shown(event_text(kind, subject))
-    kind, text = ("respond", REFUSED) if kind == "refuse" else (kind, text)
+    text = "" if serial else _row_text(kind, subject)
+    kind, text = ("respond", _REFUSED) if kind == "refuse" else (kind, text)
     found = None
     for at in range(bisect_right(rows, time, key=lambda row: row.time) - 1, -1, -1):
         row = rows[at]

@@ -14,15 +14,16 @@ from emulators.course.declaration import Score
 from emulators.course.layout import MAX_DETAILED_DEVICES, LectureLayout, column
 from emulators.scenarios.topology import circle
 from emulators.simulation.port import Port
+from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.block_tree import Block, blocks
 from emulators.visualization.description import NOBODY, DeviceView, Network
 from emulators.visualization.narration.device_inspection import FLAGS, UNSEEN, Look, Looks, view_of
-from emulators.visualization.narration.guarded_calls import StudentCalls, beside_run, of_program
+from emulators.visualization.narration.guarded_calls import StudentCalls, of_program
 from emulators.visualization.narration.state import Stacks
 from emulators.visualization.network.cards import SOME
 from emulators.visualization.partitions import partition_of
-from emulators.visualization.sentences import names_of
+from emulators.visualization.sentences import describe_partition, names_of
 
 MOST_INSPECTED = 64
 """Up to so many devices the state of all is shown, beyond that of the acting and selected one."""
@@ -201,12 +202,7 @@ class Scene:
     def network_in_words(self) -> str:
         """Return how the network is cut by all partitions together, or that it is whole."""
         partition = partition_of(self.network.splits, len(self.devices))
-        if not partition:
-            return "the network is healed"
-        name = partition.name([view.label for view in self.devices])
-        return (
-            f"the network has {'a ' * (bool(partition.groups) or len(partition.cuts) == 1)}{name}"
-        )
+        return describe_partition(partition, self.names)
 
     def _network(self) -> Network:
         run, layout = self._run, self._layout

@@ -18,12 +18,12 @@ from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.runs.config import RunConfig
 from emulators.runs.stepping.stepper import Stepper
+from emulators.simulation.read_only import beside_run, only_reading
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import Step
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.marks import marks_of, merged, value_in_words
-from emulators.visualization.narration.guarded_calls import beside_run, only_reading
 from emulators.visualization.why_questions.question_parser import (
     APPEARANCE,
     device_in,

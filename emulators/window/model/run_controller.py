@@ -6,6 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from emulators.base.device_names import with_names
 from emulators.base.errors import UsageError
 from emulators.export.formats import FORMATS, SLIDES, check_path, write
 from emulators.export.repeated_run import run_again
@@ -20,7 +21,7 @@ from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.scenarios.actions import LINK_BASE, Action
-from emulators.visualization.sentences import names_of, with_names
+from emulators.visualization.sentences import names_of
 from emulators.window.model.navigation import Goal, Navigation
 
 _BY_HAND = "The run is live: press Play, and right-click a device whenever you like"

@@ -15,12 +15,13 @@ from pathlib import Path
 from PyQt6.QtCore import QObject, QTimer, pyqtSlot
 from PyQt6.QtWidgets import QApplication, QLineEdit
 
+from emulators.base.device_names import Names
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.runs.run import RunConfig
 from emulators.visualization.description import DeviceView, EventRow
 from emulators.visualization.history import EventIndex
-from emulators.visualization.sentences import Names, names_of
+from emulators.visualization.sentences import names_of
 from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Story
 from emulators.window.key_listener import BACK, SPACE, STEP

@@ -7,6 +7,7 @@ from itertools import takewhile
 
 from msgspec.structs import replace
 
+from emulators.base.device_names import with_names
 from emulators.base.time_units import NEVER
 from emulators.explanation.answer import Why
 from emulators.runs.config import OWN_CLOCKS_LABEL
@@ -16,7 +17,7 @@ from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.visualization.description import EventRow
 from emulators.visualization.failure.chain_focus import with_chain
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.sentences import names_of, with_names
+from emulators.visualization.sentences import names_of
 from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
 
 

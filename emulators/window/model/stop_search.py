@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from itertools import count
 
+from emulators.base.device_names import Names
 from emulators.visualization.description import NOBODY
-from emulators.visualization.sentences import Names, named
+from emulators.visualization.sentences import named
 from emulators.visualization.step_filter import StepFilter
 
 StopAt = Callable[[int], "int | None"]

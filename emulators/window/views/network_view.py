@@ -15,7 +15,7 @@ from PyQt6.QtCore import QEvent, QPoint, QPointF, Qt
 from PyQt6.QtGui import QContextMenuEvent, QHelpEvent, QKeyEvent, QMouseEvent
 from PyQt6.QtWidgets import QToolTip, QWidget
 
-from emulators.events.text_output import format_groups
+from emulators.events.event_text import format_groups
 from emulators.properties.subjects import Subject
 from emulators.scenarios.actions import LINK_BASE
 from emulators.visualization.drawing import Shape

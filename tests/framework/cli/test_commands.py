@@ -63,17 +63,17 @@ duplicate 2 | Duplicate PingMessage 0 -> 2: ping
 delay 3 | Delay PingMessage 0 -> 2: ping
 drop 2 | Lose PingMessage 0 -> 2: ping
 restart 1 | Device 1 restarts
-swap | ## NOW ASYNC ##
-swap | ## NOW SYNC ##""",
+swap | ## The network is async from now on ##
+swap | ## The network is sync from now on ##""",
     "the state of a device has its line in context": """
-swap | ## NOW ASYNC ##
+swap | ## The network is async from now on ##
  | Send PingMessage 0 -> 1: ping
 queue | 1  PingMessage 0 -> 1: ping  (arrives at 0.0
 state | Device 0 is at exercises/demo.py, line | is_ping = True | in send_pings(): | other = 1
 state 0 | self.medium.send(PingMessage(self.index, other, is_ping=True))
 state 1 | Device 1 has not started
 crash 1 | Device 1 crashes
-state 1 | Device 1 has ended""",
+state 1 | Device 1 has finished""",
     "next goes to a change, and the state marks it": """
 next | Step 3, round 2: Device 1 receives [ping] from device 0 | device 1  *
 state | rec_ping = 1   (was 0)""",

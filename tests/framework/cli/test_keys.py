@@ -69,7 +69,7 @@ def position(*keys, **options):
         ("space space space s 3 enter", 3, "\tPick PingMessage 0 -> 3: ping"),
         ("space space space s enter s escape", 3, "\tPick PingMessage 0 -> 1: ping"),
         ("space space s 9 backspace backspace 2 enter", 2, "\tPick PingMessage 0 -> 2: ping"),
-        ("space e", 1, "## NOW ASYNC ##"),
+        ("space e", 1, "## The network is async from now on ##"),
         ("space p enter", 1, "Device 0 is at exercises/demo.py"),
         ("space p 1 2 enter", 1, "Device 12 has not started"),
         (": c r a s h enter", 0, "crash needs an argument"),

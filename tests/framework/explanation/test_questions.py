@@ -391,7 +391,7 @@ def test_a_message_that_may_have_had_an_effect_is_not_turned_away(effect, tmp_pa
 def test_work_after_several_messages_belongs_to_none_of_them(lines, tmp_path):
     config = receiver(tmp_path, *lines, "self.x = numbers[0]", numbers=(5, 6, 7))
     last = ask(config, about.value(1, "x")).steps[-1]
-    assert (last.text, last.effect) == ("Device 1 receives 3 messages at once.", "x = 5, was 0")
+    assert (last.text, last.effect) == ("Device 1 receives 3 messages together.", "x = 5, was 0")
 
 
 def test_a_replay_without_the_violation_is_not_told_as_its_cause(largest):

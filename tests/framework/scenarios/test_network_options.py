@@ -42,9 +42,9 @@ def test_options_change_the_network(kind, tmp_path):
 def test_the_screen_tells_what_happened_to_messages_and_devices():
     options = ("--network", "chaos", "--type", "async", "--max-time", "4")
     out = command(*GOSSIP, *options).out
-    for words in ("## PARTITION", "## HEALED"):
+    for words in ("## A partition separates", "## The partition heals"):
         assert words in out
-    for does in ("crashes", "restarts", "pauses", "resumes", "is 3 times slower"):
+    for does in ("crashes", "restarts", "pauses", "resumes", "now runs 3 times slower"):
         assert f"\tDevice 0 {does}\n" in out
     assert "Lose GossipMessage 3 -> 0: 3 (in transit)" in out
     assert "Network:" not in command(*PING).out

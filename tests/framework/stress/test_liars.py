@@ -48,7 +48,7 @@ def test_a_message_that_the_code_of_a_liar_never_sends_is_made_up(algorithm):
 
 
 def test_the_chain_says_who_has_made_a_message_up():
-    assert "lies: it makes up Order(" in "\n".join(find_of("Obedient").explain_failure().text())
+    assert "(byzantine) makes up Order(" in "\n".join(find_of("Obedient").explain_failure().text())
 
 
 def test_a_made_up_message_is_replayed(tmp_path):
@@ -59,7 +59,7 @@ def test_a_made_up_message_is_replayed(tmp_path):
 def test_a_page_says_that_a_message_is_made_up(tmp_path):
     record_to_file(find_of("Obedient").run.config, file := tmp_path / "find.jsonl")
     in_one_process("--file", PROGRAMS, "--replay", file, "--html", page := tmp_path / "find.html")
-    assert "is made up" in page.read_text(encoding="utf-8")
+    assert " makes up " in page.read_text(encoding="utf-8")
 
 
 def test_liars_in_walks_make_up_messages_too():

@@ -1,0 +1,221 @@
+"""Puts the names of devices into text: "server 0", "servers 0 and 2", "node 12".
+
+The framework, properties and suites all write "device 0", and that is what gets stored, compared
+and grouped. A text gets its names only when it is shown. `runs.device_names` finds the names of a
+run's devices.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from itertools import groupby
+from types import MappingProxyType
+from typing import NamedTuple
+
+from emulators.base.phrases import BYZANTINE_LABEL, MAX_LISTED_ITEMS, listed
+
+Names = Mapping[int, str]
+"""The names of devices, by index. A device without an entry is called "device 3"."""
+NO_NAMES: Names = MappingProxyType({})
+
+_MAX_NAMED_SINGLY = 3
+"""A list of up to this many devices of different kinds repeats the kind for each device."""
+
+_QUOTED = r"""(?<!\w)(?:'[^'\n]*'(?!\w)|"[^"\n]*"|`[^`\n]*`)"""
+_ONE_DEVICE = r"\b[Dd]evice (?P<index>\d+)\b(?!\.\d)(?P<label> \(byzantine\))?"
+_SEVERAL_DEVICES = r"\b[Dd]evices (?P<indices>\d+(?:, \d+)* and \d+)\b(?! more)"
+_MENTION = f"{_QUOTED}|{_ONE_DEVICE}|{_SEVERAL_DEVICES}"
+"""Matches a mention of devices. A quotation is matched as a whole, which hides what is in it."""
+_BEFORE_ERROR = (
+    r"[Dd]evice \d+(?: \(byzantine\))? fail(?:s|ed)\b[^:\n]*: "
+    r"|[Ff]ailed at device \d+: "
+    r"|\w(?:Error|Exception): "
+)
+"""Matches what precedes the text of an exception, which is the program's own."""
+
+
+class TextPiece(NamedTuple):
+    """A piece of a text, with the index of the `device` that it names, if it names one."""
+
+    text: str
+    device: int | None = None
+
+
+def choose_name(index: int, declared_name: str, role: str) -> str:
+    """Return the name of a device: the one that it declares, or else its role with a number.
+
+    The result is empty if the device has neither.
+    """
+    if declared_name or not role:
+        return declared_name
+    has_address = role[-1].isdecimal()
+    return role if has_address else f"{role} {index}"
+
+
+def make_unique(names: Names) -> dict[int, str]:
+    """Leave out empty names, and add the index to those that are shared, as in "new node #2"."""
+    counts = Counter(names.values())
+    return {
+        index: name if counts[name] == 1 else f"{name} #{index}"
+        for index, name in names.items()
+        if name
+    }
+
+
+def label_byzantine(names: Names, byzantine_devices: Collection[int]) -> dict[int, str]:
+    """Return the names with a label after those of the Byzantine devices."""
+    labeled = dict(names)
+    for index in byzantine_devices:
+        labeled[index] = f"{_unlabeled_name(index, names)} {BYZANTINE_LABEL}"
+    return labeled
+
+
+def device_name(index: int, names: Names) -> str:
+    """Return what a device is called in a sentence."""
+    return names.get(index) or f"device {index}"
+
+
+def _unlabeled_name(index: int, names: Names) -> str:
+    return device_name(index, names).removesuffix(f" {BYZANTINE_LABEL}")
+
+
+def hides_index(index: int, names: Names) -> bool:
+    """Return whether a device's index cannot be read from its name, as with "master"."""
+    return not _unlabeled_name(index, names).endswith((f" {index}", f" #{index}"))
+
+
+def name_with_index(index: int, names: Names) -> str:
+    """Return a device's name for a reader who needs its index, as in "node 12 (device 3)"."""
+    name = device_name(index, names)
+    return f"{name} (device {index})" if hides_index(index, names) else name
+
+
+def explain_indices(indices: Iterable[int], names: Names) -> str:
+    """Return a sentence with the indices that the names of some devices hide, or "" if none do."""
+    hidden = [index for index in sorted(set(indices)) if hides_index(index, names)]
+    if not hidden:
+        return ""
+    clauses = [f"{_unlabeled_name(index, names)} is device {index}" for index in hidden]
+    return f"In code and commands, {listed(clauses)}."
+
+
+def list_devices(indices: Iterable[int], names: Names) -> str:
+    """Return a phrase such as "servers 0 and 2" or "server 0 and client 3", in the given order."""
+    return "".join(piece.text for piece in _list_in_pieces(list(indices), names))
+
+
+def _list_in_pieces(indices: Sequence[int], names: Names) -> list[TextPiece]:
+    shown = indices[:MAX_LISTED_ITEMS]
+    groups = [list(group) for _, group in groupby(shown, lambda index: _kind_of(index, names))]
+    if len(groups) > 1 and len(shown) <= _MAX_NAMED_SINGLY:
+        groups = [[index] for index in shown]
+
+    ending = []
+    if len(indices) > len(shown):
+        ending = [TextPiece(f" and {len(indices) - len(shown)} more")]
+    last_separator = ", " if ending else " and "
+    phrases = [_name_group(group, names, last_separator) for group in groups]
+    return _join(phrases, last_separator) + ending
+
+
+def _kind_of(index: int, names: Names) -> str:
+    """Return "server" for "server 2". A name without a number is a kind of its own."""
+    name = _unlabeled_name(index, names)
+    kind, _, number = name.rpartition(" ")
+    return kind if kind and number.isdecimal() else f"{name} #{index}"
+
+
+def _name_group(indices: Sequence[int], names: Names, last_separator: str) -> list[TextPiece]:
+    """Name one device, or several of the same kind."""
+    first = indices[0]
+    if len(indices) == 1:
+        return [TextPiece(_unlabeled_name(first, names), first)]
+    numbers = [
+        [TextPiece(_unlabeled_name(index, names).rpartition(" ")[2], index)] for index in indices
+    ]
+    return [TextPiece(f"{_plural(_kind_of(first, names))} "), *_join(numbers, last_separator)]
+
+
+def _plural(noun: str) -> str:
+    if noun.endswith(("s", "x", "ch", "sh")):
+        return f"{noun}es"
+    if re.search("[^aeiou]y$", noun):
+        return f"{noun[:-1]}ies"
+    return f"{noun}s"
+
+
+def _join(phrases: Sequence[list[TextPiece]], last_separator: str) -> list[TextPiece]:
+    pieces: list[TextPiece] = []
+    for position, phrase in enumerate(phrases, start=1):
+        if pieces:
+            pieces.append(TextPiece(last_separator if position == len(phrases) else ", "))
+        pieces += phrase
+    return pieces
+
+
+def capitalize_first(text: str) -> str:
+    """Capitalize the first letter only. `str.capitalize` would lowercase the rest."""
+    return text[:1].upper() + text[1:]
+
+
+def with_names(text: str, names: Names) -> str:
+    """Return prose in which "device 0" and "devices 0 and 2" are replaced by the devices' names.
+
+    Quotations and the texts of exceptions stay as they are. Do not pass lines of code.
+    """
+    if not names:
+        return text
+    return "\n".join(_line_with_names(line, names) for line in text.split("\n"))
+
+
+def report_with_names(report: str, names: Names) -> str:
+    """Return the report of a `Failure` with names in its headline and in its lines on devices.
+
+    Its other lines quote the program, or advise on its code.
+    """
+    headline, *details = report.split("\n")
+    lines = [with_names(headline, names)]
+    for line in details:
+        is_about_devices = re.match(r"  (the same in )?devices? \d", line)
+        lines.append(with_names(line, names) if is_about_devices else line)
+    return "\n".join(lines)
+
+
+def _line_with_names(line: str, names: Names) -> str:
+    named = "".join(piece.text for piece in split_at_devices(line, names))
+    # In a row of a table, the first gap makes up for the length of the name.
+    gap = re.search(r"(?<=\S) {2,}(?=\S)", named)
+    if gap is None:
+        return named
+    width = max(2, len(gap[0]) + len(line) - len(named))
+    return named[: gap.start()] + " " * width + named[gap.end() :]
+
+
+def split_at_devices(text: str, names: Names, labels: bool = False) -> Iterator[TextPiece]:
+    """Yield the pieces of what `with_names` returns, so that each device can get its color.
+
+    With `labels`, a single Byzantine device is labeled even if the text does not do that.
+    """
+    error = re.search(_BEFORE_ERROR, text)
+    prose = text if error is None else text[: error.end()]
+    position = 0
+    for match in re.finditer(_MENTION, prose):
+        if match["index"]:
+            index = int(match["index"])
+            name = _unlabeled_name(index, names) + (match["label"] or "")
+            if labels and not match["label"]:
+                name = device_name(index, names)
+            pieces = [TextPiece(name, index)]
+        elif match["indices"]:
+            indices = [int(number) for number in re.findall(r"\d+", match["indices"])]
+            pieces = _list_in_pieces(indices, names)
+        else:
+            continue
+        if match[0][0].isupper():
+            pieces[0] = pieces[0]._replace(text=capitalize_first(pieces[0].text))
+        yield TextPiece(text[position : match.start()])
+        yield from pieces
+        position = match.end()
+    yield TextPiece(text[position:])

@@ -1,0 +1,192 @@
+"""Events as plain sentences: fills in the templates of `wording` with devices and messages."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from types import MappingProxyType
+from typing import Any
+
+from emulators.base.device_names import (
+    NO_NAMES,
+    Names,
+    capitalize_first,
+    device_name,
+    label_byzantine,
+    list_devices,
+)
+from emulators.base.errors import Failure, safe_str
+from emulators.base.phrases import replace_unprintable
+from emulators.events.envelopes import DESTINATION, SENDER, DuplicateEnvelope, ForgedEnvelope
+from emulators.events.model import CALL, MESSAGE_KINDS, RawEvent
+from emulators.events.value_text import format_message, format_value
+from emulators.events.wording import WORDINGS, sentence_template
+
+MAX_TEXT_LENGTH = 300
+NO_SENTENCES: Mapping[str, str] = MappingProxyType({})
+
+Operation = tuple[str, Any, Any]
+"""The subject of an `invoke` event: the name of the operation, its argument, and its key."""
+_UNKNOWN_OPERATION: Operation = ("operation", "", "")
+OTHER_ENDS = {"send": "to", "receive": "from"}
+"""By kind of event: the placeholder that reads "itself" if it is the acting device."""
+
+
+class EventDescriber:
+    """Describes the events of one run.
+
+    `names` are those of its devices, and `declared` are its lecture's `Picture.sentences`. The end
+    of an operation can be described in full only if its `invoke` event was described or noted.
+    """
+
+    def __init__(self, names: Names = NO_NAMES, declared: Mapping[str, str] = NO_SENTENCES) -> None:
+        self.names = names
+        self._declared = declared
+        self._operations: dict[int | None, Operation] = {}
+
+    def note(self, event: RawEvent) -> None:
+        """Remember the operation that an event starts, if it starts one."""
+        kind, _, device, subject = event
+        if kind == "invoke":
+            self._operations[device] = subject
+
+    def operation_text(self, device: int | None) -> str:
+        """Return the operation that a client has invoked last, as in "put x 1"."""
+        return shorten(_format_operation(self._operations.get(device, _UNKNOWN_OPERATION)))
+
+    def special_template(self, event: RawEvent) -> str:
+        """Return the lecture's sentence for an event, or that of a special case, or else ""."""
+        self.note(event)
+        kind, _, device, subject = event
+        if kind == "receive" and isinstance(subject, DuplicateEnvelope):
+            return WORDINGS["receive:copy"].sentence
+        if kind == "corrupt" and isinstance(subject, ForgedEnvelope):
+            return WORDINGS["corrupt:forged"].sentence
+        if kind not in ("invoke", "respond"):
+            return ""
+
+        name, argument, key = self._operations.get(device, _UNKNOWN_OPERATION)
+        if declared := self._declared.get(f"{kind}:{safe_str(name)}"):
+            return declared.format(
+                device="{device}",
+                key=escape_braces(_format_plainly(key)),
+                value=escape_braces(_format_plainly(argument)),
+                result=escape_braces(subject_text(kind, subject) or "None"),
+            )
+        # An operation without an argument asks for something, so None is its result.
+        if kind == "respond" and subject is None and argument is None:
+            return WORDINGS["respond:nothing"].sentence
+        return ""
+
+    def subject(self, device: int) -> str:
+        """Return the name of a device for the start of a sentence."""
+        return capitalize_first(device_name(device, self.names))
+
+    def clause(self, event: RawEvent) -> str:
+        """Describe an event without a capital letter, as in "server 0 crashes"."""
+        template, parts = self._template_and_parts(event)
+        return template.format_map(parts)
+
+    def sentence(self, event: RawEvent) -> str:
+        """Describe an event for the start of a sentence. A message keeps its spelling there."""
+        template, parts = self._template_and_parts(event)
+        text = template.format_map(parts)
+        return text if template.startswith("{message}") else capitalize_first(text)
+
+    def predicate(self, event: RawEvent) -> str:
+        """Describe an event for a sentence that has already named its device, as in "crashes"."""
+        template, parts = self._template_and_parts(event)
+        kind, _, _, _ = event
+        if kind == "log":
+            return f"logs “{parts['text']}”"
+        if kind == "undeliverable":
+            template = WORDINGS["send"].sentence.replace("{to}", "nobody")
+        if template.startswith("{device}'s "):
+            template = template.replace("{device}'s", "its", 1)
+        return template.removeprefix("{device} ").format_map(parts)
+
+    def _template_and_parts(self, event: RawEvent) -> tuple[str, dict[str, str]]:
+        kind, _, device, subject = event
+        special_template = self.special_template(event)
+        parts = {"device": self._name(device), "operation": self.operation_text(device), "text": ""}
+        if kind in MESSAGE_KINDS:
+            parts["message"] = format_message(subject)
+            for placeholder, end in (("from", subject[SENDER]), ("to", subject[DESTINATION])):
+                is_itself = end == device and placeholder == OTHER_ENDS.get(kind)
+                parts[placeholder] = "itself" if is_itself else self._name(end)
+        elif kind in ("partition", "heal"):
+            parts["text"] = describe_groups(subject, self.names)
+        else:
+            parts["text"] = shorten(subject_text(kind, subject))
+        return special_template or sentence_template(kind, device, parts["text"]), parts
+
+    def _name(self, device: object) -> str:
+        """Return the name of a device. A message may have any value as its destination."""
+        if isinstance(device, int) or (isinstance(device, float) and device.is_integer()):
+            return device_name(int(device), self.names)
+        return "nobody"
+
+
+def describe_event(event: RawEvent, liars: Collection[int] = (), names: Names = NO_NAMES) -> str:
+    """Describe a single event, as in "device 1 crashes". `liars` are labeled as Byzantine."""
+    return EventDescriber(label_byzantine(names, liars)).clause(event)
+
+
+def subject_text(kind: str, subject: Any) -> str:
+    """Return the subject of an event that has no message as text, such as a result or an error."""
+    if subject is None:
+        return ""
+    if isinstance(subject, Failure):
+        return safe_str(subject.problem)
+    if kind == "round":
+        return f"round {subject}"
+    if kind == "live":
+        return "the automatic clients are off" if subject else "the run continues to its end"
+    if kind == "todo":
+        text, *_ = subject
+        return safe_str(text)
+    if kind == CALL:
+        method, value = subject
+        return f"{method}({format_value(value, MAX_TEXT_LENGTH)})"
+    if kind == "invoke":
+        return _format_operation(subject)
+    if kind == "respond":
+        return _format_plainly(subject) or "''"
+    return safe_str(subject)
+
+
+def _format_operation(operation: Operation) -> str:
+    name, argument, key = operation
+    words = (_format_plainly(part) for part in (name, key, argument) if part is not None)
+    return " ".join(words).rstrip()
+
+
+def _format_plainly(value: object) -> str:
+    """Return a value as `print` would show it, unless that is a memory address."""
+    text = safe_str(value)
+    return format_value(value, MAX_TEXT_LENGTH) if " at 0x" in text else text
+
+
+def describe_groups(groups: Iterable[Sequence[int]], names: Names) -> str:
+    """Return what a partition separates, as in "server 0 from servers 1 and 2"."""
+    smallest_first = sorted(map(sorted, groups), key=lambda group: (len(group), group))
+    phrases = [list_devices(group, names) for group in smallest_first if group]
+    if len(phrases) == 1:
+        phrases.append("the others")
+    return " from ".join(phrases)
+
+
+def format_groups(groups: Iterable[Sequence[int]]) -> str:
+    """Return the groups of a partition as they are typed, such as ``0 1 | 2``."""
+    return " | ".join(" ".join(map(str, group)) for group in groups)
+
+
+def shorten(text: str) -> str:
+    """Return a text that is not too long for a sentence, and has only printable characters."""
+    if len(text) > MAX_TEXT_LENGTH:
+        text = text[: MAX_TEXT_LENGTH - 1] + "…"
+    return replace_unprintable(text)
+
+
+def escape_braces(text: str) -> str:
+    """Return a shortened text that can be part of a template."""
+    return shorten(text).replace("{", "{{").replace("}", "}}")

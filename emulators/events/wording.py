@@ -1,0 +1,106 @@
+"""The one table of what is said about each kind of event and fault.
+
+Every report, caption and label takes its words from here. `event_text` fills the sentences in for
+the terminal and for reports, and `visualization.sentences` does so in color for pictures.
+"""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+
+class Wording(NamedTuple):
+    """The short and the long form of one kind of event."""
+
+    label: str
+    """A word or two, for a mark on a timeline, an entry in a menu, or a line of a log."""
+    sentence: str
+    """The long form, without a capital letter or a full stop. It may have these placeholders:
+
+    - `{device}`: the device at which the event happens.
+    - `{message}`, `{from}`, `{to}`: the message, its sender, and its destination.
+    - `{operation}`: the operation of a client that ends with the event.
+    - `{text}`: the subject of the event, such as a result or an error.
+    """
+    without_text: str = ""
+    """The sentence if `{text}` is empty, unless that is the same."""
+    note: str = ""
+    """What a diagram writes beside the event if it has a part in a failure."""
+    past: str = ""
+    """What is said of the message or the device in retrospect."""
+
+
+WORDINGS = {
+    # Messages.
+    "send": Wording("send", "{device} sends {message} to {to}"),
+    "receive": Wording("receive", "{device} receives {message} from {from}", past="was received"),
+    "receive:copy": Wording("receive", "{device} receives a copy of {message} from {from}"),
+    "undeliverable": Wording("undeliverable", "{message} from {from} is addressed to nobody"),
+    # What a device does.
+    "ask": Wording("ask", "{device} wants to enter the critical section", note="asks"),
+    "enter": Wording("enter", "{device} enters the critical section", note="enters"),
+    "leave": Wording("leave", "{device} leaves the critical section", note="leaves"),
+    "cut": Wording("record", "{device} records its state for snapshot {text}", note="records"),
+    "log": Wording("log", "{device}: {text}", "{device}"),
+    "call": Wording("call", "{device} calls {text}"),
+    "end": Wording("end", "{device} has finished", note="ends", past="has finished"),
+    "fail": Wording(
+        "fail", "{device} fails: {text}", "{device} fails", note="fails", past="has failed"
+    ),
+    "fail:run": Wording("fail", "{text}", "the run fails"),
+    "todo": Wording("not implemented", "not implemented yet: {text}"),
+    # The operations of clients. A lecture may declare sentences of its own for them.
+    "invoke": Wording("invoke", "{device} invokes {text}"),
+    "respond": Wording(
+        "respond", "{device}'s {operation} returns {text}", "{device}'s {operation} is done"
+    ),
+    "respond:nothing": Wording("respond", "{device}'s {operation} returns nothing"),
+    "refuse": Wording(
+        "refused", "{device}'s {operation} is refused: {text}", "{device}'s {operation} is refused"
+    ),
+    # Faults that hit a message.
+    "lose": Wording("lose", "{message} from {from} to {to} is lost", note="lost", past="was lost"),
+    "duplicate": Wording("duplicate", "{message} from {from} to {to} is duplicated"),
+    "delay": Wording("delay", "{message} from {from} to {to} is delayed"),
+    "corrupt": Wording("change", "{message} from {from} to {to} is altered in transit"),
+    "corrupt:forged": Wording("make up", "{from} makes up {message} for {to}"),
+    # Faults that hit a device or the network.
+    "crash": Wording("crash", "{device} crashes", note="crashes", past="crashed"),
+    "restart": Wording("restart", "{device} restarts", past="restarted"),
+    "pause": Wording("pause", "{device} now runs {text}", "{device} pauses"),
+    "resume": Wording("resume", "{device} resumes"),
+    "timeout": Wording("time out", "{device} times out early"),
+    "switch": Wording("switch", "{device} switches threads: {text}", "{device} switches threads"),
+    "partition": Wording("partition", "a partition separates {text}"),
+    "partition:links": Wording("partition", "{text} links are cut"),
+    "heal": Wording("heal", "the partition heals: it separated {text}", "the partition heals"),
+    # The run as a whole, and what its user does.
+    "round": Wording("round", "{text}"),
+    "pick": Wording("pick", "{message} from {from} to {to} comes next"),
+    "swap": Wording("swap", "the network is {text} from now on"),
+    "request": Wording("request", "you ask {device} to {text}"),
+    "live": Wording("live", "{text}"),
+    "idle": Wording("idle", "{text}"),
+    # What only properties get.
+    "change": Wording("change", "{device} changes its state"),
+    "quiet": Wording("quiet", "no message is in transit, and all devices wait"),
+}
+"""By kind of event. A key with a colon is a special case of the kind before the colon."""
+
+_UNKNOWN_KIND = Wording("event", "{device}: {text}", "{device}")
+"""For a stored run that a later release has made."""
+
+
+def wording_of(kind: str) -> Wording:
+    """Return the row of a kind of event, or of a special case."""
+    return WORDINGS.get(kind, _UNKNOWN_KIND)
+
+
+def sentence_template(kind: str, device: int | None, text: str) -> str:
+    """Return the sentence, with its placeholders, for an event with this device and `{text}`."""
+    if kind == "fail" and device is None:
+        kind = "fail:run"
+    wording = wording_of(kind)
+    if not text and wording.without_text:
+        return wording.without_text
+    return wording.sentence

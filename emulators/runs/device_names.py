@@ -1,0 +1,97 @@
+"""Finds what the devices of a run are called, for every report and every picture of it.
+
+A device is called what its `appearance` says, or else what its lecture's `Picture.marks` say, or
+else after its class, if the devices differ in that. Finding out runs the student's code, so it is
+done only for a run that is shown. `base.device_names` puts the names into text.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, Any
+
+from emulators.base.device_names import (
+    Names,
+    choose_name,
+    hides_index,
+    label_byzantine,
+    make_unique,
+)
+from emulators.base.errors import Unresponsive, safe_str
+from emulators.base.phrases import replace_unprintable
+from emulators.course.declaration import Picture
+from emulators.course.layout import LectureLayout
+from emulators.Device import Device
+from emulators.events.event_text import EventDescriber
+from emulators.simulation.read_only import beside_run, only_reading
+
+if TYPE_CHECKING:
+    from emulators.simulation.simulation import Simulation
+
+_MAX_NAME_LENGTH = 80
+
+
+def read_device_names(run: Simulation, picture: Picture) -> Names:
+    """Return the present names of a run's devices, with a label after the Byzantine ones.
+
+    This does not affect the run. A device whose `appearance` fails is named as if it had none.
+    """
+    devices = run.devices
+    names = {}
+    with beside_run(run.scheduler), run.watchdog:
+        try:
+            # Roles are by position, which is the index only if every device could be constructed.
+            roles = LectureLayout(picture).roles(devices) if len(devices) == len(run.ids) else {}
+            for device in devices:
+                index = device._id
+                declared_name = _declared_name(device, picture)
+                names[index] = choose_name(index, declared_name, roles.get(index, ""))
+        except Unresponsive:  # An endless loop is waited for only once.
+            names.clear()
+    return label_byzantine(make_unique(names), run.liars)
+
+
+class CurrentDescriber:
+    """Keeps the names in an `EventDescriber` up to date while a run is being printed."""
+
+    def __init__(self, run: Simulation, picture: Picture) -> None:
+        self._run = run
+        self._picture = picture
+        self._describer = EventDescriber(declared=picture.sentences)
+        self._read_at: int | None = None
+        self._may_change = True
+
+    def get(self) -> EventDescriber:
+        """Return the describer. The names are read at most once for each instant of the run."""
+        now = self._run.scheduler.now
+        if self._may_change and now != self._read_at:
+            self._read_at = now
+            names = read_device_names(self._run, self._picture)
+            self._describer.names = names
+            # A device may get a number of its own later, but one that goes by its index keeps that.
+            has_addresses = self._picture.address is not None
+            self._may_change = has_addresses or any(hides_index(index, names) for index in names)
+        return self._describer
+
+
+def _declared_name(device: Device, picture: Picture) -> str:
+    with only_reading(device):
+        name = _name_in_appearance(type(device).appearance, device)
+    if not name and picture.marks is not None:
+        name = _name_in_appearance(picture.marks, device)
+    return name
+
+
+def _name_in_appearance(
+    get_appearance: Callable[[Any], Mapping[str, Any] | None], device: Device
+) -> str:
+    try:
+        name = (get_appearance(device) or {}).get("name")
+    except (Exception, SystemExit):  # The window reports this beside the device.
+        return ""
+    if not name:
+        return ""
+    text = " ".join(safe_str(name).split())
+    if len(text) > _MAX_NAME_LENGTH:
+        text = text[: _MAX_NAME_LENGTH - 1] + "…"
+    return replace_unprintable(text)
