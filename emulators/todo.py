@@ -8,8 +8,8 @@ from emulators.EmulatorStub import active_emulator
 def todo(text: str) -> None:
     """Report that a part of the exercise is not implemented yet.
 
-    The text is reported once per run, and the run continues. Grading then says *not yet
-    implemented* rather than *failed*.
+    The text is reported once per run, and the run continues. Grading then says *not
+    implemented yet* rather than *failed*.
     """
     emulator = active_emulator()
     if emulator is not None:

@@ -64,6 +64,7 @@ def outcome_name(value: str) -> str:
 
 FINISHED = "Finished"
 NOT_FINISHED = "Not finished"
+NOTHING_CHECKED = "no property had anything to check"
 PROGRAM_NOT_IMPLEMENTED = f"the program is {NOT_IMPLEMENTED}"
 
 
@@ -77,9 +78,15 @@ def describe_violated(name: str) -> str:
     return f"{name} is {VIOLATED}"
 
 
+def count_properties(count: int) -> str:
+    """Return a phrase such as ``1 property`` or ``5 properties``."""
+    return "1 property" if count == 1 else f"{count} properties"
+
+
 def describe_holding_count(count: int) -> str:
     """Return a phrase such as ``1 property holds`` or ``5 properties hold``."""
-    return "1 property holds" if count == 1 else f"{count} properties hold"
+    verb = "holds" if count == 1 else "hold"
+    return f"{count_properties(count)} {verb}"
 
 
 def describe_all_holding(count: int) -> str:

@@ -53,6 +53,8 @@ class Concluded(Struct, tag_field="kind", tag="concluded"):
     """News of the verdict on the whole job."""
 
     verdict: Verdict
+    details: str = ""
+    """A line for each property of a run, with what it examined."""
 
 
 class PassedAhead(Struct, tag_field="kind", tag="passed ahead"):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from emulators.base.outcomes import BAD, GOOD, OPEN
+from emulators.base.outcomes import BAD, OPEN, worst
 from emulators.base.source_locations import SourceLocation, is_library_file
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.checklists.results import Place, Verdict
@@ -39,7 +39,7 @@ def verdict_from(ending: Ending, score: Score | None = None) -> Verdict:
     text, tone, hint, place = ending
     if score is not None:
         text = f"{score}. {text}"
-        tone = min(tone, score.tone, key=(BAD, OPEN, GOOD).index)
+        tone = worst(tone, score.tone)
     text = text if len(text) <= _LONGEST else f"{text[:_LONGEST]} …"
     if place is None or is_library_file(place.file):
         return Verdict(text, tone, hint)

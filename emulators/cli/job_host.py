@@ -9,6 +9,7 @@ from emulators.checklists.job import Concluded, Explanation, Finished, Job
 from emulators.checklists.verdicts import ending_of, refusal, verdict_from
 from emulators.cli.host import Host
 from emulators.commands.result import CommandResult
+from emulators.commands.run_result import RunResult
 
 
 class JobHost(Host):
@@ -23,7 +24,10 @@ class JobHost(Host):
 
     def judged(self, result: CommandResult) -> None:
         """Tell the verdict, which waits for no tracing."""
-        self._job.tell(Concluded(verdict_from(ending_of(result), result.score)))
+        verdict = verdict_from(ending_of(result), result.score)
+        properties = result.properties if isinstance(result, RunResult) else ()
+        details = "\n".join(str(judgement) for judgement in properties)
+        self._job.tell(Concluded(verdict, details))
 
     def concluded(self, result: CommandResult) -> None:
         """Tell the verdict, its chain, and the run that shows it."""

@@ -276,7 +276,7 @@ def _show_the_way(host: Host) -> int:
         "Run an algorithm": command(*first),
         "Watch it step by step": command(*task, "--type", "stepping"),
         "Test your solution": command("grade", *task[:2]),
-        "Try all orders of messages": command("explore", *task),
+        "Explore all message orders": command("explore", *task),
         "List the algorithms": command("--list"),
     }
     print(

@@ -124,7 +124,7 @@ class GradeRequest(_GradingOptions):
     )
     require_all: bool = option(
         False,
-        "fail if a required task is not yet implemented (bonus tasks do not count); use this in CI",
+        "fail if a required task is not implemented yet (bonus tasks do not count); use this in CI",
         group=OWN,
     )
     record: PathOption = option(

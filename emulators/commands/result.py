@@ -62,7 +62,7 @@ class CommandResult:
     summary: str
     """The verdict in one line."""
     tone: str
-    """`"good"`, `"bad"`, or `"open"` if not everything could be checked."""
+    """`"good"`, `"bad"`, or `"open"` if the result is inconclusive."""
     hint: str
     """What to try next, or an empty string."""
     place: SourceLocation | None

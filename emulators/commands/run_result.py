@@ -101,7 +101,7 @@ class RunResult(CommandResult):
         departure = [f"Replay: {self.run.departure}"] * bool(self.run.departure)
         reports = [*format_grouped_failures(self.run.emulator.warnings), *self.failure_reports()]
         causes = (line for cause in reversed(self.causes) for line in ("", *cause.lines(self.run)))
-        without_end = self.why_without_end()
+        without_end = [*self.why_without_end(), *self.limit_lines()]
         return [*lines, *departure, *reports, *without_end, *causes, *self.how_to_repeat()]
 
     def failure_reports(self) -> list[str]:
@@ -112,23 +112,27 @@ class RunResult(CommandResult):
         """Return what the devices have printed; each line of a byzantine one ends with a mark."""
         return mark_byzantine_lines(self._printed)
 
-    def property_lines(self) -> list[str]:
+    def property_lines(self, show_all: bool = False) -> list[str]:
         """Return what the properties have found that are not among the `causes`.
 
-        Unasked, that is only what the summary has no room for.
+        Unless the user has named the checks or wants to `show_all`, that is only the violations
+        and the hints.
         """
-        run, traced = self.run, self._chains()
+        run = self.run
+        traced = self._chains()
         shown = [judgement for judgement in self.properties if judgement.name not in traced]
-        if run.config.uses_default_checks:
-            is_reported = "deadlock" if run.failures else ""
-            shown = [
-                judgement
-                for judgement in shown
-                if (judgement.violation or judgement.hint) and judgement.name != is_reported
-            ]
-        return [
-            f"\t{line}" for line in format_verdicts(shown, run.source_locations, run.emulator.liars)
-        ]
+        if run.config.uses_default_checks and run.failures:
+            # The report of the failure already describes a deadlock.
+            shown = [judgement for judgement in shown if judgement.name != "deadlock"]
+        if run.config.uses_default_checks and not show_all:
+            shown = [judgement for judgement in shown if judgement.violation or judgement.hint]
+        lines = format_verdicts(shown, run.source_locations, run.emulator.liars)
+        return [f"\t{line}" for line in lines]
+
+    def limit_lines(self) -> list[str]:
+        """Return a line on how to change the limit at which the run was meant to stop, or none."""
+        hint = self._verdict.limit_hint
+        return [f"The run has reached its limit ({hint})."] if hint else []
 
     def _chains(self) -> dict[str, Why]:
         """Return the chain of each property that was traced, by its name."""

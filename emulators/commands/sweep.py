@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Any, NoReturn
 
 from emulators.base import input_limits
-from emulators.base.outcomes import BAD, OPEN
+from emulators.base.outcomes import BAD, NOT_IMPLEMENTED, OPEN, describe_violated
 from emulators.base.usage_error import warn
 from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.file_locations import IN_BROWSER
@@ -43,8 +43,8 @@ class SweepResult(Experiment, CommandResult):
         notes = [
             f"Measured {len(rows) * len(results.plan.seeds):,} runs",
             *([f"{failed:,} of them failed"] if failed else []),
-            *(f"{name} is violated" for name in violated),
-            *(f"not implemented yet: {text}" for text in results.todos),
+            *(describe_violated(name) for name in violated),
+            *(f"{NOT_IMPLEMENTED}: {text}" for text in results.todos),
         ]
         is_bad = any(row.is_bad for row in rows)
         CommandResult.__init__(

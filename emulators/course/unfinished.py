@@ -1,6 +1,6 @@
 """Finds the parts of an exercise that are not implemented yet.
 
-An empty method makes a case "not yet implemented" only if the failing run called it. The run is
+An empty method makes a case "not implemented yet" only if the failing run called it. The run is
 repeated to find that out.
 """
 

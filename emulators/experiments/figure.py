@@ -24,7 +24,7 @@ from matplotlib.style import context as style_context
 from matplotlib.ticker import FuncFormatter, MaxNLocator, NullLocator, PercentFormatter
 from matplotlib.transforms import ScaledTranslation
 
-from emulators.base.outcomes import describe_holds
+from emulators.base.outcomes import NOT_IMPLEMENTED, describe_holds
 from emulators.base.phrases import replace_unprintable
 from emulators.course.laws import CostLaw
 from emulators.experiments.findings import GrowthFinding
@@ -207,7 +207,7 @@ def _format_title(results: ExperimentResults, width: int) -> str:
     """Return the heading and the notes on how to read the figure, wrapped to `width` characters."""
     notes = []
     if results.todos:
-        notes.append("NOT IMPLEMENTED YET")
+        notes.append(NOT_IMPLEMENTED.upper())
     notes.append(_describe_averaging(results))
     notes += results.plan.fixed_conditions
     if failed := sum(row.failed_count for row in results.rows):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from emulators.base.outcomes import PROGRAM_NOT_IMPLEMENTED, UNDECIDED
 from emulators.course.laws import ABOUT, AT_MOST, CostLaw
 from emulators.experiments.plan import DEVICES, ExperimentPlan, format_option_value
 from emulators.experiments.results import MeasuredCurve, PointResults
@@ -61,7 +62,7 @@ def needs_fit(plan: ExperimentPlan) -> bool:
 def analyze_curve(curve: MeasuredCurve, fits: bool) -> GrowthFinding:
     """Compare a curve with its declared cost, if any, and fit its growth rate if `fits` is true."""
     if any(sample.todos for row in curve.rows for sample in row.samples.values()):
-        doubt = "cannot tell: the program is not implemented yet" if fits else ""
+        doubt = f"{UNDECIDED}: {PROGRAM_NOT_IMPLEMENTED}" if fits else ""
         return GrowthFinding(curve, doubt=doubt)
     usable = [
         (row, summary) for row, summary in curve.measured_rows if not curve.truncating_limit(row)
@@ -69,7 +70,7 @@ def analyze_curve(curve: MeasuredCurve, fits: bool) -> GrowthFinding:
     if fits and not usable:
         first_row, _ = curve.measured_rows[0]
         limit = curve.truncating_limit(first_row)
-        return GrowthFinding(curve, doubt=f"cannot tell: runs are cut short by --max-{limit}")
+        return GrowthFinding(curve, doubt=f"{UNDECIDED}: runs are cut short by --max-{limit}")
 
     fit = _fit_curve(curve, usable) if fits else None
     finding = GrowthFinding(curve, caveat=_describe_omissions(curve, len(usable)))

@@ -6,7 +6,7 @@ import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
 
-from emulators.base.outcomes import describe_holds
+from emulators.base.outcomes import NOT_CHECKED, UNDECIDED, describe_holds, format_not_implemented
 from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import closest_match
 from emulators.experiments.findings import GrowthFinding, has_size_axis, needs_fit
@@ -96,7 +96,7 @@ def align_columns(cells: Sequence[Sequence[str]], to_the_left: bool = False) -> 
 def _format_mean(row: PointResults, measure: str, summary: Summary | None) -> str:
     """Format a mean with its confidence interval, in parentheses if all runs of the row failed."""
     if summary is None:
-        return "not checked" if measure in row.tallies else ""
+        return NOT_CHECKED if measure in row.tallies else ""
     if row.is_proportion(measure):
         return f"{summary.mean:.0%} ({summary.low:.0%} to {summary.high:.0%})".replace("%", " %")
     if summary.margin:
@@ -178,7 +178,7 @@ def growth_rate_lines(
     yield from _align_labeled_rows(labels, details)
     if findings and has_size_axis(plan) and not needs_fit(plan):
         count = len(plan.values[plan.axis])
-        yield f"Growth rate: cannot tell from {count} values of {plan.axis}; measure at least 5"
+        yield f"Growth rate: {UNDECIDED} from {count} values of {plan.axis}; measure at least 5"
 
 
 def _align_labeled_rows(labels: list[list[str]], details: list[list[str]]) -> Iterator[str]:
@@ -217,7 +217,7 @@ def warning_lines(results: ExperimentResults) -> Iterator[str]:
     yield from _load_warnings(results)
     yield from _misspelled_law_warnings(results)
     for todo in results.todos:
-        yield f"Not implemented yet: {todo}"
+        yield format_not_implemented(todo)
     if failed := sum(row.failed_count for row in results.rows):
         line = f"{failed:,} of {runs:,} runs failed, and do not count"
         if any(row.all_failed for row in results.rows):

@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 
 from emulators.base.blame import raise_if_framework_fault
-from emulators.base.outcomes import VIOLATED
+from emulators.base.outcomes import VIOLATED, describe_violated
 from emulators.course.used_files import FileUse
 from emulators.experiments.measures import MeasureReader
 from emulators.properties.guard import raise_first_mistake
@@ -54,7 +54,7 @@ class Sample(msgspec.Struct, omit_defaults=True):
             return self.failure.partition("\n")[0]
         for vote in self.votes:
             if vote.outcome == VIOLATED:
-                return f"{vote.name} is violated: {vote.detail}".partition("\n")[0]
+                return f"{describe_violated(vote.name)}: {vote.detail}".partition("\n")[0]
         return ""
 
 

@@ -9,22 +9,23 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from emulators.base import outcomes
 from emulators.base.device_names import Names
-from emulators.base.outcomes import BAD, GOOD, NOTHING_TO_JUDGE, OPEN, UNDECIDED
+from emulators.base.outcomes import BAD, GOOD, NOT_IMPLEMENTED, OPEN, UNDECIDED
 from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explore.counterexample.schedule_notation import StepSchedule
 from emulators.kernel.decisions import Decision
-from emulators.properties.property_verdict import PropertyVerdict
+from emulators.properties.property_verdict import PropertyVerdict, are_passing
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig
 
 HOLDS = "holds in every schedule"
 BOUNDED = "holds within bounds"
 UNVIOLATED = "no violation found"
-UNKNOWN = "cannot tell"
-VIOLATED = "violated"
+UNKNOWN = outcomes.UNDECIDED
+VIOLATED = outcomes.VIOLATED
 REACHED = "reached"
 
 
@@ -147,14 +148,14 @@ class ExploreAnswer:
         """How to present the answer: as `GOOD`, as `BAD`, or as `OPEN` (undecided).
 
         It is `GOOD` only if the search was not stopped early, no promised property was left out,
-        and every property holds. A violation in an unfinished exercise is `OPEN` rather than `BAD`.
+        and every property holds or had nothing to check. A violation in an unfinished exercise is
+        `OPEN` rather than `BAD`.
         """
         if self.verdict == VIOLATED:
             return OPEN if self.todos else BAD
         if self.verdict not in (HOLDS, BOUNDED) or self.stop_reason or self.unchecked_note:
             return OPEN
-        tones = {judgement.tone for judgement in self.judgements}
-        return GOOD if tones == {GOOD} else OPEN
+        return GOOD if are_passing(self.judgements) else OPEN
 
     @property
     def interrupted(self) -> bool:
@@ -174,7 +175,7 @@ class ExploreAnswer:
         ran_out_of_resources = self.stop_reason in ("states", "time", "memory")
         if self.todos:
             self.verdict = UNKNOWN
-            self.because = [f"not implemented yet: {text}" for text in self.todos]
+            self.because = [f"{NOT_IMPLEMENTED}: {text}" for text in self.todos]
         elif was_aborted and not self.moves and not self.walks:
             # The first reason reads "<cause>: all schedules of 0 moves".
             cause, _, _ = self.because[0].partition(":")
@@ -248,7 +249,6 @@ class ExploreAnswer:
         """Change a positive verdict to `UNKNOWN` if no chosen property had anything to check."""
         # `no_failure` is part of every search, whatever the user has chosen.
         chosen = [judgement for judgement in self.judgements if judgement.name != "no_failure"]
-        outcomes = {judgement.outcome for judgement in chosen}
-        if self.holds and outcomes == {NOTHING_TO_JUDGE}:
+        if self.holds and chosen and all(judgement.had_nothing_to_check for judgement in chosen):
             self.verdict = UNKNOWN
             self.because = ["; ".join(map(str, chosen)), *self.because]

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from emulators.base.outcomes import UNDECIDED
+from emulators.base.outcomes import PROGRAM_NOT_IMPLEMENTED, UNDECIDED
 from emulators.base.usage_error import UsageError
 from emulators.explore import budget
 from emulators.explore.answer import UNKNOWN, ExploreAnswer
@@ -20,7 +20,6 @@ from emulators.runs.verdict import untouched_parts
 _ALWAYS_CHECKED = ("deadlock", "no_failure")
 """The properties that are checked no matter what the algorithm promises."""
 _NO_OBSTACLE = ""
-_UNFINISHED = "the program is not implemented yet"
 
 
 def with_promised_checks(options: SearchOptions) -> SearchOptions:
@@ -42,7 +41,7 @@ def search_checkable_promises(
     """
     skipped: dict[str, str] = {}  # the reason for each promise that is left out
     if untouched_parts(options.config):
-        skipped = dict.fromkeys(_promises_in(options), _UNFINISHED)
+        skipped = dict.fromkeys(_promises_in(options), PROGRAM_NOT_IMPLEMENTED)
     while True:
         remaining = tuple(name for name in options.checks if name not in skipped)
         options = replace(options, checks=remaining)
@@ -90,7 +89,7 @@ def _describe_obstacle(answer: ExploreAnswer) -> str:
         # An unfinished program cannot be expected to keep its promises.
         example = answer.counterexample
         if example is not None and example.violation.property not in _ALWAYS_CHECKED:
-            return _UNFINISHED
+            return PROGRAM_NOT_IMPLEMENTED
         return _NO_OBSTACLE
     if answer.verdict != UNKNOWN or answer.interrupted or budget.is_exhausted():
         return _NO_OBSTACLE

@@ -7,7 +7,16 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import Failure
-from emulators.base.outcomes import GOOD
+from emulators.base.outcomes import (
+    GOOD,
+    count_properties,
+    describe_holding_count,
+    describe_holds,
+    describe_nothing_to_check,
+    describe_violated,
+    format_cannot_tell,
+    format_not_implemented,
+)
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import as_shown, has_chain, indented, lacks_faults
@@ -26,6 +35,8 @@ from emulators.runs.replay_hint import replay_hint_lines
 
 _MAX_EVENT_WIDTH = 60
 """The text of an event is padded to at most this width, so that the source lines form a column."""
+_MAX_NAMED_PROPERTIES = 3
+"""If more properties than this are unviolated, the verdict counts them instead of naming them."""
 _VIOLATION_HEADINGS = {"deadlock": "Deadlock", "no_failure": "Failed"}
 _VIOLATION_NOUNS = {"deadlock": "deadlock", "no_failure": "failure"}
 _REASON_NAMES_DEVICES = ("no_failure", "termination", "can_finish", "livelock")
@@ -38,7 +49,7 @@ def format_report(
     """Yield the lines that come before the verdict: the counterexample, or else the bounds.
 
     `with_run` includes the events of the counterexample and its chain of causes. `in_full` lists
-    all events even if there is such a chain.
+    all events even if there is such a chain, or else the verdict of every property.
     """
     example = answer.counterexample
     if example is not None:
@@ -60,6 +71,8 @@ def format_report(
         for hint in answer.left_out.values():
             if hint:
                 yield f"  not tried: {hint}"
+    if in_full:
+        yield from _format_properties(answer)
 
 
 def _format_run(example: Counterexample, in_full: bool) -> Iterator[str]:
@@ -153,13 +166,13 @@ def format_verdict(answer: ExploreAnswer) -> str:
         # The violation comes from code that cannot be interrupted, so there is no run to show.
         return f"Failed: {answer.because[0]}"
     if answer.verdict == UNKNOWN:
-        return f"Cannot tell: {answer.because[0]}"
+        return format_cannot_tell(answer.because[0])
     notes = [
         describe_exemptions(*answer.judgements),
         answer.unchecked_note,
         _describe_untried(answer),
     ]
-    sentences = [f"{note[0].upper()}{note[1:]}." for note in notes if note]
+    sentences = [_as_sentence(note) for note in notes if note]
     return " ".join([_format_summary(answer, answer.judgements), *sentences])
 
 
@@ -169,8 +182,8 @@ def _format_verdict_with_example(answer: ExploreAnswer, example: Counterexample)
     if answer.verdict == REACHED:
         return f"The goal is reached: {name.removeprefix('goal ')}"
     if answer.todos:
-        return f"Not implemented yet: {'; '.join(answer.todos)}"
-    heading = _VIOLATION_HEADINGS.get(name, f"{name} is violated")
+        return format_not_implemented(*answer.todos)
+    heading = _VIOLATION_HEADINGS.get(name, describe_violated(name))
     one_line_reason = " ".join(example.violation.reason.split())
     line = f"{heading}: {one_line_reason}"
     if example.broken_assumptions:
@@ -190,15 +203,43 @@ def _describe_untried(answer: ExploreAnswer) -> str:
 
 
 def _format_summary(answer: ExploreAnswer, judgements: list[PropertyVerdict]) -> str:
-    """Return a sentence on how much was searched, and one for each property, good news first."""
+    """Return a sentence on how much was searched, and others on the properties, good news first."""
     is_complete = answer.verdict == HOLDS
-    holding = [
-        _describe_holding(judgement.name, is_complete)
+    holding = [judgement.name for judgement in judgements if judgement.tone == GOOD]
+    sentences = [f"{_describe_extent(answer)}.", *_describe_all_holding(holding, is_complete)]
+    if idle_count := sum(judgement.had_nothing_to_check for judgement in judgements):
+        sentences.append(f"{describe_nothing_to_check(count_properties(idle_count))}.")
+    sentences += [
+        f"{judgement}."
         for judgement in judgements
-        if judgement.tone == GOOD
+        if judgement.tone != GOOD and not judgement.had_nothing_to_check
     ]
-    others = [f"{judgement}." for judgement in judgements if judgement.tone != GOOD]
-    return " ".join([f"{_describe_extent(answer)}.", *holding, *others])
+    return " ".join(sentences)
+
+
+def _describe_all_holding(names: list[str], is_complete: bool) -> list[str]:
+    """Return a sentence for each property that was not violated. Many are only counted."""
+    count = sum(name not in _VIOLATION_NOUNS for name in names)
+    if count <= _MAX_NAMED_PROPERTIES:
+        return [_describe_holding(name, is_complete) for name in names]
+    counted = (
+        describe_holding_count(count) if is_complete else f"{count} properties are not violated"
+    )
+    built_in = [_describe_holding(name, is_complete) for name in names if name in _VIOLATION_NOUNS]
+    return [f"{counted}.", *built_in]
+
+
+def _format_properties(answer: ExploreAnswer) -> Iterator[str]:
+    """Yield a line for each property of a search that has found no violation."""
+    for judgement in answer.judgements:
+        if judgement.tone == GOOD:
+            yield f"  {_describe_holding(judgement.name, is_complete=answer.verdict == HOLDS)}"
+        else:
+            yield f"  {judgement}."
+
+
+def _as_sentence(note: str) -> str:
+    return f"{note[0].upper()}{note[1:]}."
 
 
 def _describe_extent(answer: ExploreAnswer) -> str:
@@ -226,7 +267,7 @@ def _describe_holding(name: str, is_complete: bool) -> str:
     noun = _VIOLATION_NOUNS.get(name)
     if noun is not None:
         return f"No {noun}." if is_complete else f"No {noun} found."
-    return f"{name} holds." if is_complete else f"{name} is not violated."
+    return f"{describe_holds(name)}." if is_complete else f"{name} is not violated."
 
 
 def format_state_count(count: int) -> str:

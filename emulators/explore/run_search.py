@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.blame import raise_if_framework_fault
+from emulators.base.outcomes import NOT_CHECKED
 from emulators.base.phrases import listed
 from emulators.events.model import Observer, RawEvent
 from emulators.explore import budget
@@ -107,7 +108,7 @@ def _describe_unchecked_promises(options: SearchOptions) -> str:
         return ""  # The user chose no checks, so all promises were attempted.
     chosen = options.property_names + options.quiescent_checks + options.skipped_properties
     unchecked = [name for name in config.promises if name not in chosen]
-    return f"not checked: {listed(unchecked)} (--check all)" if unchecked else ""
+    return f"{NOT_CHECKED}: {listed(unchecked)} (--check all)" if unchecked else ""
 
 
 class _SendWatcher(Observer):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping
 
+from emulators.base.outcomes import NOTHING_TO_CHECK
 from emulators.base.phrases import devices
 from emulators.grading.graded_run import GradedRun
 from emulators.grading.rules import Rules
@@ -61,7 +62,7 @@ class Coverage:
             *self._notes,
             _after("exempt in some runs: ", in_words(self._exempt)),
             _after("not reached: ", " / ".join(self._situations.missed)),
-            _after("nothing to judge: ", ", ".join(idle)),
+            _after(f"{NOTHING_TO_CHECK}: ", ", ".join(idle)),
         )
         return "; ".join(filter(None, parts))
 

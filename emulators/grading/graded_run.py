@@ -102,7 +102,7 @@ class GradedRun:
     judged: list[str] = field(default_factory=list)
     """The checks that had something to judge."""
     unjudged: dict[str, str] = field(default_factory=dict)
-    """The checks that had nothing to judge, each with the reason."""
+    """The checks that had nothing to check, each with the reason."""
     doubt: Exception | None = None
     """Why a check cannot tell, or its exception in a run that failed anyway."""
     liars: set[int] = field(default_factory=set)

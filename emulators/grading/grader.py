@@ -12,6 +12,7 @@ from pathlib import Path
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import Unresponsive, location_of_error
+from emulators.base.outcomes import NOTHING_TO_CHECK
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
@@ -27,7 +28,14 @@ from emulators.grading.error_verdicts import (
     verdict_of_error,
     verdict_of_pytest_call,
 )
-from emulators.grading.outcome import CouldNotRun, Failed, NotAsked, NotPassed, Outcome
+from emulators.grading.outcome import (
+    CouldNotRun,
+    Failed,
+    NotAsked,
+    NothingToCheck,
+    NotPassed,
+    Outcome,
+)
 from emulators.grading.provided_changes import note_on_changes, with_misfits
 from emulators.grading.pytest_marks import pytest_outcomes
 from emulators.grading.retests import with_provided_harness, with_separate_memory
@@ -46,7 +54,7 @@ class Report:
     """Report on one submission: the verdicts of all cases, in the order of the suite.
 
     `template` is the one that the file was taken to rest on, where the lecture has two. With
-    `require_all`, what is not yet implemented counts as a failure, unless it is a bonus.
+    `require_all`, what is not implemented yet counts as a failure, unless it is a bonus.
     """
 
     submission: Submission
@@ -299,7 +307,7 @@ class Judging:
 
 
 def _blocked_by(earlier: Verdict, case: Case) -> Verdict:
-    """Return the verdict on a case that has nothing to judge because of an earlier one."""
+    """Return the verdict on a case that has nothing to check because of an earlier one."""
     blocker = earlier.blocker or earlier.case.name
     if earlier.outcome in _UNTESTED:  # the cause, not its consequence
         return Verdict(case, earlier.outcome, earlier.happened, blocker=blocker)
@@ -380,10 +388,13 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
 
 
 def _verdict_of(case: Case, ending: NotPassed) -> Verdict:
+    happened = ending.happened
+    if isinstance(ending, NothingToCheck):
+        happened = f"{NOTHING_TO_CHECK}: {ending.reason}"
     return Verdict(
         case,
         ending.outcome,
-        ending.happened,
+        happened,
         ending.expected or case.sentence,
         ending.hint or (case.hint if _fits_hint(ending) else ""),
         ending.evidence,

@@ -11,6 +11,7 @@ from enum import Enum
 from pathlib import Path
 from typing import Any
 
+from emulators.base.outcomes import BAD, GOOD, NOTHING_TO_JUDGE, OPEN, outcome_name
 from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
@@ -42,6 +43,20 @@ class Outcome(Enum):
 
     def __str__(self) -> str:
         return self.value
+
+    @property
+    def label(self) -> str:
+        """The name that people read. JSON and stored results have the `value`."""
+        return outcome_name(self.value)
+
+    @property
+    def tone(self) -> str:
+        """`GOOD`, `BAD` or `OPEN`, which decides the color in which the outcome is shown."""
+        if self is Outcome.PASSED:
+            return GOOD
+        if self in (Outcome.FAILED, Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR):
+            return BAD
+        return OPEN
 
 
 @dataclass(frozen=True)
@@ -122,7 +137,7 @@ class Failed(NotPassed):
 
 
 class NotYetImplemented(NotPassed):
-    """Raise this to end a case as *not yet implemented*: a part that the case tests is still
+    """Raise this to end a case as *not implemented yet*: a part that the case tests is still
     missing.
     """
 
@@ -133,6 +148,15 @@ class CouldNotRun(NotPassed):
     """Raise this to end a case as *could not run*, for example because the file does not load."""
 
     outcome = Outcome.COULD_NOT_RUN
+
+
+class NothingToCheck(CouldNotRun):
+    """Ends a case in whose runs a check had nothing to examine, for the given `reason`."""
+
+    def __init__(self, reason: str) -> None:
+        # Suites recognize this exception by the beginning of `happened`, so that must not change.
+        super().__init__(f"{NOTHING_TO_JUDGE}: {reason}")
+        self.reason = reason
 
 
 class NotAsked(NotPassed):

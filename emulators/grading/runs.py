@@ -24,7 +24,14 @@ from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import described, evidence, tracing
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
-from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
+from emulators.grading.outcome import (
+    CouldNotRun,
+    Evidence,
+    Failed,
+    NothingToCheck,
+    NotPassed,
+    NotYetImplemented,
+)
 from emulators.grading.resource_limits import REASONABLE_EFFORT, too_slow
 from emulators.grading.run_execution import Repair, graded_run
 from emulators.grading.short_runs import Shrink, prospect, shortened
@@ -94,7 +101,7 @@ class Runs:
         A run always fails if a device raises an exception, loops endlessly, or enters an occupied
         critical section. The case also fails if no run sends a message, unless it tests provided
         code. A run whose devices never terminate, or are all waiting, is accepted unless you check
-        `"termination"`. The outcome is *not yet implemented* instead if a failing run has called
+        `"termination"`. The outcome is *not implemented yet* instead if a failing run has called
         `todo`, raised `NotImplementedError`, or called a method that the student has to write and
         has left empty.
 
@@ -103,8 +110,8 @@ class Runs:
         command that replays it. A long run is shrunk first, which works best if the run violates a
         promised property.
 
-        If no check has anything to judge in any run, the outcome is *could not run*. With
-        `each=True`, that is the outcome even if just one of the checks never has anything to judge.
+        If no check has anything to check in any run, the outcome is *could not run*. With
+        `each=True`, that is the outcome even if just one of the checks never has anything to check.
 
         `rules` are checks of how the lecture's text does something, which a correct variant of the
         algorithm might break. If one of them fails, the runs are repeated without them, and the
@@ -153,7 +160,7 @@ class Runs:
             raise self.blame(run, context, share=(len(self), len(self)))
         idle = [reason for name, reason in unjudged.items() if name not in judged]
         if idle and (each or not judged):
-            raise CouldNotRun(f"nothing to judge: {idle[0]}")
+            raise NothingToCheck(idle[0])
 
     def __iter__(self) -> Iterator[GradedRun]:
         """Do the runs one after another, and raise `Failed` for one that fails."""

@@ -447,7 +447,7 @@ class Submission:
         )
 
     def require_work(self, untouched: int = 0) -> None:
-        """End the case as *not yet implemented* if more than `untouched` of the methods that the
+        """End the case as *not implemented yet* if more than `untouched` of the methods that the
         student has to write are unchanged from the template.
         """
         parts = open_parts(self.file, self.name_of(self.algorithm))

@@ -146,7 +146,7 @@ def case(
       consequence, so that a student sees one cause rather than twenty failures. If such a function
       checks the same algorithm, only its case for that algorithm matters.
     - `needs`: like `after`, but this case does not run unless those pass, or break only a rule. Use
-      it where the case has nothing to judge without them, or where a program that skips the
+      it where the case has nothing to check without them, or where a program that skips the
       algorithm would pass it.
     - `parts`: the methods of the template that the case is about, as in `("merge_tables",)`.
       Unfinished parts elsewhere then do not affect the points for this case. Neither does an

@@ -22,6 +22,7 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from emulators.base.errors import Failure, UsageError
+from emulators.base.outcomes import format_not_implemented
 from emulators.base.time_units import seconds, ticks
 from emulators.events.log_files import make_log_line
 from emulators.events.model import RawEvent
@@ -513,7 +514,7 @@ class Supervisor:
             case pipes.TodoReport() if report.text not in self.todos:
                 self.todos.append(report.text)
                 _print_line(
-                    f"Not implemented yet: {report.text} ({report.file}, line {report.line})"
+                    format_not_implemented(f"{report.text} ({report.file}, line {report.line})")
                 )
             case pipes.LogReport():
                 line = make_log_line(report.text, report.name)

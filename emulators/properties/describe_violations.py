@@ -10,7 +10,7 @@ import re
 from collections.abc import Collection, Iterable, Iterator
 from typing import Any
 
-from emulators.base.outcomes import HOLDS
+from emulators.base.outcomes import HOLDS, describe_violated
 from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.events.event_text import describe_event
 from emulators.events.model import RawEvent
@@ -67,7 +67,7 @@ def format_violation(
     if violation.property == "deadlock":
         yield "deadlock:"
     else:
-        yield f"{violation.property} is violated: {violation.sentence}"
+        yield f"{describe_violated(violation.property)}: {violation.sentence}"
     yield f"  {violation.reason}"
     for event in violation.events:
         yield f"    {witness.format_event(event, liars)}"

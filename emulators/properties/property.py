@@ -331,7 +331,7 @@ def when_quiet(function: _Function) -> _Function:
       changing an attribute or a local variable.
 
     A device that counts rounds while it waits is still active. If the network is never quiet, the
-    property has *nothing to judge*, and the verdict of a search is *cannot tell*.
+    property has *nothing to check*, and the verdict of a search is *cannot tell*.
     """
     function.when_quiet = True  # type: ignore[attr-defined]
     return function

@@ -125,12 +125,12 @@ class PropertyInterface(Observer):
         return False
 
     def not_judged(self) -> str:
-        """Override this to return why there was nothing to judge, such as
+        """Override this to return why there was nothing to check, such as
         `"nothing was delivered"`, or an empty string.
 
-        It is called when the run is over. By default, a property has nothing to judge if it
+        It is called when the run is over. By default, a property has nothing to check if it
         received no event and its `end` method inspected nothing. A search reports this outcome only
-        if there was nothing to judge in any state.
+        if there was nothing to check in any state.
         """
         if self.awaits_quiet:
             return "the network was never quiet"

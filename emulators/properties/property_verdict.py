@@ -1,16 +1,40 @@
-"""The verdict of one property: whether it holds, what it examined, and whom it exempted."""
+"""The verdict of one property: whether it holds, what it examined, and whom it exempted.
+
+`summarize_verdicts` and `are_passing` sum up the verdicts of all properties of a run or a search.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from emulators.base.outcomes import BAD, BLOCKED, GOOD, HOLDS, OPEN, VIOLATED, describe_holds
+from emulators.base.outcomes import (
+    BAD,
+    BLOCKED,
+    GOOD,
+    HOLDS,
+    NOT_JUDGED,
+    NOTHING_CHECKED,
+    NOTHING_TO_JUDGE,
+    OPEN,
+    VIOLATED,
+    count_properties,
+    describe_all_holding,
+    describe_holding_count,
+    describe_holds,
+    describe_nothing_to_check,
+    describe_violated,
+    outcome_name,
+)
 from emulators.base.phrases import devices
 from emulators.properties.violation import Violation
 
 RUN_NOT_OVER = "the run is not over"
+CLIENTS_OFF_REASON = "the automatic clients were switched off"
+"""Why a property that depends on the automatic clients does not apply to a live run."""
+_MAX_NAMED = 2
+"""If more properties than this are left open for the same reason, a summary only counts them."""
 
 
 @dataclass(frozen=True)
@@ -39,13 +63,22 @@ class PropertyVerdict:
         """Whether the property had something to check, and reached a result."""
         return self.outcome in (HOLDS, VIOLATED, BLOCKED)
 
+    @property
+    def had_nothing_to_check(self) -> bool:
+        """Whether the property did not apply to the run. This is no reason to doubt the program."""
+        if self.outcome == NOT_JUDGED:
+            return self.detail == CLIENTS_OFF_REASON
+        return self.outcome == NOTHING_TO_JUDGE
+
     def __str__(self) -> str:
         if self.outcome == VIOLATED:
-            return f"{self.name} is violated"
+            return describe_violated(self.name)
+        if self.had_nothing_to_check:
+            return f"{describe_nothing_to_check(self.name)} ({self.detail})"
         if self.outcome == BLOCKED:
             return f"{self.name}: {BLOCKED}"
         if self.outcome != HOLDS:
-            return f"{self.name}: {self.outcome}: {self.detail}"
+            return f"{self.name}: {outcome_name(self.outcome)}: {self.detail}"
         holds = describe_holds(self.name)
         return f"{holds} ({self.detail})" if self.detail else holds
 
@@ -62,6 +95,53 @@ class PropertyVerdict:
             "reason": "" if self.outcome == HOLDS else self.detail,
             "hint": self.hint,
         }
+
+
+def are_passing(judgements: Sequence[PropertyVerdict]) -> bool:
+    """Return whether at least one property holds, and all others had nothing to check."""
+    outcomes = {verdict.outcome for verdict in judgements if not verdict.had_nothing_to_check}
+    return outcomes == {HOLDS}
+
+
+def summarize_verdicts(judgements: Sequence[PropertyVerdict]) -> list[str]:
+    """Return phrases that sum up some verdicts, such as ``all 8 properties hold``.
+
+    The first phrase counts the properties that hold and those that had nothing to check. Any other
+    outcome needs the user's attention, so it gets a phrase of its own, with the reason.
+    """
+    counts = count_verdicts(judgements)
+    phrases = [counts] if counts else []
+    groups: dict[tuple[str, str], list[PropertyVerdict]] = {}
+    for verdict in judgements:
+        if verdict.outcome != HOLDS and not verdict.had_nothing_to_check:
+            groups.setdefault((verdict.outcome, verdict.detail), []).append(verdict)
+    for (outcome, reason), group in groups.items():
+        if len(group) > _MAX_NAMED:
+            phrases.append(f"{len(group)} properties: {outcome_name(outcome)}: {reason}")
+        else:
+            phrases.extend(str(verdict) for verdict in group)
+    return phrases
+
+
+def count_verdicts(judgements: Sequence[PropertyVerdict]) -> str:
+    """Say how many properties hold and how many had nothing to check, or return "" if none did."""
+    total = len(judgements)
+    holding = sum(verdict.outcome == HOLDS for verdict in judgements)
+    idle = sum(verdict.had_nothing_to_check for verdict in judgements)
+    if not holding and not idle:
+        return ""
+    if total == 1:
+        only = judgements[0]
+        return describe_holds(only.name) if holding else str(only)
+    if holding == total:
+        return describe_all_holding(total)
+    if idle == total:
+        return NOTHING_CHECKED
+    if not holding:
+        return describe_nothing_to_check(count_properties(idle))
+    if not idle:
+        return describe_holding_count(holding)
+    return f"{describe_holding_count(holding)}, and {describe_nothing_to_check(idle)}"
 
 
 def describe_exemptions(*judgements: PropertyVerdict) -> str:

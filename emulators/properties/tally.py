@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from emulators.base.outcomes import HOLDS, VIOLATED
+from emulators.base.outcomes import HOLDS, NOT_CHECKED, VIOLATED, describe_violated
 from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
 
 
@@ -82,10 +82,10 @@ def format_tallies(tallies: Sequence[PropertyTally]) -> Iterator[str]:
     runs = violated + unchecked + sum(tally.held for tally in tallies)
     if violated:
         first = next(tally.first_violation for tally in tallies if tally.violated)
-        yield f"{name} is violated in {violated} of {runs} runs, first with {first}"
+        yield f"{describe_violated(name)} in {violated} of {runs} runs, first with {first}"
     if unchecked:
         first = next(tally.first_doubt for tally in tallies if tally.first_doubt)
-        yield f"{name} is not checked in {unchecked} of {runs} runs, first with {first}"
+        yield f"{name} is {NOT_CHECKED} in {unchecked} of {runs} runs, first with {first}"
     if not violated and not unchecked:
         example = f" (with {tallies[0].first_held})" if tallies[0].first_held else ""
-        yield f"{name} is violated in none of {runs} runs{example}"
+        yield f"{describe_violated(name)} in none of {runs} runs{example}"

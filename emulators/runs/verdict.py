@@ -15,13 +15,30 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import DEADLOCK_PROBLEM, UsageError
-from emulators.base.outcomes import BAD, BLOCKED, GOOD, NOT_JUDGED, OPEN, VIOLATED
+from emulators.base.outcomes import (
+    BAD,
+    BLOCKED,
+    FINISHED,
+    GOOD,
+    NOT_FINISHED,
+    NOT_JUDGED,
+    OPEN,
+    PROGRAM_NOT_IMPLEMENTED,
+    VIOLATED,
+    format_not_implemented,
+)
 from emulators.base.phrases import devices, listed, wait_or_waits
 from emulators.course.unfinished import UNTOUCHED, open_parts
 from emulators.events.model import as_event
 from emulators.properties.describe_violations import devices_mentioned_in
 from emulators.properties.fault_log import FaultLog, FaultSummary
-from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
+from emulators.properties.property_verdict import (
+    CLIENTS_OFF_REASON,
+    PropertyVerdict,
+    are_passing,
+    describe_exemptions,
+    summarize_verdicts,
+)
 from emulators.properties.violation import Violation
 from emulators.runs.config import NO_CHECKS, REAL_PROCESS_TYPES, RunConfig, exercise_file
 from emulators.runs.untolerated_faults import describe_untolerated_faults
@@ -36,8 +53,6 @@ _LIMIT_OPTIONS = {
     "messages": "--max-messages",
 }
 """The option that changes a limit, by the first word of its unit in `Result.ended`."""
-_NOT_FINISHED = "Not finished"
-CLIENTS_OFF_REASON = "the automatic clients were switched off"
 
 
 @dataclass(frozen=True)
@@ -45,7 +60,9 @@ class RunVerdict:
     """The verdict of a run. `str(verdict)` joins the headline and the notes into one sentence."""
 
     tone: str
-    """`GOOD`, `BAD` or `OPEN`. It is `GOOD` only if something was checked and everything holds."""
+    """`GOOD`, `BAD` or `OPEN`. `GOOD` means that all properties that had something to check hold,
+    and that there is at least one.
+    """
     headline: str
     notes: Sequence[str] = ()
     """Phrases that support or qualify the headline."""
@@ -57,13 +74,20 @@ class RunVerdict:
     """Those of the notes that name lost messages, crashes and Byzantine devices."""
     assumption_note: str = ""
     """The note on the assumptions that the user's actions broke, if there is one."""
+    property_notes: Sequence[str] = ()
+    """Those of the notes that sum up the properties, in a run that has violated none."""
+    limit_hint: str = ""
+    """How to change the limit at which the run stopped, if the headline leaves that out."""
 
     def __str__(self) -> str:
         if not self.notes:
             return self.headline
         # A colon introduces the notes, unless the headline is a problem or has a colon already.
         separator = "; " if self.tone == BAD or ": " in self.headline else ": "
-        return f"{self.headline}{separator}{'; '.join(self.notes)}"
+        sentence = f"{self.headline}{separator}{'; '.join(self.notes)}"
+        if self.property_notes and not sentence.endswith((".", "?")):
+            sentence += "."
+        return sentence
 
     def as_dict(self) -> dict[str, Any]:
         """Return the tone and the sentence as a dictionary for JSON."""
@@ -101,14 +125,14 @@ def _with_open_requests(verdict: RunVerdict, result: Result) -> RunVerdict:
             f"device {index} has not finished your request to {task}"
             for index, task in result.emulator.open_requests()
         ]
-    has_worse_problem = verdict.tone == BAD or verdict.headline.startswith("Blocked")
+    has_worse_problem = verdict.tone == BAD or verdict.headline.startswith(BLOCKED.capitalize())
     if not notes or has_worse_problem:
         return replace(verdict, notes=[*verdict.notes, *notes])
     return replace(
         verdict,
         tone=OPEN,
-        headline=verdict.headline.replace("Finished", _NOT_FINISHED, 1),
-        outcome_text=verdict.outcome_text.replace("Finished", _NOT_FINISHED, 1),
+        headline=verdict.headline.replace(FINISHED, NOT_FINISHED, 1),
+        outcome_text=verdict.outcome_text.replace(FINISHED, NOT_FINISHED, 1),
         notes=[*notes, *verdict.notes],
     )
 
@@ -151,14 +175,14 @@ def _base_verdict(result: Result) -> RunVerdict:
 def _list_violations(violated: Sequence[PropertyVerdict]) -> list[str]:
     """Return a note that names the violated properties other than deadlock, or no note."""
     names = listed(judgement.name for judgement in violated if judgement.name != "deadlock")
-    return [f"violated: {names}"] if names else []
+    return [f"{VIOLATED}: {names}"] if names else []
 
 
 def _unfinished_verdict(
     result: Result, judgements: Sequence[PropertyVerdict], todos: Sequence[str]
 ) -> RunVerdict:
     """Return the verdict of a run whose exercise still has the unfinished parts `todos`."""
-    headline = f"Not implemented yet: {'; '.join(todos)}"
+    headline = format_not_implemented(*todos)
     if not result.failures:
         return RunVerdict(OPEN, headline, [], judgements)
     failure = _describe_failure(result)
@@ -198,7 +222,7 @@ def _violation_verdict(
     main = _recorded_violation(result, judgements) or violated[0]
     reason = main.detail.splitlines()[0] if main.detail else ""
     outcome = _describe_outcome(result)
-    conjunction = "and" if outcome.startswith(_NOT_FINISHED) else "but"
+    conjunction = "and" if outcome.startswith(NOT_FINISHED) else "but"
 
     setbacks: list[str] = []
     notes: list[str] = []
@@ -208,13 +232,13 @@ def _violation_verdict(
         notes = setbacks + _describe_cut_off_messages(result)
     other_names = [judgement.name for judgement in violated if judgement is not main]
     if other_names:
-        notes.append(f"also violated: {listed(other_names)}")
+        notes.append(f"also {VIOLATED}: {listed(other_names)}")
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
     notes += fault_notes
 
-    headline = f"{outcome}, {conjunction} {reason}"
-    return RunVerdict(BAD, headline, notes, judgements, _without_limit_hint(outcome), setbacks)
+    headline = f"{_with_limit_hint(outcome, result)}, {conjunction} {reason}"
+    return RunVerdict(BAD, headline, notes, judgements, outcome, setbacks)
 
 
 def _no_violation_verdict(
@@ -224,28 +248,47 @@ def _no_violation_verdict(
 
     `fault_notes` name the faults of the run that the algorithm is not meant to survive.
     """
-    outcome = _describe_outcome(result)
-    short_outcome = _without_limit_hint(outcome)
-    is_unfinished = outcome.startswith(_NOT_FINISHED)
-    setbacks = _describe_setbacks(result) if is_unfinished else []
-    if not judgements:
-        notes = [*setbacks, f"nothing was checked ({_why_unchecked(result.config)})", *fault_notes]
-        return RunVerdict(OPEN, outcome, notes, outcome_text=short_outcome, setback_notes=setbacks)
-
-    good_first = sorted(judgements, key=lambda judgement: judgement.tone != GOOD)
     blocked = [judgement for judgement in judgements if judgement.outcome == BLOCKED]
     if blocked:
-        notes = [str(judgement) for judgement in good_first if judgement.outcome != BLOCKED]
-        return RunVerdict(OPEN, f"Blocked: {blocked[0].detail}", [*notes, *fault_notes], judgements)
+        return _blocked_verdict(blocked[0], judgements, fault_notes)
 
-    notes = setbacks + [str(judgement) for judgement in good_first]
+    outcome = _describe_outcome(result)
+    is_unfinished = outcome.startswith(NOT_FINISHED)
+    setbacks = _describe_setbacks(result) if is_unfinished else []
+    property_notes = summarize_verdicts(judgements)
+    notes = setbacks + property_notes
+    if not judgements:
+        notes.append(f"nothing was checked ({_why_unchecked(result.config)})")
     if exemptions := describe_exemptions(*judgements):
         notes.append(exemptions)
     notes += fault_notes
-    all_hold = all(judgement.tone == GOOD for judgement in judgements)
-    is_good = all_hold and not is_unfinished and not _is_cut_short(result)
-    tone = GOOD if is_good else OPEN
-    return RunVerdict(tone, outcome, notes, judgements, short_outcome, setbacks)
+
+    is_good = are_passing(judgements) and not is_unfinished and not _is_cut_short(result)
+    # A limit that the run was meant to reach is no problem, so its hint stays out of the headline.
+    return RunVerdict(
+        tone=GOOD if is_good else OPEN,
+        headline=_with_limit_hint(outcome, result) if is_unfinished else outcome,
+        notes=notes,
+        judgements=judgements,
+        outcome_text=outcome,
+        setback_notes=setbacks,
+        property_notes=property_notes,
+        limit_hint="" if is_unfinished else _limit_hint(result),
+    )
+
+
+def _blocked_verdict(
+    blocked: PropertyVerdict, judgements: Sequence[PropertyVerdict], fault_notes: Sequence[str]
+) -> RunVerdict:
+    """Return the verdict of a run in which devices wait for good, as the algorithm allows."""
+    # The count includes the blocked property, so that it cannot claim that all properties hold.
+    said_in_headline = {str(other) for other in judgements if other.outcome == BLOCKED}
+    property_notes = [
+        note for note in summarize_verdicts(judgements) if note not in said_in_headline
+    ]
+    headline = f"{BLOCKED.capitalize()}: {blocked.detail}"
+    notes = [*property_notes, *fault_notes]
+    return RunVerdict(OPEN, headline, notes, judgements, property_notes=property_notes)
 
 
 # -- the faults of a run
@@ -411,7 +454,7 @@ class _JudgementAdjuster:
     def _why_program_is_broken(self) -> str:
         """Return the reason if the program is unfinished or a device failed, or an empty string."""
         if self._has_todos:
-            return "the program is not implemented yet"
+            return PROGRAM_NOT_IMPLEMENTED
         if _failed_devices(self._result):
             return "a device has failed"
         return ""
@@ -540,24 +583,31 @@ def _describe_outcome(result: Result) -> str:
     if _is_cut_short(result):
         return "Stopped where the recording ends"
     if not result.ended.startswith("limit"):
-        return "Finished"
+        return FINISHED
 
     # `ended` reads like "limit: 1000 messages" or "limit: 2.5 virtual seconds".
     amount, _, unit = result.ended.removeprefix("limit: ").partition(" ")
     if amount.isdecimal():
         amount = f"{int(amount):,}"
-    option = _LIMIT_OPTIONS[unit.split()[0]]
     config = result.config
     promises_to_end = config.must_end or "termination" in config.promises
     # A live run waits for the user's requests, so it is not expected to end by itself.
     should_have_ended = promises_to_end and not config.is_live
-    stopped = f"{_NOT_FINISHED}: stopped" if should_have_ended else "Stopped"
-    return f"{stopped} after {amount} {unit} ({option} sets another limit)"
+    stopped = f"{NOT_FINISHED}: stopped" if should_have_ended else "Stopped"
+    return f"{stopped} after {amount} {unit}"
 
 
-def _without_limit_hint(outcome: str) -> str:
-    """Remove a hint such as "(--max-time sets another limit)" from the end of an outcome."""
-    return outcome.partition(" (")[0]
+def _limit_hint(result: Result) -> str:
+    """Return a hint such as "--max-time sets another limit", or "" if no limit ended the run."""
+    if _is_cut_short(result) or not result.ended.startswith("limit"):
+        return ""
+    _amount, unit, *_ = result.ended.removeprefix("limit: ").split()
+    return f"{_LIMIT_OPTIONS[unit]} sets another limit"
+
+
+def _with_limit_hint(outcome: str, result: Result) -> str:
+    hint = _limit_hint(result)
+    return f"{outcome} ({hint})" if hint else outcome
 
 
 def _describe_failure(result: Result) -> str:

@@ -48,6 +48,7 @@ def _restore_paths(
         result.tally,
         judged=Counter({original_name(name): runs for name, runs in result.tally.judged.items()}),
         unjudged={original_name(name): reason for name, reason in result.tally.unjudged.items()},
+        undecided={original_name(name) for name in result.tally.undecided},
     )
     failure = result.failure
     if failure is not None:

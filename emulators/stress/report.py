@@ -5,7 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
-from emulators.base.outcomes import BAD, GOOD, OPEN
+from emulators.base.outcomes import (
+    BAD,
+    GOOD,
+    NOT_CHECKED,
+    NOTHING_CHECKED,
+    OPEN,
+    UNDECIDED,
+    count_properties,
+    describe_nothing_to_check,
+    describe_violated,
+    format_cannot_tell,
+    format_not_implemented,
+)
 from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
@@ -25,7 +37,7 @@ from emulators.stress.trial import EFFORT_PROPERTY, NO_FAILURE_PROPERTY
 
 BROKEN = "broken"
 NOT_BROKEN = "not broken"
-UNKNOWN = "cannot tell"
+UNKNOWN = UNDECIDED
 SEVERITY_BY_VERDICT = {BROKEN: BAD, NOT_BROKEN: GOOD, UNKNOWN: OPEN}
 
 
@@ -55,7 +67,7 @@ def _is_vacuous(outcome: StressOutcome) -> bool:
 
 
 def severity_of(answer: StressOutcome) -> str:
-    """Return the severity of the summary. `GOOD` requires properties, all of them checked."""
+    """Return the severity of the summary. `GOOD` requires properties, and none in doubt."""
     verdict = verdict_of(answer)
     if verdict == NOT_BROKEN and (not _requested_checks(answer) or _unchecked_properties(answer)):
         return OPEN
@@ -72,16 +84,18 @@ def format_summary(answer: StressOutcome) -> str:
             return format_endless_loop(lost_worker.location)
         return f"Broken: a run does not finish, even on a second try: {lost_worker}."
     if answer.tally.todos:
-        return f"Not implemented yet: {'; '.join(answer.tally.todos)}"
+        return format_not_implemented(*answer.tally.todos)
     if verdict_of(answer) == UNKNOWN:
-        return f"Cannot tell: {_explain_unknown(answer)}."
+        return format_cannot_tell(f"{_explain_unknown(answer)}.")
 
     runs = format_count(answer.tally.runs, "run")
     summary = f"Not broken in {runs}. That proves nothing: other runs may fail."
     if not _requested_checks(answer):
         return f"{summary} Only failures and deadlocks were checked."
     if unchecked := _unchecked_properties(answer):
-        return f"{summary} Never checked: {listed(unchecked)}."
+        summary += f" {NOT_CHECKED.capitalize()}: {listed(unchecked)}."
+    if idle := _idle_properties(answer):
+        summary += f" {describe_nothing_to_check(count_properties(len(idle)))}."
     return summary
 
 
@@ -106,7 +120,7 @@ def _explain_unknown(outcome: StressOutcome) -> str:
             f"no property was checked, and no fault was tried, in {runs}. Choose some with "
             "--check and --faults, or give the --lecture that the file belongs to"
         )
-    return f"in {runs} no property had anything to judge"
+    return f"in {runs} {NOTHING_CHECKED}"
 
 
 def format_unshrunk_failure(failure: FoundFailure) -> str:
@@ -116,7 +130,7 @@ def format_unshrunk_failure(failure: FoundFailure) -> str:
         location_or_problem = failure.signature[-1]
         cause = f"a device fails: {location_or_problem}"
     else:
-        cause = f"{property_name} is violated"
+        cause = describe_violated(property_name)
     return f"Broken after {format_count(failure.run_number, 'run')} ({cause})"
 
 
@@ -159,7 +173,7 @@ def describe_counterexample(
     if violation.property in (NO_FAILURE_PROPERTY, EFFORT_PROPERTY):
         yield "The run fails:"
     else:
-        yield f"{violation.property} is violated: {violation.sentence}"
+        yield f"{describe_violated(violation.property)}: {violation.sentence}"
     for line in violation.reason.splitlines():
         yield f"  {line}"
     if why is not None:
@@ -243,7 +257,7 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
     if tally.eased:
         yield (
             f"  in {tally.eased:,} of them the adversary eased off so that there was something to "
-            "judge"
+            "check"
         )
     if largest_model.faults or tally.faults:
         yield f"  faults: {', '.join(format_fault_counts(tally.faults)) or 'none'}"
@@ -251,11 +265,14 @@ def describe_coverage(answer: StressOutcome) -> Iterator[str]:
         yield "  " + format_mix(f"{name} in {tally.corners[name]:,}" for name in corner_cases)
     if bounds := "; ".join(_describe_bounds(largest_model)):
         yield f"  bounds, with {largest_model.config.devices} devices: {bounds}"
+    idle = _idle_properties(answer)
     for name, coverage in _coverage_by_property(answer).items():
         if coverage.runs:
             yield f"  {name}: held in {format_count(coverage.runs, 'run')}"
+        elif name in idle:
+            yield f"  {describe_nothing_to_check(name)} ({coverage.why_not})"
         else:
-            yield f"  {name}: never checked: {coverage.why_not}"
+            yield f"  {name}: {NOT_CHECKED}: {coverage.why_not}"
 
 
 def _describe_bounds(model: FailureModel) -> Iterator[str]:
@@ -299,8 +316,19 @@ def _coverage_by_property(outcome: StressOutcome) -> dict[str, _PropertyCoverage
 
 
 def _unchecked_properties(outcome: StressOutcome) -> list[str]:
+    """Return the names of the properties that should have been checked, but never were."""
+    idle = _idle_properties(outcome)
+    return [
+        name
+        for name, coverage in _coverage_by_property(outcome).items()
+        if not coverage.runs and name not in idle
+    ]
+
+
+def _idle_properties(outcome: StressOutcome) -> set[str]:
     """Return the names of the properties that had nothing to check in any run."""
-    return [name for name, coverage in _coverage_by_property(outcome).items() if not coverage.runs]
+    tally = outcome.tally
+    return {name for name in tally.unjudged if not tally.judged[name]} - tally.undecided
 
 
 def format_range(numbers: Iterable[int]) -> str:

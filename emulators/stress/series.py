@@ -92,6 +92,8 @@ class StressTally:
     """For each property, the number of runs in which it had something to check, and held."""
     unjudged: dict[str, str] = field(default_factory=dict)
     """For each property that had nothing to check in some run, the first reason for that."""
+    undecided: set[str] = field(default_factory=set)
+    """Those of the `unjudged` properties that failed or could not tell in some run."""
     todos: list[str] = field(default_factory=list)
     """The unfinished parts of the exercise, from the first run that reached any."""
     corners: Counter[str] = field(default_factory=Counter)
@@ -125,6 +127,8 @@ class StressTally:
                 self.judged[guard.name] += 1
             elif verdict.violation is None:
                 self.unjudged.setdefault(guard.name, verdict.detail)
+                if not verdict.had_nothing_to_check:
+                    self.undecided.add(guard.name)
 
     def add(self, later: StressTally) -> None:
         """Add the totals of a later series. The earlier reasons and to-dos take precedence."""
@@ -137,6 +141,7 @@ class StressTally:
         self.eased += later.eased
         self.judged += later.judged
         self.unjudged = {**later.unjudged, **self.unjudged}
+        self.undecided |= later.undecided
         if not self.todos:
             self.todos = later.todos
 

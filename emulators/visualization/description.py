@@ -192,7 +192,7 @@ class Light(Struct, frozen=True):
     """The verdict of a property so far: `holds` is None while it is neither kept nor violated.
 
     `title` says what is the case in a word or two. One that is violated has the `step` of that.
-    One that is blocked or is not judged has that `outcome`, from its `step` on if it has one.
+    One that will neither hold nor be violated has its `outcome`, from its `step` on if it has one.
     """
 
     name: str

@@ -8,6 +8,7 @@ from __future__ import annotations
 import time
 from dataclasses import replace
 
+from emulators.base.outcomes import NOT_FINISHED
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.simulation.deadlock import QUIET_PERIOD
@@ -42,9 +43,9 @@ class Continuation:
         """Return the verdict of the run, which says so if it was cut off."""
         verdict = verdict_of(result)
         if result.ended == "interrupted":
-            return replace(verdict, headline=f"Not finished: stopped after {BUDGET:g} s")
+            return replace(verdict, headline=f"{NOT_FINISHED}: stopped after {BUDGET:g} s")
         if self._run.stopped_by == "moves":
-            ending = f"Not finished: stopped after {self._run.steps:,} steps"
+            ending = f"{NOT_FINISHED}: stopped after {self._run.steps:,} steps"
             if verdict.outcome_text and verdict.headline.startswith(verdict.outcome_text):
                 headline = ending + verdict.headline.removeprefix(verdict.outcome_text)
                 return replace(verdict, headline=headline, outcome_text=ending)

@@ -148,9 +148,8 @@ def _so_far(verdict: RunVerdict, step: int) -> RunVerdict:
     headline = "The run is live"
     if verdict.judgements:
         headline += f", and no property is violated up to step {step:,}"
-    judged = {*map(str, verdict.judgements)}
-    notes = [note for note in verdict.notes if note not in judged]
-    return replace(verdict, headline=headline, notes=notes)
+    notes = [note for note in verdict.notes if note not in verdict.property_notes]
+    return replace(verdict, headline=headline, notes=notes, property_notes=())
 
 
 def _excused(ending: Ending, result: Result, verdict: RunVerdict) -> Ending:

@@ -65,7 +65,7 @@ export class Choices {
     const name = [{ text: this.run.story.rows[start]!.text, device: source, is_message: true }, plain(" "), from!, plain(" → "), to!];
     const offers: Choice["offers"] = [["Deliver next", { kind: "pick", subjects }], ["Lose", { kind: "drop", subjects }]];
     const isHeld = this.run.story.rows.some((row) => row.kind === "delay" && row.message === message && row.step <= this.step.number);
-    offers.push(["Repeat", { kind: "repeat", subjects }], isHeld ? ["Release", { kind: "release", subjects }] : ["Hold", { kind: "hold", subjects }]);
+    offers.push(["Duplicate", { kind: "repeat", subjects }], isHeld ? ["Release", { kind: "release", subjects }] : ["Hold back", { kind: "hold", subjects }]);
     return { name, remark: remark || (isHeld ? "held back" : ""), offers: offers.slice(remark ? 1 : 0) };
   }
 

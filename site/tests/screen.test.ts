@@ -139,7 +139,7 @@ describe("a student of lecture 1", () => {
     await page.click("#main");
     assert.ok(await page.isVisible("#working"));
     await student.waitForEnd();
-    assert.match(await student.text("#verdict"), /^Not written yet/);
+    assert.match(await student.text("#verdict"), /^Not implemented yet/);
     assert.match(await page.innerText(".marked-line"), /todo\(/);
   });
 
@@ -246,6 +246,6 @@ describe("a student of lecture 1", () => {
     await page.click("#editor .cm-content");
     await page.keyboard.type("#");
     assert.equal(await tone("#points"), "");
-    assert.match(await student.text("#checklist"), /passed before edit/);
+    assert.match(await student.text("#checklist"), /passed before your edit/);
   });
 });

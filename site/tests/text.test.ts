@@ -23,7 +23,7 @@ describe("a command", () => {
 
   test("has a button that says what it does, or what its author calls it", () => {
     assert.equal(said("--lecture 1 --algorithm Gossip --devices=3 --loss 0.1"), "Run Gossip with 3 devices and lost messages");
-    assert.equal(said("explore --lecture 1  # takes a while"), "Try all orders");
+    assert.equal(said("explore --lecture 1  # takes a while"), "Explore");
     assert.equal(said("game --seeds 1  # Play all levels"), "Play all levels");
   });
 
@@ -60,7 +60,7 @@ describe("in the page", () => {
   });
 
   test("a task has buttons for its runs, and none for the grader or an installation", async () => {
-    assert.deepEqual(await page.locator("#task-text .command").allTextContents(), ["Try to break it"]);
+    assert.deepEqual(await page.locator("#task-text .command").allTextContents(), ["Stress"]);
     await page.click("#task-text button");
     assert.match(await page.innerText("#verdict"), /cannot run here/);
   });

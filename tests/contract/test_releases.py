@@ -159,7 +159,7 @@ def test_a_suite_passes_the_solution_of_its_release(commit, name, unpacked, tmp_
             for runs in ({"seeds": 2, "in_turns": True}, {})
         )
         verdicts = [
-            all_seeds.verdict(verdict.case) if "nothing to judge" in verdict.happened else verdict
+            all_seeds.verdict(verdict.case) if "nothing to check" in verdict.happened else verdict
             for verdict in few_seeds.verdicts()
         ]
         assert verdicts

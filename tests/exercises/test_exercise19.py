@@ -71,5 +71,7 @@ def test_a_blocked_commit_says_who_waits_for_whom():
 
 def test_a_search_sees_what_the_accounts_do():
     program = ("--lecture", 19, "--algorithm", "TwoPhaseCommit", "--exercises", SOLUTIONS)
-    said = command("explore", *program, "--devices", 2, "--states", 60, "--strategy", "bfs").out
+    said = command(
+        "explore", *program, "--devices", 2, "--states", 60, "--strategy", "bfs", "--show-all"
+    ).out
     assert "atomicity is not violated" in said

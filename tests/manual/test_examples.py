@@ -167,7 +167,7 @@ def test_the_autograders_award_the_points_of_a_solution(instructor, tmp_path):
 def test_the_workflow_fails_for_unfinished_work(student):
     (workflow,) = blocks_of("docs/how-to/check-your-work.md", "yaml")
     last_step = yaml.safe_load(workflow.text)["jobs"]["grade"]["steps"][-1]
-    assert "not yet implemented" in student.type(last_step["run"].split(), status=1)
+    assert "not implemented yet" in student.type(last_step["run"].split(), status=1)
 
 
 @slow

@@ -34,7 +34,7 @@ def parser() -> Parser:
         "the search",
         (*OF_ONE_RUN, *_IGNORED),
         quiet="print only the verdict, without explaining the counterexample",
-        show_all="also print every event of a counterexample",
+        show_all="also print every event of a counterexample, or else every property",
         html="write the counterexample as an HTML replay",
     )
     return made

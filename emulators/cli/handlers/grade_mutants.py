@@ -33,7 +33,7 @@ def table(lecture: int, seeds: int | None) -> int:
     for number, case in enumerate(cases, start=1):
         print(f"{number:>4}  {case.name}")
     print(
-        "\n  X failed, - could not run, t not yet implemented, . passed; [X] is meant to catch it\n"
+        "\n  X failed, - could not run, t not implemented yet, . passed; [X] is meant to catch it\n"
     )
     survivors = []
     with Progress("Grading", len(chosen), "mutants") as progress:

@@ -122,7 +122,7 @@ class _Printer(Printer, RunListener):
         self.options.host.judged(result)
         self._unfold()
         if not self.options.json:
-            print_report(result)
+            print_report(result, self.options.show_all)
 
     def give_up(self, result: CommandResult) -> None:
         """Print the verdict, or the JSON."""

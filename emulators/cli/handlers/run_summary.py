@@ -6,6 +6,7 @@ import sys
 from typing import TYPE_CHECKING
 
 from emulators.base.errors import format_grouped_failures
+from emulators.base.outcomes import format_not_implemented
 from emulators.commands.run_result import RunResult
 from emulators.events.text_output import colorize
 from emulators.runs.config import OWN_CLOCKS_LABEL, REAL_PROCESS_TYPES, RunConfig
@@ -36,19 +37,22 @@ def announce(config: RunConfig, recorded: Recorded | None) -> None:
         )
         print(f"Seed {config.seed}{again}", flush=True)
     for text in untouched_parts(config):
-        print(colorize(f"Not implemented yet: {text}", "yellow", sys.stdout), flush=True)
+        print(colorize(format_not_implemented(text), "yellow", sys.stdout), flush=True)
 
 
-def print_report(result: RunResult) -> None:
-    """Print all that comes before the verdict of a run; failures go to standard error."""
+def print_report(result: RunResult, show_all: bool = False) -> None:
+    """Print all that comes before the verdict of a run; failures go to standard error.
+
+    `show_all` lists every property with what it examined, even if nothing is wrong with it.
+    """
     print(colorize("Results", "bold", sys.stdout), *result.result_lines(), sep="\n")
     print(colorize("Statistics", "bold", sys.stdout))
     result.run.emulator.print_statistics()
-    if lines := result.property_lines():
+    if lines := result.property_lines(show_all):
         print(colorize("Properties", "bold", sys.stdout), *lines, sep="\n")
     sys.stdout.flush()
     _print_failures(result)
-    for line in result.why_without_end():
+    for line in [*result.why_without_end(), *result.limit_lines()]:
         print(line, flush=True)
     stream = sys.stderr
     for cause in reversed(result.causes):  # the first one stays on the screen

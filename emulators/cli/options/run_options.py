@@ -123,8 +123,8 @@ def _add_output(group: Options) -> None:
         "--show-all",
         action="store_true",
         help=(
-            "print every line; by default, repeated lines are collapsed, and only the start and "
-            "end of a long run are shown"
+            "print every line, and every property with what it examined; by default, repeated "
+            "lines are collapsed, and only the start and end of a long run are shown"
         ),
     )
     add(

@@ -8,14 +8,12 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from emulators.base.outcomes import BAD, GOOD, OPEN
+from emulators.base.outcomes import TERMINAL_COLORS
 from emulators.bootstrap.progress import Progress
 from emulators.cli.options.parser import write_json
 from emulators.commands.listener import Listener
 from emulators.commands.result import CommandResult
 from emulators.events.text_output import colorize
-
-_COLORS = {GOOD: "green", BAD: "red", OPEN: "yellow"}
 
 
 class Printer(Listener):
@@ -73,7 +71,7 @@ def conclude(result: CommandResult, options: argparse.Namespace, has_page: bool 
 def print_last(text: str, tone: str) -> None:
     """Print a verdict in the color of its tone, after all else that was written."""
     sys.stderr.flush()
-    print(colorize(text, _COLORS[tone], sys.stdout), flush=True)
+    print(colorize(text, TERMINAL_COLORS[tone], sys.stdout), flush=True)
 
 
 def _is_page_written(result: CommandResult, options: argparse.Namespace) -> bool:

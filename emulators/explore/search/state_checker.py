@@ -11,6 +11,7 @@ from collections.abc import Collection
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
+from emulators.base.outcomes import describe_violated
 from emulators.base.phrases import devices, wait_or_waits
 from emulators.Device import Device, serves
 from emulators.explore.device.process_automaton import ABSENT, AutomatonState
@@ -90,7 +91,7 @@ class StateChecker:
         """Record as the first `doubt` that a violation depends on a loop whose end is unknown."""
         if self.doubt:
             return
-        outcome = "there is a deadlock" if name == "deadlock" else f"{name} is violated"
+        outcome = "there is a deadlock" if name == "deadlock" else describe_violated(name)
         self.doubt = (
             f"the search could not follow a loop of {devices(counting_devices)} to its end; if it "
             f"never ends, {outcome}. Make the loop count to a smaller number, or not count at all"

@@ -54,7 +54,7 @@ def version_that_counts(versions: Sequence[Entry], records: Sequence[Record]) ->
 
 
 def _is_begun(record: Record) -> bool:
-    """Return False if all cases with points are not yet implemented, or wait for such a one."""
+    """Return False if all cases with points are not implemented yet, or wait for such a one."""
     outcomes = {Outcome(verdict["outcome"]) for verdict in record.verdicts if verdict["most"]}
     is_open = Outcome.NOT_YET_IMPLEMENTED in outcomes and not record.problem
     return not is_open or not outcomes.isdisjoint({Outcome.PASSED, Outcome.FAILED})

@@ -29,7 +29,7 @@ def _first_cause(report: Report) -> str:
     for cause in causes(report.verdicts):
         verdict = cause.verdict
         if verdict.outcome is Outcome.NOT_YET_IMPLEMENTED:
-            return f"{verdict.outcome}: {verdict.happened}"
+            return f"{verdict.outcome.label}: {verdict.happened}"
         return verdict.happened
     return "no case was tested"
 

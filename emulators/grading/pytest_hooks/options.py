@@ -28,7 +28,7 @@ OPTIONS: dict[str, dict[str, Any]] = {
     },
     "--require-all": {
         "action": "store_true",
-        "help": "fail if a required task is not yet implemented (bonus tasks do not count)",
+        "help": "fail if a required task is not implemented yet (bonus tasks do not count)",
     },
     "--algorithm": {"action": "append", "metavar": "NAME", "help": _AS_FOR_GRADE},
     "--template": {"choices": TEMPLATE_KINDS, "help": _AS_FOR_GRADE},

@@ -83,12 +83,12 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
         if verdict.outcome is Outcome.PASSED:
             return True
         if not verdict.fails(option(config, "--require-all")):
-            pytest.skip(f"{verdict.outcome}: {verdict.happened}")
+            pytest.skip(f"{verdict.outcome.label}: {verdict.happened}")
         cause = judging.known[verdict.blocker] if verdict.blocker else verdict
         grade["cause"] = repr(identity(cause))
         grade["follows"] = cause is not verdict and _is_reported(cause, judging, pyfuncitem)
     if grade["follows"]:
-        pytest.skip(f"{verdict.outcome}: {verdict.happened}")
+        pytest.skip(f"{verdict.outcome.label}: {verdict.happened}")
     pyfuncitem.stash[_summary] = _reason(cause)
     pytest.fail(text_of(cause), pytrace=False)
 
@@ -104,7 +104,7 @@ def _is_reported(cause: Verdict, judging: Judging, item: pytest.Item) -> bool:
 def _reason(verdict: Verdict) -> str:
     """Return in one line why a case did not pass."""
     happened = verdict.happened.partition("\n")[0]
-    return happened if verdict.outcome is Outcome.FAILED else f"{verdict.outcome}: {happened}"
+    return happened if verdict.outcome is Outcome.FAILED else f"{verdict.outcome.label}: {happened}"
 
 
 def _say_past_capture(config: pytest.Config, place: SourceLocation) -> None:

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from emulators.base.outcomes import NOT_IMPLEMENTED, outcome_name
 from emulators.course.catalog import current_course
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome
@@ -43,8 +44,8 @@ class Score:
                 cause = grade["suite"], grade["cause"]
                 first = self._first_failures.setdefault(cause, report.nodeid)
                 if first != report.nodeid:
-                    outcome = grade["outcome"] or Outcome.COULD_NOT_RUN
-                    words = f"{outcome}, as {first}: {grade['happened']}"
+                    outcome = Outcome(grade["outcome"] or Outcome.COULD_NOT_RUN)
+                    words = f"{outcome.label}, as {first}: {grade['happened']}"
                     report.outcome, grade["follows"] = "skipped", True
                     report.longrepr = (grade["suite"], (report.location[1] or 0) + 1, words)
         return (yield)
@@ -54,8 +55,8 @@ class Score:
         grade: Grade | None = getattr(report, GRADE, None)
         if not grade or not report.skipped:
             return None
-        word = grade["outcome"] or "not graded"
-        if word == str(Outcome.NOT_YET_IMPLEMENTED):
+        word = outcome_name(grade["outcome"]) or "not graded"
+        if word == NOT_IMPLEMENTED:
             return word, "t", word.upper()
         word, letter = (SAME_CAUSE, "f") if grade["follows"] else (word, "s")
         return word, letter, word.upper()

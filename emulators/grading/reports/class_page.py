@@ -162,7 +162,9 @@ class Overview:
         cases = [case for case in self._cases if self._outcomes[case.name]]
         if not cases:
             return
-        heads = "".join(f'<th class="{style_of(outcome)}">{outcome}</th>' for outcome in _COLUMNS)
+        heads = "".join(
+            f'<th class="{style_of(outcome)}">{outcome.label}</th>' for outcome in _COLUMNS
+        )
         yield (
             "<h2>The cases that fail most often</h2><table "
             f'class="card"><tr><th>case</th>{heads}</tr>'

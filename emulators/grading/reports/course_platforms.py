@@ -96,7 +96,7 @@ def _gradescope_test(verdict: Verdict) -> dict[str, Any]:
         "max_score": 0 if case.bonus else case.points,
         "status": "passed" if verdict.earns else "failed",
         "name": _title(verdict),
-        "output": f"{verdict.outcome} ({points_of(verdict)})\n{text_of(verdict)}".rstrip(),
+        "output": f"{verdict.outcome.label} ({points_of(verdict)})\n{text_of(verdict)}".rstrip(),
         "tags": [case.algorithm],
         "visibility": "after_published" if case.hidden else "visible",
         "extra_data": {"case": case.name, "outcome": str(verdict.outcome)},
@@ -158,7 +158,7 @@ def _add(suite: ET.Element, verdict: Verdict, report: Report) -> None:
     tag = _junit_tag(verdict, report)
     if tag is None:
         return
-    told = ET.SubElement(element, tag, message=f"{verdict.outcome}: {verdict.happened}")
+    told = ET.SubElement(element, tag, message=f"{verdict.outcome.label}: {verdict.happened}")
     if tag != "skipped":
         told.set("type", str(verdict.outcome).replace(" ", "_"))
         told.text = text_of(verdict)

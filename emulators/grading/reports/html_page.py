@@ -83,7 +83,7 @@ def _decided(decision: str) -> str:
 
 def _sum(report: Report, points: str) -> Iterator[str]:
     counts = {outcome: report.counts[outcome] for outcome in Outcome if report.counts[outcome]}
-    words = ", ".join(f"{count} {outcome}" for outcome, count in counts.items())
+    words = ", ".join(f"{count} {outcome.label}" for outcome, count in counts.items())
     yield bar(counts)
     yield f"<p><strong>{points}</strong> · {words}</p>"
 

@@ -84,7 +84,7 @@ def row(outcome: Outcome, sentence: str, small: str, figure: str) -> str:
     """Return the line of a case: outcome, sentence, a remark below that, and a figure."""
     remark = f"<small>{escaped(small)}</small>" if small else ""
     return (
-        f'<span class="state">{outcome}</span>'
+        f'<span class="state">{outcome.label}</span>'
         f'<span class="sentence">{escaped(sentence)}{remark}</span>'
         f'<span class="points">{escaped(figure)}</span>'
     )

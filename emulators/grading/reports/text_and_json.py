@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any, TextIO
 
+from emulators.base.outcomes import NOT_IMPLEMENTED, TERMINAL_COLORS
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.events.text_output import colorize
@@ -26,10 +27,10 @@ _INDENT = " " * 12
 
 def details(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
     """Return the result and the sentence of a case that did not pass, and the explanation."""
-    word = str(verdict.outcome).upper()
+    word = verdict.outcome.label.upper()
     result = f"{word} {points_of(verdict)}  "
     first, *others = wrapped(verdict.case.sentence, result, " " * len(result)) or [result]
-    shown = colorize(word, _COLORS[verdict.outcome], stream) if stream else word
+    shown = colorize(word, TERMINAL_COLORS[verdict.outcome.tone], stream) if stream else word
     yield from (first.replace(word, shown, 1), *others)
     yield from _explanation(verdict)
 
@@ -86,7 +87,9 @@ def points_of(verdict: Verdict) -> str:
 
 def summary(report: Report) -> str:
     """Return the sum of points and the number of cases in one line."""
-    counts = [f"{report.counts[one]} {one}" for one in Outcome if report.counts[one]]
+    counts = [
+        f"{report.counts[outcome]} {outcome.label}" for outcome in Outcome if report.counts[outcome]
+    ]
     return f"{total(report)}: {', '.join(counts)}"
 
 
@@ -116,15 +119,6 @@ def total(report: Report) -> str:
     return ", ".join(parts)
 
 
-_COLORS = {
-    Outcome.PASSED: "green",
-    Outcome.NOT_ASKED: "yellow",
-    Outcome.FAILED: "red",
-    Outcome.NOT_YET_IMPLEMENTED: "yellow",
-    Outcome.COULD_NOT_RUN: "yellow",
-    Outcome.FRAMEWORK_ERROR: "red",
-    Outcome.SUITE_ERROR: "red",
-}
 _BEFORE_FAILURES = {
     Outcome.NOT_ASKED: ": this costs no points, and earns no bonus",
     Outcome.NOT_YET_IMPLEMENTED: "",
@@ -137,7 +131,7 @@ _AFTER_FAILURES = {
     ),
     Outcome.SUITE_ERROR: ": a bug in the suite, not in the submission",
 }
-_RESULT = max(len(str(outcome)) for outcome in Outcome) + len(" +0/10")
+_RESULT = max(len(outcome.label) for outcome in Outcome) + len(" +0/10")
 """Width of the outcome and the points of a case together."""
 _SENTENCE = " " * (_RESULT + 4)
 """Indentation of the sentence of a case, after its outcome and points."""
@@ -148,7 +142,7 @@ def line(verdict: Verdict, stream: TextIO, in_full: bool = False) -> str:
 
     `in_full` it has all of its sentence, and a pass also says what was looked at.
     """
-    word, color = str(verdict.outcome), _COLORS[verdict.outcome]
+    word, color = verdict.outcome.label, TERMINAL_COLORS[verdict.outcome.tone]
     words = " ".join(verdict.case.sentence.split()) + " (hidden)" * verdict.case.hidden
     has_passed = verdict.outcome is Outcome.PASSED
     lines = wrapped(words, _SENTENCE, _SENTENCE)
@@ -190,7 +184,7 @@ def rest(report: Report, stream: TextIO, in_full: bool = False) -> Iterator[str]
     yield colorize(summary(report), "bold", stream)
     if undone := sum(v.fails(report.require_all) > v.fails() for v in report.verdicts):
         cases = "1 required case is" if undone == 1 else f"{undone} required cases are"
-        yield f"Failed, because of --require-all: {cases} not yet implemented"
+        yield f"Failed, because of --require-all: {cases} {NOT_IMPLEMENTED}"
     if words := not_judged(report):
         yield words
     yield from wrapped(report.note, "", "  ")
@@ -208,7 +202,7 @@ def _sections(
     for outcome, heading in headings.items():
         if found := [verdict for verdict in verdicts if verdict.outcome is outcome]:
             yield ""
-            yield colorize(f"{str(outcome).capitalize()}{heading}", "bold", stream)
+            yield colorize(f"{outcome.label.capitalize()}{heading}", "bold", stream)
             is_ours = outcome is Outcome.FRAMEWORK_ERROR
             yield from _one_by_one(found, stream) if is_ours else by_cause(found)
 

@@ -63,7 +63,7 @@ class Linearizable(Property):
 
     Clients report their operations with `invoke`, `respond` and `refuse`. An operation without a
     response may or may not have taken effect, but a refused operation must have had no effect.
-    Values are compared by equality. There is nothing to judge if no operation received a response
+    Values are compared by equality. There is nothing to check if no operation received a response
     or, for a register, if no read received one. If the same value is written twice, the check may
     have to try every order. It gives up after 10 seconds and reports *cannot tell*, with exit
     status 1.

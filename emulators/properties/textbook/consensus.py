@@ -403,7 +403,7 @@ class Validity(Consensus):
 class ByzantineIntegrity(Consensus):
     """Checks integrity: if all correct devices propose the same value, they decide it.
 
-    There is nothing to judge if the correct devices propose different values. What a Byzantine or
+    There is nothing to check if the correct devices propose different values. What a Byzantine or
     crashed device decides is not checked. A proposal that is never read could have been any value,
     so the decision must match the proposals that were read, and at least one must have been read.
 

@@ -30,7 +30,7 @@ class Deadlock(Property):
     transit, and nothing has happened for 50 rounds. Idle servers do not count as deadlocked.
 
     If a limit stops the run, the property holds only *up to the limit of the run*. If no device
-    sends a message or asks to enter the critical section, there is nothing to judge.
+    sends a message or asks to enter the critical section, there is nothing to check.
     """
 
     # [CDK] 16.4.1

@@ -159,7 +159,7 @@ class EveryoneKnows(Election):
 
     The property looks at the attribute `leader` at the end of the run. Devices that crash are
     exempt, and so are devices that have failed before the election. If a limit stops the run while
-    election messages are still in transit, there is nothing to judge.
+    election messages are still in transit, there is nothing to check.
     """
 
     name = "leader_known"

@@ -39,7 +39,7 @@ class MutualExclusion(Property):
     """Checks the safety of mutual exclusion (ME1): at most one device is in the critical section.
 
     A device that crashes inside the critical section counts as having left it. If no device ever
-    enters, there is nothing to judge.
+    enters, there is nothing to check.
     """
 
     name = "mutual_exclusion"

@@ -9,13 +9,25 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.base import errors
-from emulators.base.outcomes import BAD, BLOCKED, GOOD, HOLDS, NOT_JUDGED, worst
-from emulators.base.phrases import listed
-from emulators.properties.property_verdict import RUN_NOT_OVER, PropertyVerdict, describe_exemptions
+from emulators.base.outcomes import (
+    BAD,
+    FINISHED,
+    HOLDS,
+    NOT_JUDGED,
+    NOTHING_TO_JUDGE,
+    VIOLATED,
+    outcome_name,
+    worst,
+)
+from emulators.properties.property_verdict import (
+    CLIENTS_OFF_REASON,
+    RUN_NOT_OVER,
+    PropertyVerdict,
+    describe_exemptions,
+)
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
 from emulators.runs.verdict import (
-    CLIENTS_OFF_REASON,
     RunVerdict,
     describe_actions_beyond_model,
     is_deadlock,
@@ -27,9 +39,8 @@ from emulators.visualization.failure.failures import DEADLOCK, Failures, title_o
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.sentences import names_of, sentence_of, shown
 
-_FINISHED = "Finished"
 _NO_FAILURE = "no_failure"
-_VIOLATED = ("violated: ", "also violated: ")
+_VIOLATION_NOTES = (f"{VIOLATED}: ", f"also {VIOLATED}: ")
 
 
 class Findings(NamedTuple):
@@ -164,7 +175,8 @@ def _with_verdict(end: Step, verdict: RunVerdict) -> Step:
     headline, failure = verdict.outcome_text or verdict.headline, end.failure
     notes = _beyond_lights(verdict, failure)
     if failure and verdict.outcome_text and failure.title != DEADLOCK:
-        notes = [verdict.outcome_text] * (verdict.outcome_text != _FINISHED) + notes
+        if verdict.outcome_text != FINISHED:
+            notes.insert(0, verdict.outcome_text)
         headline = "The run did not end as it should"
         if failure.step < end.number:
             headline = f"The run went wrong at step {failure.step:,}"
@@ -180,18 +192,11 @@ def _with_verdict(end: Step, verdict: RunVerdict) -> Step:
 
 
 def _beyond_lights(verdict: RunVerdict, failure: Failure | None) -> list[str]:
-    """Return the notes of a verdict without what the lights and the failure say."""
-    said = {*map(str, verdict.judgements), *(verdict.setback_notes if failure else ())}
-    notes = [note for note in verdict.notes if note not in said and not note.startswith(_VIOLATED)]
-    unjudged = [
-        f"“{title_of(found.name)}”" for found in verdict.judgements if not found.is_conclusive
+    """Return the notes of a verdict without what the red lights and the failure already say."""
+    said = verdict.setback_notes if failure else ()
+    return [
+        note for note in verdict.notes if note not in said and not note.startswith(_VIOLATION_NOTES)
     ]
-    if verdict.tone == BAD or not verdict.judgements:
-        return notes
-    if unjudged:
-        return [*notes, f"this run says nothing about {listed(unjudged)}"]
-    is_blocked = any(found.tone != GOOD for found in verdict.judgements)
-    return [f"all {'other ' * is_blocked}checked properties hold", *notes]
 
 
 def _kept(name: str) -> str:
@@ -208,7 +213,9 @@ def _light(judgement: PropertyVerdict, step: int) -> Light:
         of_what = "; ".join(filter(None, [judgement.detail, describe_exemptions(judgement)]))
         text = judgement.sentence + (f" ({of_what})" if of_what else "")
         return Light(name, _kept(title), True, shown(text))
-    is_open = judgement.detail == RUN_NOT_OVER
-    text = judgement.sentence if is_open else f"{judgement.outcome}: {judgement.detail}"
-    outcome = BLOCKED if judgement.outcome == BLOCKED else NOT_JUDGED * (step >= 0 or not is_open)
+    if judgement.detail == RUN_NOT_OVER:
+        outcome = NOT_JUDGED if step >= 0 else ""
+        return Light(name, _kept(title), None, shown(judgement.sentence), step, outcome)
+    outcome = NOTHING_TO_JUDGE if judgement.had_nothing_to_check else judgement.outcome
+    text = f"{outcome_name(outcome)}: {judgement.detail}"
     return Light(name, _kept(title), None, shown(text), step, outcome)

@@ -21,13 +21,14 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 
+from emulators.base.outcomes import SIGNS
 from emulators.checklists.job import Explanation
 from emulators.checklists.results import Place
 from emulators.checklists.wording import sentences
 from emulators.course.catalog import current_course
 from emulators.explanation.answer import Why, WhyLine
 from emulators.window.start.student_work import Origin
-from emulators.window.start.style import SIGNS, button, label
+from emulators.window.start.style import button, label
 from emulators.window.start.text_view import TextView
 from emulators.window.views.state_view import monospaced, paragraph
 from emulators.window.views.why_pane import account, listing
@@ -54,6 +55,7 @@ class Finding(NamedTuple):
     place: Place | None = None
     explanation: Explanation | None = None
     origin: Origin | None = None
+    tooltip: str = ""
 
     @property
     def why(self) -> Why:
@@ -107,6 +109,8 @@ class ResultCard(QWidget):
         """Show a finding, or only its title."""
         self.finding, self._theme, self.is_unfolded = finding, theme, is_unfolded
         self.title.setText(f"{SIGNS[finding.tone]}  {finding.title}")
+        lines = (f"<nobr>{escape(line)}</nobr>" for line in finding.tooltip.splitlines())
+        self.title.setToolTip("<br>".join(lines))
         look = f"color: {theme.of_tone(finding.tone)}; font-weight: {700 if is_unfolded else 400}"
         if look != self.title.styleSheet():
             self.title.setStyleSheet(look)

@@ -9,14 +9,13 @@ from pathlib import Path
 from PyQt6.QtCore import Qt
 from PyQt6.QtWidgets import QTabWidget
 
-from emulators.base.outcomes import BAD
+from emulators.base.outcomes import BAD, SIGNS
 from emulators.commands.request import ProgramRequest
 from emulators.commands.run_request import RunRequest
 from emulators.window.start.result_card import Finding
 from emulators.window.start.run_form import other_program
 from emulators.window.start.run_view import RunView
 from emulators.window.start.student_work import Origin
-from emulators.window.start.style import SIGNS
 from emulators.window.widgets.basic import describe_widget, signal
 from emulators.window.widgets.theme import Theme, as_tooltip
 

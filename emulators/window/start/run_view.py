@@ -9,7 +9,7 @@ from typing import Any
 from PyQt6.QtCore import QEvent, QObject, Qt
 from PyQt6.QtWidgets import QScrollArea, QVBoxLayout, QWidget
 
-from emulators.base.outcomes import BAD, OPEN
+from emulators.base.outcomes import BAD, FINISHED, OPEN
 from emulators.bootstrap.file_locations import (
     IS_INSTALLED,
     PROVIDED_COURSE_DIR,
@@ -26,7 +26,7 @@ from emulators.window.start.style import ProgressBar, button, label
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme
 
-STATUS = {0: "Finished", 1: "Failed", 2: "Not started", INTERRUPTED: "Interrupted"}
+STATUS = {0: FINISHED, 1: "Failed", 2: "Not started", INTERRUPTED: "Interrupted"}
 _FOR_VERDICT = 0.75
 """The largest share of the height for a verdict beside the output. A longer chain takes all."""
 _LONGEST_TITLE = 110
@@ -62,6 +62,7 @@ class RunView(QWidget):
         self.step: int | None = None
         self.status: int | None = None
         self.verdict: Verdict | None = None
+        self._details = ""
         self._explanation: Explanation | None = None
         self._has_returned = False
         self.card, self.output, self._bar = (
@@ -171,10 +172,15 @@ class RunView(QWidget):
         if verdict is not None:
             is_long = len(verdict.text) > _LONGEST_TITLE
             title, happened = verdict.text.partition(": ")[::2] if is_long else (verdict.text, "")
-            doing, explanation = "Finding out why …" * (status is None), self._explanation
-            place = verdict.place
             return Finding(
-                title, verdict.tone, "", happened, verdict.hint, doing, place, explanation
+                title,
+                verdict.tone,
+                happened=happened,
+                hint=verdict.hint,
+                remark="Finding out why …" if status is None else "",
+                place=verdict.place,
+                explanation=self._explanation,
+                tooltip=self._details,
             )
         if status is None:
             return Finding(_IN_WINDOW if self.has_window else self._progress or "Starting …")
@@ -188,6 +194,7 @@ class RunView(QWidget):
             self._bar.show_share(news.share)
         elif isinstance(news, Concluded):
             self.verdict = news.verdict
+            self._details = news.details
         elif isinstance(news, Explanation):
             self._explanation = news
         self._has_returned |= isinstance(news, Finished)

@@ -9,11 +9,9 @@ from PyQt6.QtCore import Qt
 from PyQt6.QtGui import QPainter, QPaintEvent
 from PyQt6.QtWidgets import QApplication, QLabel, QProgressBar, QSizePolicy, QWidget
 
-from emulators.base.outcomes import BAD, GOOD, OPEN
 from emulators.window.widgets.basic import Button, describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, blend
 
-SIGNS = {GOOD: "✓", BAD: "✗", OPEN: "○", "": "○"}
 _LEAST_POINTS = 10.5
 _STEPS = 1_000
 

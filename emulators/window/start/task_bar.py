@@ -8,10 +8,9 @@ from PyQt6.QtCore import QSignalBlocker, QSize, Qt
 from PyQt6.QtGui import QColor, QPainter, QPaintEvent, QResizeEvent
 from PyQt6.QtWidgets import QSizePolicy, QTabBar
 
-from emulators.base.outcomes import BAD, GOOD
+from emulators.base.outcomes import BAD, GOOD, SIGNS
 from emulators.window.start.markdown_html import plain
 from emulators.window.start.student_work import StudentWork, names_of
-from emulators.window.start.style import SIGNS
 from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, pen
 

@@ -6,7 +6,7 @@ from PyQt6.QtCore import QPoint, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QBoxLayout, QScrollArea, QVBoxLayout, QWidget
 
-from emulators.base.outcomes import BAD, GOOD, OPEN
+from emulators.base.outcomes import BAD, GOOD, NOT_IMPLEMENTED, OPEN
 from emulators.checklists.results import CaseResult
 from emulators.course.catalog import current_course
 from emulators.handout.site_tasks import SiteTask
@@ -25,7 +25,7 @@ _BELOW = 32
 """Pixels below the last check, so that the page can scroll on to a whole line."""
 _TONES = {"passed": GOOD, "failed": BAD, "could not run": BAD, "to do": OPEN}
 _URGENT = ("failed", "could not run", "to do")
-_ASIDES = {"to do": "not written yet", "blocked": "an earlier check has to pass first"}
+_ASIDES = {"to do": NOT_IMPLEMENTED, "blocked": "an earlier check has to pass first"}
 _UNKNOWN, _HOW = "not checked yet", "Save your file, or press Check."
 _UNCHECKED = "This task has no checks. Run your program and judge the result yourself."
 
@@ -187,7 +187,7 @@ class TaskPage(QScrollArea):
             return ""
         if name in checker.ahead:
             return "passes so far"
-        return "checking …" if name == checker.testing else "waits"
+        return "checking …" if name == checker.testing else "waiting"
 
     def _remark(self, work: StudentWork, name: str, result: CaseResult) -> str:
         tried = f"Checked: {result.looked_at}. " * bool(result.looked_at)

@@ -7,14 +7,13 @@ from collections.abc import Sequence
 from html import escape
 from math import ceil
 
-from msgspec.structs import replace
 from PyQt6.QtCore import QEvent, QPoint, Qt
 from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QWidget
 
-from emulators.base.outcomes import BAD, GOOD
+from emulators.base.outcomes import BAD, GOOD, NEUTRAL, SIGNS
 from emulators.visualization.description import Light, Part, Step
-from emulators.visualization.failure.indicators import SIGNS, Label, label_of, lines_of
+from emulators.visualization.failure.indicators import Label, lines_of, tone_of
 from emulators.visualization.failure.wording import headed_by_failure
 from emulators.visualization.sentences import plain
 from emulators.window.model.session import Session
@@ -235,7 +234,8 @@ class Header(QWidget):
         """Return HTML with the name of each property, and what is known of it."""
         rows, note = [], "" if has_ended else f"<p><b>{_SO_FAR}</b></p>"
         for light in sorted(lights, key=lambda light: light.holds is not False):
-            text, tone, _ = label_of(replace(light, outcome=""), has_ended or bool(light.outcome))
+            tone = tone_of(light, has_ended)
+            text = f"{SIGNS[tone]} {light.title}"
             style = f"color:{self._session.theme.of_tone(tone)}; white-space:nowrap"
             rows.append(f"<tr><td style='{style}'>{escape(text)}<td>{escape(light.text)}")
         return f"{note}<table cellspacing='0' cellpadding='4'>{''.join(rows)}</table>"
@@ -247,7 +247,7 @@ class Header(QWidget):
 
 def _dimmed(label: Label) -> Label:
     """Return a label without its green, which would look like a success."""
-    return label._replace(tone="") if label.tone == GOOD else label
+    return label._replace(tone=NEUTRAL) if label.tone == GOOD else label
 
 
 _GAP = "\u00a0" * 4

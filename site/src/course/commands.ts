@@ -1,5 +1,7 @@
 /** Commands in a text: their words, and what a button for one says and does. */
 
+import { COMMANDS } from "../../../player/src/names.js";
+
 /** What the site makes of a command: a button, or a few words on why it has none. */
 export type Offer =
   | { kind: "run" | "watch" | "check"; label: string; words: string[] }
@@ -36,10 +38,10 @@ const CIRCUMSTANCES: Record<string, (value: string) => string> = {
 
 function labelOfRun(options: Options): string {
   const type = valueOf(options, "--type");
-  if (type === "stepping") return "Play the network";
+  if (type === "stepping") return COMMANDS.step;
   const circumstances = new Set(options.flatMap(([name, value]) => CIRCUMSTANCES[name]?.(value) ?? []));
   return [
-    valueOf(options, "--check") ? "Run and check" : "Run", valueOf(options, "--algorithm"), type === "sync" && "in rounds",
+    valueOf(options, "--check") ? "Run and check" : COMMANDS.run, valueOf(options, "--algorithm"), type === "sync" && "in rounds",
     circumstances.size && `with ${new Intl.ListFormat("en-GB").format(circumstances)}`,
   ].filter(Boolean).join(" ");
 }
@@ -47,11 +49,11 @@ function labelOfRun(options: Options): string {
 /** The commands that have a button, by their first word. */
 const BUTTONS = new Map<string, { kind: "run" | "watch" | "check"; label(options: Options): string }>([
   ["run", { kind: "run", label: labelOfRun }],
-  ["explore", { kind: "run", label: () => "Try all orders" }],
-  ["stress", { kind: "run", label: () => "Try to break it" }],
-  ["sweep", { kind: "run", label: (options) => `Measure ${valueOf(options, "--algorithm")}` }],
-  ["watch", { kind: "watch", label: () => "Watch" }],
-  ["grade", { kind: "check", label: () => "Check all tasks" }],
+  ["explore", { kind: "run", label: () => COMMANDS.explore }],
+  ["stress", { kind: "run", label: () => COMMANDS.stress }],
+  ["sweep", { kind: "run", label: (options) => `Sweep ${valueOf(options, "--algorithm")}` }],
+  ["watch", { kind: "watch", label: () => COMMANDS.watch }],
+  ["grade", { kind: "check", label: () => COMMANDS.check_all }],
 ]);
 /** The commands and options that work with files or processes of a computer. */
 const INSTALLED = new Set(["export", "handout", "join", "keys", "new", "setup", "site", "--course", "--submissions", "--replay", "--type process", "--type zeromq"]);

@@ -131,7 +131,7 @@ export class Desk {
       [command.words[0], command.words.find((_, index) => command.words[index - 1] === "--algorithm")];
     if (!name || !this.isFree()) return;
     const { files } = this;
-    const title = { explore: "Trying all orders", stress: "Trying to break it" }[name] ?? "Running";
+    const title = { explore: "Exploring", stress: "Stress testing" }[name] ?? "Running";
     this.#mark([], files);
     const outcome = await this.ask(command, files, title);
     if (!outcome) return;

@@ -1,10 +1,9 @@
 /** The words above the picture: the last verdict with its advice, how far Python is, and a table of figures. */
 
+import { SIGNS } from "../../../player/src/names.js";
 import { get, make } from "../elements.js";
 import type { Table, Tone, WithOptions } from "../python/messages.js";
 import "./report.css";
-
-const SIGNS = { good: "✓", bad: "✗", open: "○" };
 
 /** Say something, in the colour and with the sign of its tone. A `remark` follows it in grey. */
 export function say(text: string | Node, tone: Tone | null, advice: (string | Node)[] = [], remark = ""): void {
@@ -15,6 +14,8 @@ export function say(text: string | Node, tone: Tone | null, advice: (string | No
   get("next-task").hidden = true;
   get("said").scrollTop = 0;
 }
+
+export const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Return a text with a full stop, and with a capital if it begins with a plain word. */
 export function sentence(text: string): string {

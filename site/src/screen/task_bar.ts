@@ -1,5 +1,6 @@
 /** The top of the page: the lectures, the tasks of one with a box for each check, and its points. */
 
+import { COMMANDS } from "../../../player/src/names.js";
 import type { Course, Task } from "../course/course.js";
 import { inline } from "../course/text.js";
 import { get, make } from "../elements.js";
@@ -45,5 +46,5 @@ export function showTaskBar(progress: Progress, current: Task, program: string):
   const words = most ? `${earned} of ${most} points${bonus ? ` + ${bonus}` : ""}` : `${bonus} of ${mostBonus} bonus points`;
   get("points").hidden = !progress.cases.length;
   get("points").dataset.tone = isFull && isCurrent && earned + bonus > 0 ? "good" : "";
-  get("points").replaceChildren(make("b", {}, words), make("small", {}, isCurrent ? "Check all" : "Edited: check all"));
+  get("points").replaceChildren(make("b", {}, words), make("small", {}, isCurrent ? COMMANDS.check_all : "Edited: check all"));
 }

@@ -1,5 +1,6 @@
 /** The card of one task: its text, its hints one by one, and its checklist. */
 
+import { OUTCOMES, SIGNS } from "../../../player/src/names.js";
 import type { Case, Task } from "../course/course.js";
 import { inline, rendered, type TextActions } from "../course/text.js";
 import { get, make } from "../elements.js";
@@ -9,7 +10,7 @@ import "./task_card.css";
 /** What is going on with the cases: those that wait for their turn, the one being tested, and the one whose result is shown. */
 export interface Activity { waiting: Set<string>; testing: string; opened: string; runs(name: string): string }
 
-const SIGNS = { passed: "✓", failed: "✗", "to do": "○", blocked: "○", "could not run": "!" };
+const SIGN_OF_STATE = { passed: SIGNS.good, failed: SIGNS.bad, "to do": SIGNS.open, blocked: SIGNS.open, "could not run": SIGNS.bad };
 
 export function foldText(isFolded: boolean): void {
   get("fold").setAttribute("aria-expanded", String(!isFolded));
@@ -58,7 +59,7 @@ export function showChecklist(task: Task, progress: Progress, activity: Activity
   const remark = (name: string, { state, blocker }: Known) => {
     const first = progress.taskOf(blocker);
     if (state === "blocked") return first === task ? "needs a check above" : first ? `needs task ${first.label}` : "given code is broken";
-    return state === "failed" ? activity.runs(name) || "fails" : state === "to do" ? "not written yet" : state;
+    return state === "failed" ? activity.runs(name) || state : state === "to do" ? OUTCOMES[state] : state;
   };
   get("checklist").querySelectorAll("button").forEach((row, index) => {
     const { name } = task.cases[index]!;
@@ -69,9 +70,9 @@ export function showChecklist(task: Task, progress: Progress, activity: Activity
     row.dataset.state = isTested ? "testing" : result?.state ?? "unknown";
     row.classList.toggle("old", isOld);
     row.setAttribute("aria-current", String(activity.opened === name));
-    row.querySelector(".sign")!.textContent = isTested ? "" : result ? SIGNS[result.state] : "○";
+    row.querySelector(".sign")!.textContent = isTested ? "" : result ? SIGN_OF_STATE[result.state] : SIGNS.open;
     row.querySelector("small")!.textContent = isTested ? "checking …" : activity.waiting.has(name) ? "waiting" : !result ? "not checked yet" :
-      isOld ? `${result.state} before edit` : remark(name, result);
+      isOld ? `${result.state} before your edit` : remark(name, result);
   });
 }
 

@@ -1,12 +1,13 @@
 /** The tasks of a lecture: one is at hand, is checked, and shows why a check fails. */
 
+import { COMMANDS, OUTCOMES } from "../../../player/src/names.js";
 import type { Case, Lecture, Task } from "../course/course.js";
 import { inline, type TextActions } from "../course/text.js";
 import { get } from "../elements.js";
 import type { CaseResult, Outcome } from "../python/messages.js";
 import { type Desk, type Files, STOPS } from "./desk.js";
 import { fingerprint, Progress } from "./progress.js";
-import { hintOf, offer, say, showChain, showTable } from "./report.js";
+import { capitalized, hintOf, offer, say, showChain, showTable } from "./report.js";
 import { listTasks, showTaskBar } from "./task_bar.js";
 import { foldText, showChecklist, showOpenedRow, showTask, type Activity } from "./task_card.js";
 import { isPhone, revealRun } from "./views.js";
@@ -41,7 +42,7 @@ export class Tasks {
     this.task = task;
     this.#progress.choose(task);
     showTask(task, this.#progress, this.actions, (own) => this.#open(own), () => this.refresh());
-    get("main").textContent = task.cases.length ? "Check my program" : "Run my program";
+    get("main").textContent = task.cases.length ? COMMANDS.check : COMMANDS.run;
     get("next-task").hidden = true;
     this.refresh();
     this.events.chosen(task);
@@ -161,9 +162,9 @@ export class Tasks {
     showChain(chain);
     const isOld = this.#remarkOnAge(files);
     if (state === "passed") return say(ofOther + rule.textContent, "good", [lookedAt && `Checked: ${lookedAt}.`, happened], isOld);
-    const mark = place && { place, note: state === "to do" ? "this is still to do" : STOPS, isFailure: state !== "to do" };
+    const mark = place && { place, note: state === "to do" ? OUTCOMES[state] : STOPS, isFailure: state !== "to do" };
     const aside = this.desk.draw(run ?? otherRun, mark, files, run !== null);
-    if (state === "to do") return say(`${ofOther}Not written yet: ${happened}`, "open", [hint, aside], isOld);
+    if (state === "to do") return say(`${ofOther}${capitalized(OUTCOMES[state])}: ${happened}`, "open", [hint, aside], isOld);
     const remark = [ofOther && `The check: ${rule.textContent}`, isOld].filter(Boolean).join(" ");
     say(ofOther + happened, state === "blocked" ? "open" : "bad", [hintOf(hint), aside], remark);
   }

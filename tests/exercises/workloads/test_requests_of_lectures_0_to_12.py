@@ -51,7 +51,7 @@ def test_a_file_on_the_original_template_takes_them(lecture, algorithm, script, 
     changes = {"algorithm": algorithm, "exercises": ORIGINALS}
     found = ended(FIRST[lecture], tmp_path, f"live; {script}", **changes)
     assert found.tone != BAD
-    assert judged in str(found)
+    assert judged in "; ".join(map(str, found.judgements))
 
 
 @pytest.mark.parametrize(
@@ -163,4 +163,4 @@ def test_a_ring_that_nobody_asks_to_enter_carries_on(tmp_path):
 def test_a_lecture_without_work_waits_at_its_end_and_is_judged(lecture, algorithm, tmp_path):
     case = Case(lecture, algorithm, 3, "wait", bool)
     found = ended(case._replace(exercises=EXERCISES) if lecture == 0 else case, tmp_path)
-    assert "termination holds" in str(found)
+    assert "termination holds" in "; ".join(map(str, found.judgements))

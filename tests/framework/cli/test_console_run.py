@@ -92,8 +92,7 @@ def test_a_sync_run_is_printed_in_the_published_shape():
         "\tSimulated time 0.200 s (took … s)\n"
         "\t  Device 0: sent 1, received 1\n"
         "\t  Device 1: sent 1, received 1\n"
-        "Finished: termination holds (2 of 2 devices ended); "
-        "all_received holds (2 of 2 messages were received)\n"
+        "Finished: both properties hold.\n"
     )
 
 

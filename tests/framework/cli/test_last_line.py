@@ -54,16 +54,33 @@ def test_only_what_was_asked_for_decides_the_status(mute):
     assert command(*mute, "--check", "none,fifo").status == 2
 
 
-def test_green_needs_something_judged_and_all_of_it_to_hold(mute):
+def test_green_needs_something_checked_and_all_of_that_to_hold(mute):
     runs = [
         PING,
         mute,
         GOSSIP,
         (*PING, "--check", "none"),
+        (*PING, "--check", "fairness"),
         (*PING, "--check", "termination,fairness"),
     ]
     tones = [as_json(*run)["verdict"]["tone"] for run in runs]
-    assert tones == ["good", "bad", "open", "open", "open"]
+    assert tones == ["good", "bad", "open", "open", "open", "good"]
+
+
+def test_a_correct_run_counts_its_properties_and_lists_them_on_request():
+    bank = (*SOLVED, "--lecture", 13, "--algorithm", "Bank", "--seed", 1, "--quiet")
+    assert last(*bank) == last(*bank, "--show-all") == (0, "Finished: all 8 properties hold.")
+    assert "conservation holds (" not in command(*bank).out
+    assert "conservation holds (" in command(*bank, "--show-all").out
+
+
+def test_a_run_that_is_meant_to_reach_its_limit_ends_green_and_says_how_to_go_on():
+    run = (*SOLVED, "--lecture", 4, "--algorithm", "SuzukiKasami", "--seed", 1, "--quiet")
+    assert command(*run).out.splitlines()[-2:] == [
+        "The run has reached its limit (--max-rounds sets another limit).",
+        "Stopped after 200 rounds: all 4 properties hold.",
+    ]
+    assert as_json(*run)["verdict"]["tone"] == "good"
 
 
 def test_a_template_is_neither_right_nor_wrong():
@@ -117,7 +134,7 @@ class Crashes(Property):
 def test_a_property_that_was_never_called_does_not_hold(tmp_path):
     (tmp_path / "own.py").write_text(UNTOLD, encoding="utf-8")
     asked = (*PING, "--check", f"{tmp_path / 'own.py'}:Crashes")
-    assert last(*asked)[1].endswith("Crashes: nothing to judge: there was no crash event")
+    assert last(*asked)[1].endswith("Crashes had nothing to check (there was no crash event).")
     assert as_json("explore", *asked)["properties"][0]["holds"] is None
 
 

@@ -11,7 +11,7 @@ import pytest
 from emulators.explanation.answer import Why, WhyStep
 from emulators.processes import child_process
 from emulators.stress.series_runner import SeriesRunner
-from tests.framework.command_line import ROOT, command, refusal
+from tests.framework.command_line import PING, ROOT, command, refusal
 
 VARIANTS = '''
 import os
@@ -271,10 +271,17 @@ def test_a_missing_part_has_status_3():
     assert (answer.status, last(answer)) == (3, "Not implemented yet: answer")
 
 
+def test_a_property_with_nothing_to_check_is_counted_beside_one_that_held():
+    checks = ("--check", "termination,fairness", "--faults", "delay", "--runs", 2)
+    result = json.loads(command("stress", *PING, *checks, "--json").out)
+    assert result["tone"] == "good"
+    assert result["text"].endswith("1 property had nothing to check.")
+
+
 def test_properties_that_had_nothing_to_judge_have_status_3():
     answer = command("stress", *RUN, "Ballot", "--check", "mutual_exclusion", "--runs", 2)
     assert answer.status == 3
-    assert "mutual_exclusion: never checked: " in answer.out
+    assert "mutual_exclusion had nothing to check (" in answer.out
 
 
 @pytest.mark.parametrize(

@@ -100,4 +100,4 @@ def test_a_run_in_processes_and_its_replay_end_when_only_the_server_is_left(tmp_
     real = command(*TICKETS, "--type", "process", "--record", file, *check)
     again = command(*TICKETS[:2], "--replay", file, *check)
     for answer in (real, again):
-        assert answer.out.endswith("Finished: termination holds (2 of 2 clients ended)\n")
+        assert answer.out.endswith("Finished: termination holds.\n")

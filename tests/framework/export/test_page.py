@@ -218,10 +218,11 @@ assert emulator._repr_html_().startswith("<iframe")
     subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=True, capture_output=True)
 
 
-def test_a_property_that_had_nothing_to_judge_is_not_green(tmp_path):
+def test_a_property_that_had_nothing_to_check_is_counted_and_does_not_hold(tmp_path):
     command(*PING, "--check", "mutual_exclusion,termination", "--html", tmp_path / "a.html")
     end = story_at(tmp_path / "a.html").steps[-1]
-    assert ([light.holds for light in end.lights], end.tone) == ([None, True], "open")
+    assert ([light.holds for light in end.lights], end.tone) == ([None, True], "good")
+    assert end.detail == "1 property holds, and 1 had nothing to check"
 
 
 def test_a_failure_of_the_whole_run_names_no_device(tmp_path):

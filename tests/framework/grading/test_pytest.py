@@ -104,17 +104,17 @@ def test_an_undone_bonus_is_never_required():
 def test_an_untouched_handout_has_no_points_and_says_so(handout):
     status, lines = typed(handout, "--junitxml=j.xml")
     assert status == 0
-    assert "= 18 not yet implemented, 0 of 19 points, 0 of 8 bonus points in " in f"={lines[-1]}"
+    assert "= 18 not implemented yet, 0 of 19 points, 0 of 8 bonus points in " in f"={lines[-1]}"
     report = ET.parse(handout / "j.xml")
     assert report.find(".//property[@name='points']").get("value").startswith("0 of 19 points")
-    assert "not yet implemented: Gossip.run" in report.find(".//skipped").get("message")
+    assert "not implemented yet: Gossip.run" in report.find(".//skipped").get("message")
 
 
 @slow
 def test_undone_work_fails_if_all_is_required(handout):
     status, lines = typed(handout, "--lecture", 1, "--require-all")
     assert status == 1
-    assert " - not yet implemented: Gossip.run: go on until" in failures(lines)[0]
+    assert " - not implemented yet: Gossip.run: go on until" in failures(lines)[0]
 
 
 @slow
@@ -170,7 +170,7 @@ def test_hashes_are_fixed_and_a_warning_is_no_failure_as_for_grade(
 def test_tests_of_ones_own_run_too_but_no_other_course_in_the_folder(handout, untouched):
     append(handout / "test_mine.py", "def test_mine():\n    assert True\n")
     shutil.copytree(untouched, handout / "last year")
-    assert " 1 passed, 18 not yet implemented" in f" {typed(handout)[1][-1]}"
+    assert " 1 passed, 18 not implemented yet" in f" {typed(handout)[1][-1]}"
 
 
 @slow

@@ -240,7 +240,7 @@ def test_a_story_that_misses_its_situation_has_nothing_to_judge(file):
         story.cue(0, "say", "A")
         story.nothing_to_judge("nobody has answered")
 
-    assert "nothing to judge: nobody has answered" in verdict(file, story).happened
+    assert "nothing to check: nobody has answered" in verdict(file, story).happened
 
 
 @pytest.mark.parametrize("method", ["_secret", "run", "__init__", "heard", "medium.send", "other"])

@@ -35,13 +35,13 @@ def test_a_pass_says_which_runs_were_made(tmp_path):
 def test_a_case_with_nothing_to_judge_does_not_pass(judgement, tmp_path):
     verdict = verdict_of(handed_in(tmp_path), judgement)
     assert verdict.outcome is Outcome.COULD_NOT_RUN
-    assert verdict.happened.startswith("nothing to judge: no device has")
+    assert verdict.happened.startswith("nothing to check: no device has")
 
 
 def test_a_pass_names_the_judgement_that_had_nothing_to_judge(tmp_path):
     verdict = verdict_of(handed_in(tmp_path), content, idle)
     assert verdict.outcome is Outcome.PASSED
-    assert verdict.looked_at.endswith("nothing to judge: idle (no device has voted)")
+    assert verdict.looked_at.endswith("nothing to check: idle (no device has voted)")
 
 
 def test_a_case_may_demand_that_each_judgement_has_something_to_judge(tmp_path):

@@ -29,7 +29,7 @@ def test_a_violation_says_why_and_where_and_how_to_see_it_again(greedy, monkeypa
     monkeypatch.chdir(str(greedy[1]))
     status, out, err = command(*greedy, "--check", "mutual_exclusion", "--check", "deadlock")
     assert status == 1
-    assert "Properties\n\tdeadlock: not judged: a device has failed\n" in out
+    assert "Properties\n\tdeadlock: not checked: a device has failed\n" in out
     assert "devices 0 and 1 are in the critical section at the same time" in err
     assert re.search(r"\n  > +8  ", err)
     assert "\n  mutual_exclusion is violated in the same way.\n" in err
@@ -47,7 +47,7 @@ def test_a_violation_says_why_and_where_and_how_to_see_it_again(greedy, monkeypa
 
 def test_all_means_what_the_algorithm_promises():
     _, out, _ = command(*RICART, "--quiet", "--check", "all")
-    told = out.partition("Properties\n")[2].replace("no deadlock", "deadlock").splitlines()[:-1]
+    told = out.partition("Properties\n")[2].replace("no deadlock", "deadlock").splitlines()[:-2]
     names = ["mutual_exclusion", "deadlock", "everyone_enters", "fairness", "entry_order"]
     assert [line.split()[0] for line in told] == names
 

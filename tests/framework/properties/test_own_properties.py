@@ -175,7 +175,7 @@ WAYS = [
 @pytest.mark.parametrize("way", WAYS)
 def test_every_command_tells_a_right_program_from_a_wrong_one(ask, way):
     right = ask(way, "Right", "safety.py:one_leader,safety.py:led,safety.py:OneVote,deadlock")
-    assert (right.status, "not judged" in right.out) == (0, False), right
+    assert (right.status, "not checked" in right.out) == (0, False), right
     for name in ("safety.py:one_leader", "safety.py:OneVote", "safety.py:Final"):
         wrong = ask(way, "Wrong", name)
         assert wrong.status == 1, wrong
@@ -242,7 +242,7 @@ def test_a_loss_can_make_the_network_quiet(ask):
 
 def test_a_network_that_is_never_quiet_is_not_judged(ask):
     assert (
-        "nothing to judge: the network was never quiet"
+        "had nothing to check (the network was never quiet)"
         in ask("run --max-rounds 5", "Restless", "safety.py:led").out
     )
     status, out, _ = ask("explore --strategy bfs", "Restless", "safety.py:led")

@@ -76,7 +76,8 @@ def test_a_busy_one_pauses_and_goes_on_beyond_the_limit():
 
 def test_it_ends_when_the_person_says_so_and_is_judged():
     found = verdict(*after(TOKEN, "live", "request 2 enter"))
-    assert "everyone_enters holds (1 of 1 requests were granted)" in str(found)
+    assert "everyone_enters holds (1 of 1 requests were granted)" in map(str, found.judgements)
+    assert found.tone == "good"
 
 
 def test_a_deadlock_is_found_at_its_end():
@@ -86,7 +87,8 @@ def test_a_deadlock_is_found_at_its_end():
 
 def test_a_promise_that_counts_on_automatic_clients_is_not_judged():
     found = verdict(*after(replace(TOKEN, lecture=12, algorithm="AodvNode"), "live"))
-    assert "termination: not judged: the automatic clients were switched off" in str(found)
+    waived = "termination had nothing to check (the automatic clients were switched off)"
+    assert waived in map(str, found.judgements)
 
 
 def test_an_automatic_client_finishes_its_operation_and_begins_no_other():
@@ -201,7 +203,9 @@ def test_an_action_at_the_end_is_done_at_the_step_before():
     config, walked = after(config, 9, "crash 0")
     assert verdict(config, walked).headline.startswith("Blocked")
     walked.do("restart 0")
-    assert "3 of 3 have decided" in str(verdict(config, walked))
+    ending = verdict(config, walked)
+    assert any("3 of 3 have decided" in judgement.detail for judgement in ending.judgements)
+    assert ending.tone == "good"
 
 
 def test_an_operation_is_a_step_with_its_own_sentence():

@@ -1,0 +1,38 @@
+"""One phrase counts the properties that hold, and never claims more than was checked."""
+
+from __future__ import annotations
+
+import pytest
+
+from emulators.base.outcomes import HOLDS, NOT_JUDGED, NOTHING_TO_JUDGE, UNDECIDED
+from emulators.properties.property_verdict import (
+    CLIENTS_OFF_REASON,
+    PropertyVerdict,
+    are_passing,
+    summarize_verdicts,
+)
+
+HOLDING = PropertyVerdict("safety", "", HOLDS, "3 entries")
+IDLE = PropertyVerdict("fairness", "", NOTHING_TO_JUDGE, "nobody asked")
+WAIVED = PropertyVerdict("termination", "", NOT_JUDGED, CLIENTS_OFF_REASON)
+TOO_LARGE = PropertyVerdict("order", "", UNDECIDED, "the run is too large")
+BROKEN = PropertyVerdict("own", "", NOT_JUDGED, "the property itself fails")
+
+
+@pytest.mark.parametrize(
+    ("verdicts", "text", "is_passing"),
+    [
+        ([HOLDING], "safety holds", True),
+        ([HOLDING] * 2, "both properties hold", True),
+        ([HOLDING] * 8, "all 8 properties hold", True),
+        ([HOLDING, IDLE, WAIVED], "1 property holds, and 2 had nothing to check", True),
+        ([], "", False),
+        ([IDLE], "fairness had nothing to check (nobody asked)", False),
+        ([IDLE, WAIVED], "no property had anything to check", False),
+        ([HOLDING, TOO_LARGE], "1 property holds; order: cannot tell: the run is too large", False),
+        ([HOLDING, BROKEN], "1 property holds; own: not checked: the property itself fails", False),
+        ([TOO_LARGE] * 3, "3 properties: cannot tell: the run is too large", False),
+    ],
+)
+def test_a_summary_says_what_was_checked(verdicts, text, is_passing):
+    assert ("; ".join(summarize_verdicts(verdicts)), are_passing(verdicts)) == (text, is_passing)
