@@ -8,6 +8,7 @@ from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, TextIO
 
 from emulators.base.errors import safe_str
+from emulators.base.outcomes import format_not_implemented
 from emulators.events.envelopes import SENDER, RawEnvelope, open_envelope
 from emulators.events.model import Observer, RawEvent
 from emulators.events.wording import WORDINGS
@@ -165,7 +166,8 @@ class ConsolePrinter(Observer):
     def on_todo(self, event: RawEvent) -> None:
         """Print which part of an exercise is not implemented yet."""
         _, _, _, (text, file, line) = event
-        print(colorize(f"Not implemented yet: {text} ({file}, line {line})", "yellow", sys.stdout))
+        notice = format_not_implemented(f"{text} ({file}, line {line})")
+        print(colorize(notice, "yellow", sys.stdout))
 
     def on_fail(self, event: RawEvent) -> None:
         """Print a failure to standard error.

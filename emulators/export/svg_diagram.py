@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from html import escape
 from typing import Any
 
+from emulators.base.outcomes import BAD, GOOD, SIGNS
 from emulators.export.event_table import UNREAD
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Part, Step
 from emulators.visualization.diagram.grid import (
@@ -39,6 +40,7 @@ _COLORS = {
     "line": "#e1e4e0",
     "lane": "#d3d7d2",
     "inside": "#7b3fe4",
+    "good": "#08694a",
     "bad": "#bd2d19",
     "lit": "#fff0b8",
     "": "none",
@@ -52,7 +54,7 @@ def svg(data: dict[str, Any]) -> str:
     """Return the diagram: a lane for each device, an arrow for each message, a column an event."""
     story = story_in(data)
     rows = [event.row for event in story.rows if event.kind not in ("round", "pick")]
-    return svg_of(story, rows[-MOST_DRAWN:])
+    return svg_of(story, rows[-MOST_DRAWN:], shows_success=True)
 
 
 def story_in(data: dict[str, Any]) -> Story:
@@ -63,16 +65,22 @@ def story_in(data: dict[str, Any]) -> Story:
     return story
 
 
-def svg_of(story: Story, rows: Sequence[int]) -> str:
-    """Return the diagram of some rows of a story, with all lanes; below that of its failure."""
+def svg_of(story: Story, rows: Sequence[int], shows_success: bool = False) -> str:
+    """Return the diagram of some rows of a story, with all lanes; below that of its failure.
+
+    `shows_success` puts the verdict of a correct run below the title.
+    """
     end, title = story.steps[-1], f"{story.title}: {story.about}"
     history = EventIndex(len(end.devices))
     history.extend(story.rows)
     width = max(_LEAST, 6 + max(_NARROWEST * len(rows), min(_USUAL, _WIDEST * len(rows))))
     parts = [_heading(title, width, "text")]
+    if shows_success and end.is_end and end.tone == GOOD:
+        verdict = f"{SIGNS[GOOD]} {plain(end.sentence)}: {end.detail}"
+        parts.append(_heading(verdict, width, "good"))
     if end.failure and (focus := focus_of(end)):
         viewport = Viewport(min(width, 1.5 * _LEAST), 5 + _LANE * len(focus.lanes))
-        parts.append(_heading(f"✗ {plain(end.failure.sentence)}", viewport.width, "bad"))
+        parts.append(_heading(f"{SIGNS[BAD]} {plain(end.failure.sentence)}", viewport.width, "bad"))
         grid = grid_of(history, end, viewport, -1, has_cone=False)
         parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))
     drawn = set(rows)

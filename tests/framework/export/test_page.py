@@ -218,6 +218,14 @@ assert emulator._repr_html_().startswith("<iframe")
     subprocess.run([sys.executable, "-c", code], cwd=ROOT, check=True, capture_output=True)
 
 
+def test_the_diagram_of_a_correct_run_has_its_verdict_in_green(tmp_path):
+    command(*PING, "--record", tmp_path / "run.jsonl")
+    command("export", tmp_path / "run.jsonl", "--to", tmp_path / "run.svg")
+    lines = (tmp_path / "run.svg").read_text(encoding="utf-8").splitlines()
+    (verdict,) = (line for line in lines if "✓ Finished: both properties hold" in line)
+    assert 'fill="#08694a"' in verdict
+
+
 def test_a_property_that_had_nothing_to_check_is_counted_and_does_not_hold(tmp_path):
     command(*PING, "--check", "mutual_exclusion,termination", "--html", tmp_path / "a.html")
     end = story_at(tmp_path / "a.html").steps[-1]
