@@ -29,8 +29,8 @@ _SEVERAL_DEVICES = r"\b[Dd]evices (?P<indices>\d+(?:, \d+)* and \d+)\b(?! more)"
 _MENTION = f"{_QUOTED}|{_ONE_DEVICE}|{_SEVERAL_DEVICES}"
 """Matches a mention of devices. A quotation is matched as a whole, which hides what is in it."""
 _BEFORE_ERROR = (
-    r"[Dd]evice \d+(?: \(byzantine\))? fail(?:s|ed)\b[^:\n]*: "
-    r"|[Ff]ailed at device \d+: "
+    r"\d(?: \(byzantine\))? fail(?:s|ed)\b[^:\n]*: "
+    r"|\b[Ff]ailed at [^:\n]+: "
     r"|\w(?:Error|Exception): "
 )
 """Matches what precedes the text of an exception, which is the program's own."""

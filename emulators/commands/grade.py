@@ -230,5 +230,10 @@ def _row(verdict: Verdict, program: Path) -> Row:
         named = None if program == current_course().exercises_folder else program
         request = RunRequest(replay=run.recording, exercises=named, checks=run.checks)
     points = f"{verdict.points:g} of {case.points:g}"
-    cells = case.name, verdict.outcome.label, points, verdict.gist or verdict.happened
+    cells = (
+        case.name,
+        verdict.outcome.label,
+        points,
+        verdict.name_devices_in(verdict.gist or verdict.happened),
+    )
     return Row(cells, _TONES.get(verdict.outcome, OPEN), request)

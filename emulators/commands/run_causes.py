@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 
+from emulators.base.device_names import report_with_names, with_names
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures
 from emulators.base.phrases import listed
 from emulators.events.model import Event
@@ -33,14 +34,20 @@ class Cause:
 
     def lines(self, run: Result) -> list[str]:
         """Return its report: what is wrong, the chain, and what else is violated in that way."""
+        names = run.device_names
         if self.failure is not None:
-            lines = format_grouped_failures(
-                [self._with_chain(self.failure, run), *run.failures[1:]]
-            )[:1]
+            failures = [self._with_chain(self.failure, run), *run.failures[1:]]
+            lines = [report_with_names(format_grouped_failures(failures)[0], names)]
         else:
-            events = () if has_chain(self.why) else self.violation.events
-            shown, chain = replace(self.violation, events=events), indented(self.why.text())
-            lines = [*format_violation(shown, run.source_locations, run.emulator.liars, chain)]
+            shown = replace(
+                self.violation,
+                reason=with_names(self.violation.reason, names),
+                hint=with_names(self.violation.hint, names),
+                events=() if has_chain(self.why) else self.violation.events,
+            )
+            chain = indented(self.why.text())
+            liars = run.emulator.liars
+            lines = list(format_violation(shown, run.source_locations, liars, chain, names))
         verb = "is" if len(self.alike) == 1 else "are"
         alike = [f"  {listed(self.alike)} {verb} violated in the same way."] * bool(self.alike)
         return "\n".join([*lines, *alike]).rstrip().split("\n")

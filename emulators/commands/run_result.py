@@ -106,7 +106,14 @@ class RunResult(CommandResult):
 
     def failure_reports(self) -> list[str]:
         """Return the reports of the failures, but for the one that is among the `causes`."""
-        return format_grouped_failures(self.failures)[any(cause.failure for cause in self.causes) :]
+        reports = format_grouped_failures(self.failures)
+        if any(cause.failure for cause in self.causes):
+            del reports[0]
+        if not reports:
+            return []
+        from emulators.base.device_names import report_with_names
+
+        return [report_with_names(report, self.run.device_names) for report in reports]
 
     def result_lines(self) -> list[str]:
         """Return what the devices have printed; each line of a byzantine one ends with a mark."""
@@ -127,7 +134,7 @@ class RunResult(CommandResult):
         if run.config.uses_default_checks and not show_all:
             shown = [judgement for judgement in shown if judgement.violation or judgement.hint]
         lines = format_verdicts(shown, run.source_locations, run.emulator.liars)
-        return [f"\t{line}" for line in lines]
+        return [f"\t{run.name_devices_in(line)}" for line in lines]
 
     def limit_lines(self) -> list[str]:
         """Return a line on how to change the limit at which the run was meant to stop, or none."""
@@ -145,7 +152,8 @@ class RunResult(CommandResult):
         if not self.run.ended.startswith("limit") or self.run.config.type in REAL_PROCESS_TYPES:
             return []
         if emulator.standstill:
-            return [f"Nothing more can happen: {explain_standstill(emulator)[0]}"]
+            summary, _, _ = explain_standstill(emulator)
+            return [self.run.name_devices_in(f"Nothing more can happen: {summary}")]
         pairs = enumerate(zip(counted.sent_by, counted.received_by, strict=True))
         senders = [index for index, (sent, received) in pairs if sent > max(_MANY, 10 * received)]
         if not senders:
@@ -153,7 +161,9 @@ class RunResult(CommandResult):
         last, place = emulator.diagnostics.message_limit_sender or (None, None)
         where = f" ({place.file}, line {place.line})" if place and last in senders else ""
         ends = "sends" if len(senders) == 1 else "send"
-        return [f"{devices(senders).capitalize()} {ends} endlessly{where}"]
+        return [
+            self.run.name_devices_in(f"{devices(senders).capitalize()} {ends} endlessly{where}")
+        ]
 
     def how_to_repeat(self) -> list[str]:
         """Return the line that says how to step through a run that went wrong, or its seed."""

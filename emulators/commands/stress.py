@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from emulators.base.device_names import with_names
 from emulators.base.outcomes import BAD, OPEN
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, warn
@@ -211,6 +212,7 @@ class _Stress:
         self._listener.found(result)
         with Progress("Repeating the counterexample"), self._deferring():
             result.story = narrate_run(config)
+            result.summary = with_names(result.summary, result.story.names)
             result.why = None if find.run.defect.is_costly else find.explain_failure()
             try:
                 if record is not None:

@@ -13,6 +13,7 @@ from emulators.base.device_names import (
     device_name,
     label_byzantine,
     list_devices,
+    with_names,
 )
 from emulators.base.errors import Failure, safe_str
 from emulators.base.phrases import replace_unprintable
@@ -80,6 +81,10 @@ class EventDescriber:
     def subject(self, device: int) -> str:
         """Return the name of a device for the start of a sentence."""
         return capitalize_first(device_name(device, self.names))
+
+    def name_devices_in(self, text: str) -> str:
+        """Return prose with the names of the devices that it mentions."""
+        return with_names(text, self.names)
 
     def clause(self, event: RawEvent) -> str:
         """Describe an event without a capital letter, as in "server 0 crashes"."""

@@ -130,6 +130,8 @@ class ConsolePrinter(Observer):
         label = WORDINGS[kind].label.capitalize()
         message = safe_str(open_envelope(envelope))
         reason = format_fault_reason(envelope)
+        if "device" in reason:
+            reason = self._describer().name_devices_in(reason)
         note = byzantine_sender_note(envelope, self.byzantine_devices)
         _print_in_device_color(device, f"{label} {message}{reason}{note}")
 

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+from emulators.base.device_names import with_names
 from emulators.base.errors import Failure
 from emulators.base.outcomes import (
     GOOD,
@@ -112,7 +113,8 @@ def _format_events(events: list[tuple[int, EventLine]]) -> Iterator[str]:
 def _format_violation(verdict: str, example: Counterexample, why: Why | None) -> Iterator[str]:
     """Yield the lines that say what is wrong with a run, why, and how to see it again."""
     violation = example.violation
-    yield from _format_headline(verdict, violation)
+    for line in _format_headline(verdict, violation):
+        yield with_names(line, example.names)
     failure = _device_failure(violation)
     chain_shows_source = why is not None and bool(why.lines)
     if failure is not None and not chain_shows_source:
@@ -120,9 +122,9 @@ def _format_violation(verdict: str, example: Counterexample, why: Why | None) ->
     if why is not None:
         yield from indented(why.text())
     if violation.hint:
-        yield f"  try: {violation.hint}"
+        yield f"  try: {with_names(violation.hint, example.names)}"
     if example.prevention:
-        yield f"This does not happen {example.prevention}."
+        yield f"This does not happen {with_names(example.prevention, example.names)}."
     if example.recording is not None:
         yield from replay_hint_lines(example.recording, example.config.exercises, example.checks)
 
@@ -184,7 +186,7 @@ def _format_verdict_with_example(answer: ExploreAnswer, example: Counterexample)
     if answer.todos:
         return format_not_implemented(*answer.todos)
     heading = _VIOLATION_HEADINGS.get(name, describe_violated(name))
-    one_line_reason = " ".join(example.violation.reason.split())
+    one_line_reason = " ".join(with_names(example.violation.reason, example.names).split())
     line = f"{heading}: {one_line_reason}"
     if example.broken_assumptions:
         line += f"; {example.broken_assumptions}"

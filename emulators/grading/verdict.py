@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
+from emulators.base.device_names import with_names
 from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import as_shown
+from emulators.explanation.reporting import as_shown, names_in
 from emulators.grading.outcome import Evidence, Outcome, shown_text
 from emulators.grading.suites import Case
 
@@ -59,6 +60,18 @@ class Verdict:
         if self.outcome is not Outcome.FAILED:
             return None
         return as_shown(self.evidence.why if self.evidence else None, self.place)
+
+    def name_devices_in(self, text: str) -> str:
+        """Return `happened` or `hint` as a report shows it, with the names of the run's devices.
+
+        The fields themselves say "device 0", because failures are compared and grouped by them.
+        """
+        return with_names(text, names_in(self.evidence.why if self.evidence else None))
+
+    @property
+    def named_happened(self) -> str:
+        """What has `happened`, with the names of the run's devices."""
+        return self.name_devices_in(self.happened)
 
     @property
     def earns(self) -> bool:

@@ -8,15 +8,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterable, Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.base.outcomes import HOLDS, describe_violated
 from emulators.base.phrases import devices, listed, wait_or_waits
-from emulators.events.event_text import describe_event
 from emulators.events.model import RawEvent
 from emulators.properties.event_locator import EventLocator
 from emulators.properties.property_verdict import PropertyVerdict, describe_exemptions
 from emulators.properties.violation import Violation
+
+if TYPE_CHECKING:
+    from emulators.base.device_names import Names
 
 __all__ = ["devices", "listed", "format_verdicts", "verdict_as_dict", "wait_or_waits"]
 
@@ -58,11 +60,13 @@ def format_violation(
     witness: EventLocator,
     liars: Collection[int] = (),
     chain: Iterable[str] = (),
+    names: Names | None = None,
 ) -> Iterator[str]:
     """Yield the lines that report a violation: the reason, the events, and the hint.
 
     `witness` knows the round and the line of code of each event. `liars` are the Byzantine devices,
     which are marked. `chain` has additional lines on the causes, which come before the hint.
+    `names` are what the events call the devices.
     """
     if violation.property == "deadlock":
         yield "deadlock:"
@@ -70,7 +74,7 @@ def format_violation(
         yield f"{describe_violated(violation.property)}: {violation.sentence}"
     yield f"  {violation.reason}"
     for event in violation.events:
-        yield f"    {witness.format_event(event, liars)}"
+        yield f"    {witness.format_event(event, liars, names)}"
     if any(witness.has_missed(event) for event in violation.events):
         yield f"    (--check {violation.property} shows the lines of code even for a run this long)"
     yield from chain
@@ -95,6 +99,8 @@ def _event_as_dict(
     event: RawEvent, locator: EventLocator, byzantine: Collection[int]
 ) -> dict[str, Any]:
     """Return an event as a dictionary for JSON, with its description and its line of code."""
+    from emulators.events.event_text import describe_event  # A run that passes does not need it.
+
     kind, time, device, _ = event
     location = locator.location_of(event)
     return {

@@ -9,6 +9,7 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Collection, Hashable
 from types import CodeType, FrameType
+from typing import TYPE_CHECKING
 
 from emulators.base.source_locations import (
     ProvidedCodeTest,
@@ -21,12 +22,14 @@ from emulators.base.source_locations import (
 )
 from emulators.base.time_units import seconds
 from emulators.events.envelopes import SERIAL
-from emulators.events.event_text import describe_event
 from emulators.events.model import (
     MESSAGE_KINDS,
     Observer,
     RawEvent,
 )
+
+if TYPE_CHECKING:
+    from emulators.base.device_names import Names
 
 EventOrigin = tuple[int, tuple[tuple[CodeType, int], ...]]
 """The round of an event, and its call stack as (code, instruction offset) pairs, innermost first.
@@ -121,14 +124,18 @@ class EventLocator(Observer):
         kind, _, _, _ = event
         return kind in _KINDS_WITH_LOCATION and _event_key(event) not in self._origins
 
-    def format_event(self, event: RawEvent, liars: Collection[int] = ()) -> str:
+    def format_event(
+        self, event: RawEvent, liars: Collection[int] = (), names: Names | None = None
+    ) -> str:
         """Describe an event in one line, with its time and its line of code.
 
-        `liars` are the Byzantine devices, which are marked.
+        `liars` are the Byzantine devices, which are marked, and `names` what devices are called.
         """
+        from emulators.events.event_text import describe_event  # A passing run does not need it.
+
         location = self.location_of(event)
         suffix = f"  ({location.file}, line {location.line})" if location else ""
-        return f"{self.format_time(event)}: {describe_event(event, liars)}{suffix}"
+        return f"{self.format_time(event)}: {describe_event(event, liars, names or {})}{suffix}"
 
 
 def _line_number(code: CodeType, offset: int) -> int:

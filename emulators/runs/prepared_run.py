@@ -10,9 +10,10 @@ both observe its events.
 from __future__ import annotations
 
 import contextlib
+import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING
@@ -38,6 +39,7 @@ from emulators.stand_ins.loader import ProgramCode, program_for
 from emulators.stand_ins.output_capture import capture_output
 
 if TYPE_CHECKING:  # imported where they are used, so that an ordinary run starts faster
+    from emulators.base.device_names import Names
     from emulators.events.recorder import Recorder
     from emulators.events.recording_reader import Recorded
     from emulators.runs.replay import Replay
@@ -89,6 +91,24 @@ class Result:
             if isinstance(observer, EventLocator):
                 return observer
         return EventLocator()
+
+    @cached_property
+    def device_names(self) -> Names:
+        """What the devices are called in reports."""
+        known_names: Names | None = getattr(self.emulator, "device_names", None)
+        if known_names is not None:  # A run in real processes has no devices left to ask.
+            return known_names
+        from emulators.runs.device_names import read_device_names
+
+        return read_device_names(self.emulator, self.config.declared_lecture.picture)
+
+    def name_devices_in(self, text: str) -> str:
+        """Return prose about this run with the names of the devices that it mentions."""
+        if not re.search(r"[Dd]evices? \d", text):  # A run that passes rarely needs the names.
+            return text
+        from emulators.base.device_names import with_names
+
+        return with_names(text, self.device_names)
 
     @property
     def property_errors(self) -> list[tuple[str, Exception]]:

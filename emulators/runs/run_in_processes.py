@@ -19,6 +19,7 @@ from types import ModuleType
 from typing import Any, BinaryIO
 
 from emulators.base import input_limits
+from emulators.base.device_names import Names
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter, temporary_folder
 from emulators.base.time_units import DEFAULT_LATENCY, ticks
@@ -142,6 +143,8 @@ class RealRun:
         """`here` is this machine's device in a run on several machines, and otherwise None."""
         self.config = config
         self.replay_config: RunConfig | None = None
+        self.device_names: Names = {}
+        """Those of the replay, if the run went wrong. The real devices cannot be asked."""
         self._has_checks = _has_checks(config, here)
         self._local_device = here
         self._quiet = quiet
@@ -393,6 +396,7 @@ class RealRun:
             if went_wrong and self._is_reproduced_by(replay):
                 self.replay_config = with_recorded_decisions(replay.config, recorded)
                 self._sort_failures_like(replay)
+                self.device_names = replay.device_names
         self.properties = replay.emulator.properties
         self.observers = list(replay.emulator.observers)
 

@@ -99,6 +99,22 @@ def verdict_of(result: Result) -> RunVerdict:
 
     If the user acted in the run, it also names their open requests and the assumptions they broke.
     """
+    return _with_device_names(_verdict_with_actions(result), result)
+
+
+def _with_device_names(verdict: RunVerdict, result: Result) -> RunVerdict:
+    name_devices = result.name_devices_in
+    return replace(
+        verdict,
+        headline=name_devices(verdict.headline),
+        notes=[name_devices(note) for note in verdict.notes],
+        setback_notes=[name_devices(note) for note in verdict.setback_notes],
+        property_notes=[name_devices(note) for note in verdict.property_notes],
+        assumption_note=name_devices(verdict.assumption_note),
+    )
+
+
+def _verdict_with_actions(result: Result) -> RunVerdict:
     verdict = _base_verdict(result)
     is_unfinished_or_diverged = bool(result.todos or result.departure)
     if not result.config.actions or is_unfinished_or_diverged:
@@ -308,7 +324,8 @@ def describe_actions_beyond_model(
 
     config = replace(result.config, actions=actions)
     untolerated = _describe_untolerated(config, result, _violated_properties(judgements))
-    return untolerated or describe_broken_assumptions(config, result.emulator, has_failed=True)
+    note = untolerated or describe_broken_assumptions(config, result.emulator, has_failed=True)
+    return result.name_devices_in(note)
 
 
 def _describe_untolerated(

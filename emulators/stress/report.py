@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
+from emulators.base.device_names import with_names
 from emulators.base.outcomes import (
     BAD,
     GOOD,
@@ -22,7 +23,7 @@ from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import has_chain, indented, lacks_faults
+from emulators.explanation.reporting import has_chain, indented, lacks_faults, names_in
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack
@@ -174,12 +175,13 @@ def describe_counterexample(
         yield "The run fails:"
     else:
         yield f"{describe_violated(violation.property)}: {violation.sentence}"
-    for line in violation.reason.splitlines():
+    names = story.names if story else names_in(why)
+    for line in with_names(violation.reason, names).splitlines():
         yield f"  {line}"
     if why is not None:
         yield from indented(why.text())
     if violation.hint:
-        yield f"  try: {violation.hint}"
+        yield f"  try: {with_names(violation.hint, names)}"
 
 
 def _describe_run(

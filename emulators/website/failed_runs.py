@@ -9,11 +9,12 @@ from tempfile import TemporaryDirectory
 
 from msgspec import structs
 
+from emulators.base.device_names import with_names
 from emulators.checklists.results import CaseResult, Run
 from emulators.checklists.wording import sentences
 from emulators.events.model import is_step_event
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import has_chain
+from emulators.explanation.reporting import has_chain, names_in
 from emulators.export.repeated_run import replayed
 from emulators.export.run_data import MOST_SEEN, RunRecorder
 from emulators.grading.evidence import MOST_PLAYED, described, is_costly
@@ -73,9 +74,11 @@ def with_run(result: CaseResult, evidence: Evidence, file: Path) -> CaseResult:
     except Exception:  # a picture is not worth a verdict
         run = None
     usual = _OF_RUN if run and not has_chain(why) else ""
-    hint = sentences(result.hint or usual, why.problem if why else "")
+    names = names_in(why)
+    hint = sentences(with_names(result.hint, names) or usual, why.problem if why else "")
     chain = "\n".join(why.text()) if why and has_chain(why) and not run else ""
-    return structs.replace(result, hint=hint, run=run, chain=chain)
+    happened = with_names(result.happened, names)
+    return structs.replace(result, happened=happened, hint=hint, run=run, chain=chain)
 
 
 def failed_run(evidence: Evidence, happened: str, file: Path, why: Why | None = None) -> Run | None:

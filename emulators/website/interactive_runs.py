@@ -11,6 +11,7 @@ from contextlib import closing
 
 import msgspec
 
+from emulators.base.device_names import with_names
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.progress import Progress
 from emulators.checklists.results import Run
@@ -88,7 +89,7 @@ def play(handle: Handle, step: int, line: str, tell: Tell) -> Outcome:
             done, opening = _effect(handle.deeds[-1], run.effects)
             said.insert(0, done)
         verdict = verdict_from(run.ending, run.score)
-        said = [*filter(None, said)]
+        said = [with_names(text, run.names) for text in said if text]
         verdict.text = ". ".join(
             [*said, "At the end: " * bool(said and run.is_over) + verdict.text]
         )

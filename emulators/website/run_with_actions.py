@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
+from emulators.base.device_names import Names, with_names
 from emulators.base.errors import DEADLOCK_PROBLEM
 from emulators.base.outcomes import BAD
 from emulators.checklists.verdicts import Ending, ending_of
@@ -31,6 +32,7 @@ from emulators.scenarios.actions import Action
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.visualization.description import EventRow
 from emulators.visualization.lookahead import result_so_far
+from emulators.visualization.sentences import names_of
 from emulators.website.continuation import Continuation
 from emulators.website.handles import MOST_SHOWN, Handle
 from emulators.website.site_page import site_page
@@ -110,6 +112,11 @@ class ActedRun:
         emulator.close()
 
     @property
+    def names(self) -> Names:
+        """What the devices are called at the last step that is shown."""
+        return names_of(self._story.steps[-1].devices)
+
+    @property
     def is_over(self) -> bool:
         """Whether the run has come to an end."""
         return self._ended is not None
@@ -117,7 +124,7 @@ class ActedRun:
     def page(self) -> str:
         """Print the report of a run that is over; return the page. A failure is traced for both."""
         deeds = [
-            (deed.shown, deed.action.kind, describe_action(deed.action))
+            (deed.shown, deed.action.kind, with_names(describe_action(deed.action), self.names))
             for deed in self._handle.deeds
         ]
         return site_page(self._story, self._why(), deeds, self._skipped > 0, self._has_later)

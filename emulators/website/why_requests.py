@@ -79,4 +79,4 @@ def ask(request: Ask) -> Outcome:
     except (msgspec.DecodeError, UsageError) as error:
         return Outcome(answer=Answer("Why?", Why(problem=f"That cannot be asked: {error}")))
     why = answer_about(config, subject, request.step)
-    return Outcome(answer=Answer(question_of(subject), why))
+    return Outcome(answer=Answer(question_of(subject, why.device_names), why))

@@ -15,6 +15,7 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
+from emulators.base.device_names import capitalize_first, device_name
 from emulators.runs.run import RunConfig
 from emulators.visualization.network.layout import LAYOUTS
 from emulators.visualization.sentences import named
@@ -237,7 +238,8 @@ class MainWindow(QMainWindow):
         if device is None:
             self.session.noted.emit("Select a device first: click it, or press ← or →")
         elif kind == "crash" and {"ended", "crashed", "failed"} & {*device.flags}:
-            self.session.noted.emit(f"Device {device.index} has already {device.condition}")
+            name = capitalize_first(device_name(device.index, self.session.names))
+            self.session.noted.emit(f"{name} has already {device.condition}")
         else:
             self.session.request("act", kind, device.index)
 
@@ -358,7 +360,7 @@ class MainWindow(QMainWindow):
         self._said = said
 
     def _on_device(self, index: int) -> None:
-        name = "the selected device" if index == NONE else f"device {index}"
+        name = "the selected device" if index == NONE else device_name(index, self.session.names)
         self.actions_table["next"].setText(f"Next message of {name}")
 
     def _on_remote(self, on: bool) -> None:
@@ -391,7 +393,11 @@ class MainWindow(QMainWindow):
             self.busy.setText("working … Escape cancels")
         else:
             device, place = found
-            who = "The file" if device is None else f"Device {device}"
+            who = (
+                "The file"
+                if device is None
+                else capitalize_first(device_name(device, self.session.names))
+            )
             self.busy.setText(f"{who} is busy at {place}")
         self.busy.setVisible(not self.session.is_running)
 

@@ -99,7 +99,7 @@ def _comment(record: Record, report: Report) -> str:
     """Return a few sentences for the student: the points, and why some are missing."""
     own = OwnProject(record.lecture, record.file)
     found = (cause.verdict for cause in causes(report.verdicts))
-    reasons = (f"{verdict.outcome.label}: {own.text(verdict.happened)}" for verdict in found)
+    reasons = (f"{verdict.outcome.label}: {own.text(verdict.named_happened)}" for verdict in found)
     lines = [record.problem] if not record.verdicts else [line.split("\n")[0] for line in reasons]
     sentences = (f"{line.rstrip('.')}." for line in [total(report), *map(_as_sentence, lines)])
     return textwrap.shorten(" ".join(sentences), _LONGEST_COMMENT, placeholder=" …")

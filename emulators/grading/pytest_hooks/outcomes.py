@@ -77,18 +77,18 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
             is_named = bool(judging.submission.names)
             pytest.skip("--algorithm asks for another one" if is_named else "given, and unchanged")
         verdict = judging.verdict(case)
-        grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.happened
+        grade["outcome"], grade["happened"] = str(verdict.outcome), verdict.named_happened
         grade["only_rule"] = verdict.only_rule
         grade["notes"] = list(verdict.notes)
         if verdict.outcome is Outcome.PASSED:
             return True
         if not verdict.fails(option(config, "--require-all")):
-            pytest.skip(f"{verdict.outcome.label}: {verdict.happened}")
+            pytest.skip(f"{verdict.outcome.label}: {verdict.named_happened}")
         cause = judging.known[verdict.blocker] if verdict.blocker else verdict
         grade["cause"] = repr(identity(cause))
         grade["follows"] = cause is not verdict and _is_reported(cause, judging, pyfuncitem)
     if grade["follows"]:
-        pytest.skip(f"{verdict.outcome.label}: {verdict.happened}")
+        pytest.skip(f"{verdict.outcome.label}: {verdict.named_happened}")
     pyfuncitem.stash[_summary] = _reason(cause)
     pytest.fail(text_of(cause), pytrace=False)
 
@@ -103,7 +103,7 @@ def _is_reported(cause: Verdict, judging: Judging, item: pytest.Item) -> bool:
 
 def _reason(verdict: Verdict) -> str:
     """Return in one line why a case did not pass."""
-    happened = verdict.happened.partition("\n")[0]
+    happened = verdict.named_happened.partition("\n")[0]
     return happened if verdict.outcome is Outcome.FAILED else f"{verdict.outcome.label}: {happened}"
 
 

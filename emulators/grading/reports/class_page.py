@@ -231,7 +231,7 @@ class Overview:
         parts = {"who": self._members(group), "comment": comment}
         example, evidence = group.example, group.example.evidence if group.example else None
         if example and evidence and group.shown:
-            parts["example"] = f"{self._link(group.shown)}: {escaped(example.happened)}"
+            parts["example"] = f"{self._link(group.shown)}: {escaped(example.named_happened)}"
             parts["in"] = escaped(evidence.run)
         yield terms(parts)
         if evidence:

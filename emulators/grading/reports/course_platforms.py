@@ -158,7 +158,7 @@ def _add(suite: ET.Element, verdict: Verdict, report: Report) -> None:
     tag = _junit_tag(verdict, report)
     if tag is None:
         return
-    told = ET.SubElement(element, tag, message=f"{verdict.outcome.label}: {verdict.happened}")
+    told = ET.SubElement(element, tag, message=f"{verdict.outcome.label}: {verdict.named_happened}")
     if tag != "skipped":
         told.set("type", str(verdict.outcome).replace(" ", "_"))
         told.text = text_of(verdict)

@@ -123,7 +123,7 @@ class FailureGroups:
                 (verdict.outcome, case, kind_of(reason)),
                 Group(verdict.outcome, verdict.case.sentence if case else "", hint),
             )
-            group.add(member, Symptom(reason, _lines(verdict)), hint)
+            group.add(member, Symptom(verdict.name_devices_in(reason), _lines(verdict)), hint)
             self._offer(group, member, verdict)
 
     def largest_first(self) -> list[Group]:

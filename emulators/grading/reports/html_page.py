@@ -65,7 +65,7 @@ def _no_grade(report: Report, status: Status) -> Iterator[str]:
         return
     yield "<p><strong>No points yet: a person will look at what you handed in.</strong></p>"
     for cause in causes(report.verdicts):
-        yield f"<p>Why: {escaped(cause.verdict.happened)}</p>"
+        yield f"<p>Why: {escaped(cause.verdict.named_happened)}</p>"
 
 
 def _points(report: Report, points: float, decision: str) -> Iterator[str]:
@@ -110,7 +110,7 @@ def _cases(report: Report, preparation: str = "") -> Iterator[str]:
     if found and fine:
         yield "<h2>The other cases</h2>"
     for verdict in fine:
-        yield _line(verdict, verdict.happened or verdict.looked_at)
+        yield _line(verdict, verdict.named_happened or verdict.looked_at)
 
 
 def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
@@ -118,7 +118,7 @@ def _cause(cause: Cause, plays: bool, preparation: str) -> Iterator[str]:
     lost = sum(verdict.lost_points for verdict in cause.verdicts if not verdict.case.bonus)
     bonus = sum(verdict.lost_points for verdict in cause.verdicts if verdict.case.bonus)
     costs = [counted(lost, "point")] * bool(lost) + [f"{bonus:g} bonus"] * bool(bonus)
-    reason, _, table = verdict.happened.partition("\n")
+    reason, _, table = verdict.named_happened.partition("\n")
     head = row(verdict.outcome, reason, "", f"costs {', '.join(costs)}" if costs else "")
     yield f'<details class="case cause {style_of(verdict.outcome)}" open><summary>{head}</summary>'
     yield '<div class="about">'
@@ -144,9 +144,9 @@ def _about(verdict: Verdict) -> str:
     parts = {
         "case": f"{_sentence(verdict)} ({points_of(verdict)})",
         "expected": "" if verdict.expected == verdict.case.sentence else verdict.expected,
-        "look at": verdict.hint,
+        "look at": verdict.name_devices_in(verdict.hint),
         "in": evidence.run if evidence else "",
-        "exempt": evidence.exempt if evidence else "",
+        "exempt": verdict.name_devices_in(evidence.exempt) if evidence else "",
     }
     return terms({name: escaped(words) for name, words in parts.items()})
 
@@ -169,7 +169,7 @@ def _folded(verdicts: list[Verdict], words: str, preparation: str) -> Iterator[s
             continue
         head = row(verdict.outcome, _sentence(verdict), verdict.evidence.run, points_of(verdict))
         yield f'<details class="case {style_of(verdict.outcome)}"><summary>{head}</summary>'
-        yield f'<div class="about"><p>{escaped(verdict.happened)}</p>'
+        yield f'<div class="about"><p>{escaped(verdict.named_happened)}</p>'
         yield from (*chain(verdict.evidence), *_evidence(verdict, True, preparation), "</div>")
         yield "</details>"
     yield "</details>"

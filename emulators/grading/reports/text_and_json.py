@@ -37,7 +37,7 @@ def details(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
 
 def _explanation(verdict: Verdict) -> Iterator[str]:
     """Return what has happened in one sentence, the chain that leads to it, and its run."""
-    happened, *table = verdict.happened.splitlines() or [""]
+    happened, *table = verdict.named_happened.splitlines() or [""]
     yield from wrapped(happened, "  ", "  ")
     yield from (f"    {row}" for row in table)
     evidence = verdict.evidence
@@ -47,9 +47,9 @@ def _explanation(verdict: Verdict) -> Iterator[str]:
     )
     parts = {
         "expected": "" if is_told else verdict.expected,
-        "look at": verdict.hint,
+        "look at": verdict.name_devices_in(verdict.hint),
         "in": evidence.run if evidence else "",
-        "exempt": evidence.exempt if evidence else "",
+        "exempt": verdict.name_devices_in(evidence.exempt) if evidence else "",
     }
     for name, words in parts.items():
         yield from wrapped(words, f"  {name}:".ljust(len(_INDENT)), _INDENT)

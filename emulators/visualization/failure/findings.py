@@ -9,6 +9,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from emulators.base import errors
+from emulators.base.device_names import with_names
 from emulators.base.outcomes import (
     BAD,
     FINISHED,
@@ -71,6 +72,8 @@ def findings_of(result: Result, narrator: Narrator, verdict: RunVerdict | None =
         _light(found, step if found.violation else _unjudged_from(found, narrator.rows, broken))
         for found, step in zip(judgements, steps, strict=True)
     )
+    names = narrator.scene.names
+    lights = tuple(replace(light, text=with_names(light.text, names)) for light in lights)
     rules = tuple(
         Light(light.name, _kept(light.title), None, judgement.sentence)
         for light, judgement in zip(lights, judgements, strict=True)

@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable, Hashable, Iterator, Sequence
 from itertools import takewhile
 
+from emulators.base.device_names import NO_NAMES, Names, device_name
 from emulators.base.usage_error import UsageError, closest_match
 from emulators.inspection.source import parse_expression
 from emulators.properties import subjects
@@ -209,19 +210,20 @@ def subject_of_receipt(serial: int, view: DeviceView) -> Subject:
 # -- in words
 
 
-def question_of(subject: Subject) -> str:
-    """Return a subject as a question, such as ``What explains routing_table[5] at device 1?``."""
+def question_of(subject: Subject, names: Names = NO_NAMES) -> str:
+    """Return a subject as a question, such as "Why does term have this value at server 1?"."""
     kind, device, path = subject
     if kind == subjects.MESSAGE:
         return f"Why was message {path[0]} sent?"
     if kind == subjects.IGNORED:
         return f"What became of message {path[0]}?"
+    who = "the run" if device is None else device_name(device, names)
     if kind == subjects.DEVICE:
-        return f"Where is device {device} waiting?"
+        return f"Where is {who} waiting?"
     if kind == subjects.MISSING:
-        return f"Why no {path[0]} from device {device}?"
+        return f"Why no {path[0]} from {who}?"
     name = path[-1] if kind == subjects.CALL else _written(path)
-    return f"What explains {name} at device {device}?"
+    return f"Why does {name} have this value at {who}?"
 
 
 def _written(path: Path) -> str:

@@ -6,9 +6,11 @@ from PyQt6.QtCore import QPoint, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QBoxLayout, QScrollArea, QVBoxLayout, QWidget
 
+from emulators.base.device_names import with_names
 from emulators.base.outcomes import BAD, GOOD, NOT_IMPLEMENTED, OPEN
 from emulators.checklists.results import CaseResult
 from emulators.course.catalog import current_course
+from emulators.explanation.reporting import names_in
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.checker import Checker
 from emulators.window.start.markdown_html import details, plain
@@ -175,9 +177,13 @@ class TaskPage(QScrollArea):
             tone, aside = "", doing or (f"{aside} before your edit" if was_tested else _UNKNOWN)
         elif case.points and result.state in ("passed", "failed"):
             aside = f"{result.points:g}/{case.points:g}{' bonus' * case.bonus}"
+        explanation = work.explanations.get(name)
+        names = names_in(explanation.why if explanation else None)
+        happened = with_names(result.happened, names)
+        hint = with_names(result.hint, names)
         return Finding(
-            *(title, tone, aside, result.happened, result.hint, self._remark(work, name, result)),
-            *(result.place, work.explanations.get(name), work.origins.get(name)),
+            *(title, tone, aside, happened, hint, self._remark(work, name, result)),
+            *(result.place, explanation, work.origins.get(name)),
         )
 
     def _doing(self, work: StudentWork, name: str) -> str:

@@ -174,7 +174,7 @@ class NetworkView(NetworkCanvas):
             return as_tooltip("What this device can do; a right-click opens the same menu")
         text, question = self._text_of(*self._at(place)), self._question_at(place)
         if isinstance(question, Subject):
-            return as_tooltip(f"Click to ask: {question_of(question)}")
+            return as_tooltip(f"Click to ask: {question_of(question, self._session.names)}")
         return as_tooltip(text or ("Click to ask why" if question else ""))
 
     # -- menus

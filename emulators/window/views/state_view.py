@@ -22,6 +22,7 @@ from PyQt6.QtWidgets import QTextBrowser, QToolTip
 
 from emulators.inspection.source import cached_source_lines
 from emulators.visualization.description import DeviceView, StateLine
+from emulators.visualization.sentences import names_of
 from emulators.visualization.why_questions.question_parser import question_of, subject_of_line
 from emulators.window.widgets.basic import describe_widget, signal
 from emulators.window.widgets.theme import Theme, as_tooltip
@@ -241,8 +242,9 @@ class StateView(Lines):
     def _tip(self, target: str) -> str:
         if self._shown is None or not target.startswith(_WHY):
             return "Click to collapse or expand this"
-        subject = subject_of_line(self._shown[0], int(target.removeprefix(_WHY)))
-        return f"Click to ask: {question_of(subject)}"
+        view = self._shown[0]
+        subject = subject_of_line(view, int(target.removeprefix(_WHY)))
+        return f"Click to ask: {question_of(subject, names_of([view]))}"
 
 
 def _branches(lines: Sequence[StateLine]) -> Iterator[Branch]:

@@ -120,7 +120,9 @@ class WhyPane(QWidget):
             return
         why, subject, other = answer.why, answer.subject, _other_end(answer)
         self._set_fonts()
-        self.question.setText(question_of(subject) if subject else "Why did the run fail?")
+        self.question.setText(
+            question_of(subject, why.device_names) if subject else "Why did the run fail?"
+        )
         self.again.setVisible(bool(why.message))
         self.other.setVisible(other is not None)
         self.other.setText(_OTHER_END[other.kind if other else subjects.MESSAGE])

@@ -105,6 +105,9 @@ def test_of_a_message_that_changes_no_attribute_one_asks_why_not(rows, line, sub
 def test_a_question_is_put_in_words():
     assert (
         question_of(about.value(1, "table", 5, "hops"))
-        == "What explains table[5].hops at device 1?"
+        == "Why does table[5].hops have this value at device 1?"
     )
-    assert question_of(about.value(1, "run()", "votes")) == "What explains votes at device 1?"
+    assert (
+        question_of(about.value(1, "run()", "votes"))
+        == "Why does votes have this value at device 1?"
+    )

@@ -95,7 +95,7 @@ def test_a_mark_says_that_it_can_be_clicked_and_leads_to_its_line(at):
     shown = at(6)
     view = shown.network
     place = pixel(view, next(box for box, at, _ in view.picture.mark_areas() if at == 1).center)
-    assert "What explains price at device 1?" in view.tip_at(QPointF(place))
+    assert "Why does price have this value at device 1?" in view.tip_at(QPointF(place))
     click_at(shown, view, place)
     assert shows(shown, 3, STORES)
 
