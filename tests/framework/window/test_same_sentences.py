@@ -40,6 +40,8 @@ def exercises(tmp_path, monkeypatch):
         "yes_votes.add(message.source)", "yes_votes.add(len(self.yes_votes))"
     )
     assert program != solution
+    # A student hands in a single file, so it cannot import the given algorithm from the template.
+    program = re.sub(r"(?m)^from exercises.*", "", program)
     folder = tmp_path / "exercises"
     folder.mkdir()
     (folder / "exercise19.py").write_text(program, "utf-8")
