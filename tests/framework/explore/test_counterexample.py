@@ -49,7 +49,7 @@ def explored(folder, source, *more):
 
 
 def test_the_message_that_should_have_come_later_is_named_where_that_saves_the_run(tmp_path):
-    change = "This does not happen if device 0 receives Note 2 -> 0: 2 later"
+    change = "This does not happen if device 0 receives Note(value=2) from device 2 later"
     assert change in explored(tmp_path, ORDER)
     assert "This does not happen" not in explored(tmp_path, ORDER.replace("== 1", "== 3"))
 

@@ -320,7 +320,7 @@ def test_the_step_after_a_commit_is_no_change_and_the_search_for_one_ends():
 def test_a_request_that_is_never_finished_is_named_and_the_verdict_is_not_good():
     found = verdict(*after(STORE, "live", "crash 0", "crash 1", "request 4 put k v"))
     assert found.tone != "good"
-    assert "device 4 has not finished your request to put" in str(found)
+    assert "client 4 has not finished your request to put" in str(found)
 
 
 def test_a_request_at_the_limit_of_a_run_is_served():

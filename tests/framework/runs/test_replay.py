@@ -125,8 +125,8 @@ def test_a_changed_text_departs_where_it_is_said(tmp_path):
     assert "The exercise file has changed since the recording.\n" in err
     assert (
         "Replay: your program does something else from event 6 on\n"
-        "  recorded: device 0 log 'hello' at 0.1 s\n"
-        "  now:      device 0 log 'hi' at 0.1 s\n"
+        "  recorded: device 0: 'hello' at 0.1 s\n"
+        "  now:      device 0: 'hi' at 0.1 s\n"
     ) in err
     assert "\nResults\nStatistics\n" in out
     status, out, _ = command("--exercises", tmp_path, "--replay", tmp_path / "run", "--json")
