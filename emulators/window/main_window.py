@@ -165,7 +165,7 @@ class MainWindow(QMainWindow):
         session.remote_changed.connect(self._on_remote)
         session.device_selected.connect(self._on_device)
         session.busy.connect(self._on_busy)
-        session.progressed.connect(lambda position: self._look.start())  # no step takes long
+        session.progressed.connect(lambda position: self._postpone_busy_note())
         self.caption.double_clicked.connect(self.editor.begin)
         self.editor.toggled.connect(self.caption.cover)
         self.editor.toggled.connect(lambda on: on or self.network.setFocus())
@@ -351,6 +351,7 @@ class MainWindow(QMainWindow):
         self.legend.setText(legend)
         self.legend.setVisible(bool(legend))
         self.area.make_room()
+        self._postpone_busy_note()
         said = () if snapshot.step.failure else snapshot.failures  # or else the strip tells them
         new = [text for text in said if text not in self._said]
         if new:
@@ -383,6 +384,11 @@ class MainWindow(QMainWindow):
         else:
             self._look.stop()
             self.busy.hide()
+
+    def _postpone_busy_note(self) -> None:
+        """Restart the wait for the note of a slow step, because the run has just made progress."""
+        if self._look.isActive():
+            self._look.start()
 
     def _say_busy(self) -> None:
         """Show which line of student code is running, when a step takes long."""

@@ -37,7 +37,8 @@ def described(monkeypatch):
 def test_a_jump_neither_describes_nor_shows_the_steps_that_it_skips(begin, described, jump):
     session = begin(LONG_TALK)
     described.clear()
-    snapshots, progress = Heard(session.moved), Heard(session.progressed)
+    snapshots = Heard(session.moved)
+    progress = Heard(session.progressed)
     session.request(*jump)
     settled(session)
     target = session.snapshot.position
@@ -49,7 +50,8 @@ def test_a_jump_neither_describes_nor_shows_the_steps_that_it_skips(begin, descr
 
 
 def test_a_jump_shows_the_same_step_as_single_steps_do(begin):
-    jumping, stepping = begin(LONG_TALK), begin(LONG_TALK)
+    jumping = begin(LONG_TALK)
+    stepping = begin(LONG_TALK)
     jumping.request("go_to", 70)
     settled(jumping)
     for _ in range(70):
@@ -62,7 +64,8 @@ def test_a_jump_shows_the_same_step_as_single_steps_do(begin):
 
 def test_the_slider_follows_a_jump_and_pause_shows_where_it_has_come(opened):
     shown = opened(ENDLESS_TALK, **NO_LIMITS)
-    session, footer = shown.session, shown.footer
+    session = shown.session
+    footer = shown.footer
     session.request("finish")
     wait(lambda: footer.slider.value() >= 100, session.progressed)
     assert footer.label.text() == f"step {footer.slider.value()}"
