@@ -23,6 +23,7 @@ NAMES = (
     "site",
     "lectures",
     "stepping",
+    "jump",
     "network",
     "diagram",
     "linearizable",

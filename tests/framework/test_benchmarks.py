@@ -2,8 +2,9 @@
 
 import pytest
 
-from benchmarks import grading, lectures, monitor, network, recording, throughput, unasked
-from benchmarks.measuring import rates
+from benchmarks import grading, jump, lectures, monitor, network, recording, throughput, unasked
+from benchmarks.measuring import ROOT, rates
+from benchmarks.release import Side
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.SyncEmulator import SyncEmulator
@@ -55,3 +56,9 @@ def test_the_cost_of_judging_unasked_is_measured():
 @pytest.mark.slow
 def test_entries_into_a_monitor_and_hops_of_a_bare_token_are_measured():
     assert all(monitor.rate(part, (20, 20)) > 0 for part in ("bare", "monitor"))
+
+
+@pytest.mark.slow
+def test_a_jump_and_single_steps_in_the_window_are_measured(tmp_path):
+    [seconds] = jump.measure([Side(ROOT, tmp_path)], messages=100, runs=1)
+    assert list(seconds) == list(jump.GOALS)
