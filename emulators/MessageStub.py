@@ -61,9 +61,11 @@ class MessageStub(_Addressed):
     `Vote(source=self.index, destination=0, candidate="Ada")`. For an editor to accept that call,
     declare `source: int` and `destination: int` as the first fields.
 
-    The output of a run shows the fields of each message, or what its `__str__` returns if you
-    define one. Like a device, a message can have an `appearance()` method, with the keys `holds`
-    and `dots`.
+    The window and all reports show a message by its fields, as in `Vote(candidate='Ada')`, or by
+    the label that the lecture declares. They never call your `__str__` or `__repr__`. Only the
+    `Send` and `Receive` lines of a plain run, and files for other programs, use `str(message)`.
+
+    Like a device, a message can have an `appearance()` method, with the keys `holds` and `dots`.
     """
 
     _source: Any

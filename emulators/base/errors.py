@@ -138,6 +138,8 @@ class Failure:
     """Whether grading ignores the failure if it is not `fatal`, such as a message to no device."""
     error: Exception | None = field(default=None, compare=False, repr=False)
     """The exception, if it was raised by an observer from outside the framework."""
+    recorded_problem: str = field(default="", repr=False)
+    """What a recording stores in place of `problem`, unless it is empty."""
 
     @property
     def headline(self) -> str:

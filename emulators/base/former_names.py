@@ -426,7 +426,7 @@ FORMER = {
     "runs.run_in_steps": "runs.stepping.run_in_steps",
     "runs.shared_memory.provided": "runs.shared_memory.template_sharing",
     "runs.stepper": "runs.stepping.stepper",
-    "runs.stepping.value_text": "runs.value_text",
+    "runs.stepping.value_text": "runs.stepping.device_state events.value_text",
     "runs.unasked": "runs.default_checks",
     "runs.unpromised": "runs.untolerated_faults",
     "simulation.adversary": "simulation.faults.adversary",
@@ -648,9 +648,7 @@ MOVED = {
     "processes.history": "processes.history_files",
     "processes.rendezvous": "processes.hosts",
     "processes.separate_memory": "processes.process_timing",
-    "properties.describe_events": "events.event_text",
-    "properties.describe_violations": "events.event_text properties.describe_events "
-    "properties.event_locator",
+    "properties.describe_violations": "events.event_text properties.event_locator",
     "properties.guard": "properties.guarded_calls",
     "properties.linearizability.linearizable": "properties.linearizability.checker",
     "properties.linearizability.sequential_objects": "properties.linearizability.history",
@@ -664,7 +662,8 @@ MOVED = {
     "runs.program": "runs.validation runs.load_errors",
     "runs.run": "runs.prepared_run runs.recording_reader runs.stepping.run_in_steps",
     "runs.stepping.condition_expressions": "runs.stepping.condition_values",
-    "runs.stepping.stepper": "runs.stepping.action_syntax runs.value_text stand_ins.output_capture",
+    "runs.stepping.stepper": "runs.stepping.action_syntax runs.stepping.device_state "
+    "events.value_text stand_ins.output_capture",
     "scenarios.attack": "scenarios.actions",
     "scenarios.byzantine": "scenarios.byzantine_table",
     "scenarios.network": "scenarios.network_options",
@@ -1989,6 +1988,10 @@ RENAMED = {
     "runs.program": {
         "usual_devices": "default_device_count",
     },
+    "runs.stepping.device_state": {
+        "attributes": "format_attributes",
+        "fields": "device_fields",
+    },
     "runs.recorded_violation": {
         "identity": "event_key",
     },
@@ -2077,10 +2080,6 @@ RENAMED = {
     "runs.validation": {
         "check": "validate_config",
         "check_options": "validate_options",
-    },
-    "runs.value_text": {
-        "attributes": "format_attributes",
-        "fields": "device_fields",
     },
     "runs.verdict": {
         "Verdict": "RunVerdict",

@@ -114,6 +114,24 @@ def _has_valid_placeholders(key: str, sentence: str) -> bool:
     return "{" not in remainder and "}" not in remainder
 
 
+def _are_labels(value: object) -> bool:
+    """Return whether a value maps class names to templates or functions."""
+    return isinstance(value, Mapping) and all(
+        isinstance(name, str)
+        and name.removesuffix("+").isidentifier()
+        and (callable(label) or _is_template(label))
+        for name, label in value.items()
+    )
+
+
+def _is_template(value: object) -> bool:
+    """Return whether a value is a text in which every placeholder starts with a field's name."""
+    if not isinstance(value, str) or not value.strip():
+        return False
+    remainder = re.sub(r"\{\{|\}\}|\{[^\W\d][^{}]*\}", "", value)
+    return "{" not in remainder and "}" not in remainder
+
+
 def _find_invalid_laws(laws: Mapping[str, object]) -> Iterator[tuple[str, str]]:
     """Yield the field name "laws" and what it must be, for each cost that cannot be parsed."""
     from emulators.course.laws import is_valid_law
@@ -150,13 +168,17 @@ _RULES: dict[str, FieldRule] = {
     **dict.fromkeys(("data", "solutions"), _PATHS),
     **dict.fromkeys(("title", "file"), _TEXT),
     **dict.fromkeys(("requires", "published", "network", "prepare", "script"), _FUNCTION),
-    **dict.fromkeys(Picture._fields, _FUNCTION),  # except for the next four
+    **dict.fromkeys(Picture._fields, _FUNCTION),  # except for the next five
     "bookkeeping": _NAMES,
     "hidden_timers": _NAMES,
     "final": _TEXT,
     "sentences": (
         _are_sentences,
         'a dictionary of strings, such as {"vote": "{device} votes {value}"}',
+    ),
+    "labels": (
+        _are_labels,
+        'a dictionary of templates or functions, such as {"Vote": "Vote for {candidate}"}',
     ),
     "survives": (
         lambda value: _are_names(value) and set(value) <= set(MODEL_FAULTS),

@@ -166,9 +166,8 @@ def _format_operation(operation: Operation) -> str:
 
 
 def _format_plainly(value: object) -> str:
-    """Return a value as `print` would show it, unless that is a memory address."""
-    text = safe_str(value)
-    return format_value(value, MAX_TEXT_LENGTH) if " at 0x" in text else text
+    """Return a value as text, and a string without its quotes."""
+    return safe_str(value) if type(value) is str else format_value(value, MAX_TEXT_LENGTH)
 
 
 def describe_groups(groups: Iterable[Sequence[int]], names: Names) -> str:

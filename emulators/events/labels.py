@@ -6,27 +6,38 @@ it works on a snapshot as it does on the value, and what it inserts reads as it 
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from typing import Any
+
+from msgspec.structs import replace
 
 from emulators.events.outlines import Collection, Record, Word, outline
 
 _Format = Callable[[Any], str]
 """A function that returns the text of a part."""
 _MAX_ITEMS = 256
+_PLACEHOLDER = re.compile(r"\{(\w+)")
 
 
-def apply_label(record: Record, format_part: _Format) -> str:
-    """Return the text that an object's label gives it, or an empty string if it does not fit."""
-    label = record.label
+def apply_label(top: Record | Collection, format_part: _Format) -> str:
+    """Return the text that a value's label gives it, or an empty string if that does not fit."""
+    label = top.label
     if label is None:
         return ""
-    fields = View(record, format_part)
+    view = View(replace(top, label=None), format_part)  # so that the label can show the default
     try:
-        text = label.format_map(fields) if isinstance(label, str) else label(fields)
+        text = _fill_template(label, view) if isinstance(label, str) else label(view)
     except Exception:  # students rename fields, and store other things in them
         return ""
-    return " ".join(text.split()) if isinstance(text, str) else ""
+    return text.strip() if isinstance(text, str) else ""
+
+
+def _fill_template(template: str, fields: View) -> str:
+    """Fill in a template, and append the fields that it does not name: a student has added them."""
+    named = {name.lstrip("_") for name in _PLACEHOLDER.findall(template)}
+    others = [f"{name}={fields[name]!r}" for name in fields if name not in named]
+    return ", ".join([template.format_map(fields), *others])
 
 
 def display_name(attribute: object) -> str:
@@ -42,7 +53,8 @@ def display_name(attribute: object) -> str:
 class View:
     """An object or a collection as a label sees it, with attributes, items, a length and a text.
 
-    Numbers and strings in it are plain, and a member of an enumeration is its name.
+    Numbers and strings in it are plain, and a member of an enumeration is its name. Iterating
+    over an object yields the names of its fields.
     """
 
     def __init__(self, top: Record | Collection, format_part: _Format) -> None:
@@ -56,9 +68,11 @@ class View:
 
     def __getattr__(self, name: str) -> Any:
         if isinstance(self.__top, Record):
-            for attribute, value in self.__top.fields:
+            for attribute, value in (*self.__top.fields, *self.__top.route):
                 if name in (attribute, display_name(attribute)):
                     return self.__view(value)
+            if name == "class_name":
+                return self.__top.name
         raise AttributeError(name)
 
     def __bool__(self) -> bool:
@@ -78,7 +92,11 @@ class View:
         return self.__view(self.__items()[key])
 
     def __iter__(self) -> Iterator[Any]:
-        if isinstance(self.__top, Collection) and self.__top.kind is dict:
+        if isinstance(self.__top, Record):
+            if not self.__top.is_whole:
+                raise LookupError("not all fields are known")
+            return (display_name(name) for name, _ in self.__top.fields)
+        if self.__top.kind is dict:
             return (key for key, _ in self.__entries())
         return map(self.__view, self.__items())
 
@@ -96,7 +114,7 @@ class View:
         if isinstance(top, (Record, Collection)):
             return View(top, self.__format_part)
         if isinstance(top, Word):
-            return top.text
+            return _Name(top.text)
         if isinstance(top, float):
             return _Float(top)
         return top
@@ -105,8 +123,17 @@ class View:
 class _Float(float):
     """A number that is rounded in a label as it is elsewhere, unless the label gives a format."""
 
-    def __str__(self) -> str:
+    def __repr__(self) -> str:
         return format_float(self)
+
+
+class _Name(str):
+    """A name, such as that of a member of an enumeration, which is never put in quotes."""
+
+    __slots__ = ()
+
+    def __repr__(self) -> str:
+        return str(self)
 
 
 def format_float(number: float) -> str:

@@ -26,7 +26,9 @@ from emulators.events.library_text import library_repr
 from emulators.inspection.attributes import (
     ENGINE_AUTHOR,
     IMMUTABLE_TYPES,
+    LABEL_BY_CLASS,
     LIBRARY_AUTHOR,
+    Label,
     author_of,
     class_attribute,
     is_written_in_python,
@@ -37,8 +39,6 @@ from emulators.inspection.own_attributes import OwnAttributes
 from emulators.Medium import Medium, Timer
 from emulators.MessageStub import MessageStub
 
-Label = str | Callable[[Any], str | None]
-"""A lecture's short text for the instances of a class: a template, or a function of the fields."""
 _Reader = Callable[[Any, int], Any]
 """A function of a value and a width, which returns an outline with at most that many parts."""
 
@@ -56,6 +56,7 @@ _CONTENT_ATTRIBUTES = {
     ("collections", "UserString"): "data",
 }
 """The classes of the standard library that only wrap a value, and where they store it."""
+_get_class_name = vars(type)["__name__"].__get__
 _ROUTE_FIELDS = frozenset({"_source", "_destination", "source", "destination"})
 
 # To find the first members of a set, all of them have to be sorted. These say how many times larger
@@ -86,6 +87,7 @@ class Collection(msgspec.Struct, frozen=True):
     kind: type
     items: tuple[Any, ...]
     length: int
+    label: Label | None = None
 
 
 class Record(msgspec.Struct, frozen=True):
@@ -98,6 +100,8 @@ class Record(msgspec.Struct, frozen=True):
     label: Label | None = None
     text: str = ""
     """What to show instead of the fields, for an object of a library or of the framework."""
+    route: tuple[tuple[str, int], ...] = ()
+    """The source and the destination of a message, if it has a label that may ask for them."""
 
 
 RUNNING = Word("running", is_whole=False)  # a timer may have been restarted
@@ -115,17 +119,14 @@ def outline(value: Any, width: int) -> Any:
 
 def outline_message(cls: type, fields: Mapping[str, Any]) -> Record:
     """Return the outline of a message with all its fields, but without its route."""
-    return Record(class_name(cls), tuple(_without_route(fields)), label=label_of(cls))
+    label = LABEL_BY_CLASS.get(cls)
+    route = _route(fields) if label else ()
+    return Record(class_name(cls), tuple(_without_route(fields)), True, label, "", route)
 
 
 def class_name(cls: type) -> str:
     """Return the name of a class, even if its metaclass computes `__name__`."""
-    return str.__str__(vars(type)["__name__"].__get__(cls))
-
-
-def label_of(cls: type) -> Label | None:
-    """Return the label that a lecture has declared for a class, if there is one."""
-    return None
+    return str.__str__(_get_class_name(cls))
 
 
 @lru_cache(maxsize=256)
@@ -135,7 +136,9 @@ def reader_of(kind: Any) -> _Reader:
         return lambda value, width: value
     if issubclass(kind, _NOT_DATA):
         return _read_name
-    return _scalar_reader(kind) or _collection_reader(kind) or _object_reader(kind)
+    reader = _scalar_reader(kind) or _collection_reader(kind) or _object_reader(kind)
+    is_subclass_of_collection = issubclass(kind, _COLLECTIONS) and kind not in _COLLECTIONS
+    return partial(_read_with_label, reader) if is_subclass_of_collection else reader
 
 
 # -- values without parts
@@ -217,6 +220,13 @@ def _collection_reader(kind: type) -> _Reader | None:
     return None
 
 
+def _read_with_label(reader: _Reader, value: Any, width: int) -> Any:
+    top = reader(value, width)
+    if type(top) is Collection and (label := LABEL_BY_CLASS.get(type(value))):
+        return Collection(top.kind, top.items, top.length, label)
+    return top
+
+
 def _read_sequence(base: Any, value: Any, width: int) -> Collection:
     return Collection(base, tuple(islice(base.__iter__(value), width)), base.__len__(value))
 
@@ -276,7 +286,7 @@ def order_key(value: Any, depth: int = 4) -> tuple[Any, ...]:
 def _object_reader(kind: type) -> _Reader:
     name = class_name(kind)
     if issubclass(kind, MessageStub):
-        return lambda value, width: _record(value, _without_route(variables_of(value)), width)
+        return _read_message
     if issubclass(kind, BaseException):
         return _read_exception
     is_dataclass = "__dataclass_fields__" in vars(kind)
@@ -297,23 +307,40 @@ def _is_foreign(kind: type) -> bool:
 
 def _record(value: Any, fields: Iterable[tuple[str, Any]], width: int) -> Record:
     kind = type(value)
-    label = label_of(kind)
+    label = LABEL_BY_CLASS.get(kind)
     pairs = tuple(fields)
     if len(pairs) <= width or (label and width):  # a label may need any field
         return Record(class_name(kind), pairs, True, label)
     return Record(class_name(kind), pairs[:width], False)
 
 
+def _read_message(message: Any, width: int) -> Record:
+    record = outline_message(type(message), variables_of(message))
+    if len(record.fields) <= width or (record.label and width):
+        return record
+    return Record(record.name, record.fields[:width], is_whole=False)
+
+
+def _route(fields: Mapping[str, Any]) -> tuple[tuple[str, int], ...]:
+    addresses = ((name, fields.get(f"_{name}")) for name in ("source", "destination"))
+    return tuple(
+        (name, int.__add__(index, 0)) for name, index in addresses if issubclass(type(index), int)
+    )
+
+
 def _without_route(fields: Mapping[str, Any]) -> list[tuple[str, Any]]:
     """Return the fields of a message, except those that repeat its sender and its destination."""
     pairs = [pair for pair in fields.items() if pair[0] not in _ROUTE_FIELDS]
-    source = fields.get("_source")
     for name in ("sender", "_sender"):
         # In a message that is passed on, this may be another device than the source.
-        sender = fields.get(name)
-        if type(sender) is int and type(source) is int and sender == source:
+        if name in fields and _is_same_index(fields[name], fields.get("_source")):
             pairs = [pair for pair in pairs if pair[0] != name]
     return pairs
+
+
+def _is_same_index(first: Any, second: Any) -> bool:
+    are_integers = issubclass(type(first), int) and issubclass(type(second), int)
+    return are_integers and int.__eq__(first, second)
 
 
 def _read_named_tuple(names: tuple[str, ...], value: Any, width: int) -> Record:

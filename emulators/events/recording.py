@@ -133,7 +133,7 @@ def event_to_line(event: RawEvent) -> RecordingLine:
     if isinstance(subject, LogLine):
         return RecordingLine(kind, time, device, type=subject.name, s=str(subject))
     if isinstance(subject, Failure):
-        return RecordingLine(kind, time, device, s=subject.problem)
+        return RecordingLine(kind, time, device, s=subject.recorded_problem or subject.problem)
     if kind == "todo":  # a part of the exercise that is not implemented yet
         text, path, line_number = subject
         file_name = PurePosixPath(path).name  # the folder would differ between machines

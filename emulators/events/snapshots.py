@@ -12,6 +12,8 @@ from collections.abc import Hashable, Iterator, Sequence
 from enum import Enum
 from typing import Any
 
+from msgspec.structs import replace
+
 from emulators.events.copies import all_immutable
 from emulators.events.outlines import Collection, Name, Record, Word, reader_of
 from emulators.inspection.attributes import IMMUTABLE_TYPES, mangle_private_name, variables_of
@@ -59,14 +61,14 @@ def _take(value: Any, width: int, depth: int) -> Any:
                 item if type(item) in IMMUTABLE_TYPES else _take(item, width, depth)
                 for item in outline.items
             ]
-        return Collection(outline.kind, tuple(items), outline.length)
+        return Collection(outline.kind, tuple(items), outline.length, outline.label)
 
     if type(outline) is Record:
         fields = [
             (name, item if type(item) in IMMUTABLE_TYPES else _take(item, width, depth))
             for name, item in outline.fields
         ]
-        return Record(outline.name, tuple(fields), outline.is_whole, outline.label, outline.text)
+        return replace(outline, fields=tuple(fields))
     return outline
 
 

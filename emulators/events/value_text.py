@@ -16,6 +16,7 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from emulators.base.phrases import replace_unprintable
+from emulators.Device import Device
 from emulators.events.envelopes import CLASS, FIELDS, RawEnvelope
 from emulators.events.labels import apply_label, display_name, format_float
 from emulators.events.outlines import (
@@ -28,6 +29,7 @@ from emulators.events.outlines import (
     outline_message,
 )
 from emulators.inspection.attributes import IMMUTABLE_TYPES
+from emulators.Medium import Medium
 
 DEFAULT_LENGTH = 80
 
@@ -46,6 +48,7 @@ _ITEMS_OF_CUT_COLLECTION = 6
 """As many as a snapshot keeps, so that a long list reads the same under every limit."""
 _MIN_SHORTENED_LENGTH = 18
 """A part that would get fewer characters than this is left out rather than shortened."""
+_MIN_ITEM_LENGTH = len("0, ")
 _MAX_KEY_LENGTH = 40
 _MIN_WIDTH = 64
 _MAX_DEPTH = 16
@@ -142,7 +145,7 @@ class _Formatter:
     """Formats one value. Its work is bounded by the length of the text, not the value's size."""
 
     def __init__(self, most: int) -> None:
-        self._width = max(most // len("0, ") + 1, _MIN_WIDTH)
+        self._width = max(most // _MIN_ITEM_LENGTH + 1, _MIN_WIDTH)
         # Labels may format their parts more than once, which multiplies if they are nested.
         self._reads_left = _READS_PER_CHARACTER * max(most, DEFAULT_LENGTH)
 
@@ -160,8 +163,8 @@ class _Formatter:
         if not is_cyclic and len(parents) < _MAX_DEPTH and self._reads_left > 0:
             return outline(value, self._width)
         top = outline(value, 0)
-        if type(top) is Record and top.fields:  # a snapshot comes with its parts
-            return Record(top.name, (), is_whole=False, text=top.text)
+        if type(top) is Record and (top.fields or top.label):  # a snapshot comes with its parts
+            return Record(top.name, (), is_whole=top.is_whole and not top.fields, text=top.text)
         if type(top) is Collection:
             return Collection(top.kind, (), top.length)
         return top
@@ -174,7 +177,7 @@ class _Formatter:
         parents = (*parents, value)
         if text := self._fixed_text(top, most, parents):
             return text if len(text) <= most else None
-        if type(top) is Collection and _ITEMS_OF_CUT_COLLECTION < len(top.items) < top.length:
+        if type(top) is Collection and top.items and not _may_fit(top, most):
             return None
 
         layout = self._layout(top, parents)
@@ -195,14 +198,17 @@ class _Formatter:
         text = self._whole(part.value, most - len(part.prefix), parents)
         return None if text is None else part.prefix + text
 
-    def _fixed_text(self, top: Any, part_length: int, parents: _Parents) -> str:
-        """Return the text of an outline that is not shown part by part, or an empty string."""
+    def _fixed_text(self, top: Any, limit: int, parents: _Parents) -> str:
+        """Return the text of an outline that is not shown part by part, or an empty string.
+
+        Each part that a label inserts has at most `limit` characters.
+        """
         if isinstance(top, Word):
             return top.text or _ELLIPSIS
+        if top.label and (text := apply_label(top, lambda part: self.fit(part, limit, parents))):
+            return text
         if isinstance(top, Collection):
             return "set()" if top.kind in (set, frozenset) and not top.length else ""
-        if label := apply_label(top, lambda part: self.fit(part, part_length, parents)):
-            return label
         if not top.text and not top.fields and top.is_whole:
             return str(top.name)
         return str(top.text)
@@ -237,14 +243,14 @@ class _Formatter:
         if type(top) in IMMUTABLE_TYPES:
             return _format_scalar(top, most)
         parents = (*parents, value)
-        if text := self._fixed_text(top, most // 2, parents):
-            if len(text) > most:
-                text = self._fixed_text(top, max(most // 4, _MIN_SHORTENED_LENGTH), parents) or text
-            return cut_text(text, most)
+        if text := self._shortened_fixed_text(top, most, parents):
+            return text
 
-        layout = self._layout(top, parents)
         is_collection = isinstance(top, Collection)
-        parts = layout.parts[:_ITEMS_OF_CUT_COLLECTION] if is_collection else layout.parts
+        if is_collection:
+            top = Collection(top.kind, top.items[:_ITEMS_OF_CUT_COLLECTION], top.length)
+        layout = self._layout(top, parents)
+        parts = layout.parts
         whole_texts = [self._whole_part(part, most, parents) for part in parts]
         for count in range(len(parts), 0, -1):
             # Once items have to be left out, a few whole ones say more than many shortened ones.
@@ -259,6 +265,15 @@ class _Formatter:
             if len(text) <= most:
                 return text
         return cut_text(bare, most)
+
+    def _shortened_fixed_text(self, top: Any, most: int, parents: _Parents) -> str:
+        """Shorten the parts that a label inserts until it fits, and otherwise cut its end."""
+        limit = most
+        text = self._fixed_text(top, limit, parents)
+        while len(text) > most and limit > _MIN_SHORTENED_LENGTH:
+            limit = max(limit * 4 // 5, _MIN_SHORTENED_LENGTH)
+            text = self._fixed_text(top, limit, parents) or text
+        return cut_text(text, most)
 
     def _share(
         self,
@@ -290,6 +305,13 @@ class _Formatter:
         return texts
 
 
+def _may_fit(collection: Collection, most: int) -> bool:
+    """Return whether all items of a collection are known, and are few enough for `most`."""
+    is_complete = len(collection.items) == collection.length
+    return is_complete and collection.length * _MIN_ITEM_LENGTH <= most
+
+
 def _is_participant(value: Any) -> bool:
-    top = outline(value, 0)
-    return type(top) is Name and top.is_participant
+    if type(value) is Name:
+        return value.is_participant
+    return issubclass(type(value), (Device, Medium))

@@ -33,11 +33,6 @@ _OPPOSITES |= {opposite: sign for sign, opposite in _OPPOSITES.items()}
 _UNKNOWN = object()
 
 
-def message_text(envelope: Any, most: int = 48) -> str:
-    """Return a message with its fields, but without sender and destination."""
-    return format_message(envelope, most)
-
-
 def values_of(execution: Execution, names: Names = NO_NAMES) -> str:
     """Return what an execution has found or done, with the values that it has used."""
     return _Line(execution, names).text()
@@ -231,7 +226,7 @@ class _Line:
         self._said.update(
             item.slice for item in items if item.value is owner and write.key is not None
         )
-        return path if write.key is None else f"{path}[{write.key!r}]"
+        return path if write.key is None else f"{path}[{format_value(write.key, 30)}]"
 
     def _path(self, node: ast.expr) -> str:
         """Return an expression such as ``self.table[key]`` with the values of its keys."""
@@ -247,7 +242,7 @@ class _Line:
         if sent:
             self._said.update(self._values)
             whom = device_name(sent[0][3], self._names) if type(sent[0][3]) is int else "nobody"
-            yield f"sends {message_text(sent[0], 50)} to {whom}{' and others' * (len(sent) > 1)}"
+            yield f"sends {format_message(sent[0])} to {whom}{' and others' * (len(sent) > 1)}"
 
     # -- the values that were used
 

@@ -6,8 +6,8 @@ from collections.abc import Callable, Sequence
 
 from emulators.base.errors import Unresponsive
 from emulators.events.model import RawEvent
+from emulators.events.value_text import format_message
 from emulators.explanation.history import Happening
-from emulators.explanation.line_text import message_text
 from emulators.explanation.replay import ANOTHER_RUN, Untraceable, too_long
 from emulators.explanation.tracer import STEPS, Tracer
 from emulators.properties import subjects
@@ -163,6 +163,6 @@ def _is_violated_alike(tracer: Tracer, violation: Violation) -> bool:
 def _send_like(tracer: Tracer, events: Sequence[RawEvent]) -> RawEvent | None:
     """Return the last traced send of a message with the content of some event's, or else any."""
     sends = [*tracer.events("send")][::-1]
-    wanted = {message_text(event[3]) for event in events if event[0] in STEPS}
-    alike = (event for event in sends[:_MOST_COMPARED] if message_text(event[3]) in wanted)
+    wanted = {format_message(event[3]) for event in events if event[0] in STEPS}
+    alike = (event for event in sends[:_MOST_COMPARED] if format_message(event[3]) in wanted)
     return next(alike, sends[0] if sends else None)

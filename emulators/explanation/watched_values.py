@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from emulators.events.outlines import Word
 from emulators.events.snapshots import ABSENT, CONTAINERS, is_whole, part_of, snapshot
+from emulators.events.value_text import format_value
 from emulators.explanation.executions import Cause, Execution
 from emulators.inspection.attributes import class_attribute, variables_of
 from emulators.properties.subjects import Subject
@@ -37,7 +38,9 @@ class WatchedValue:
         self.subject = subject
         self.changes: list[Change] = []
         self.path = subject.path
-        self.name = str(subject.path[0]) + "".join(f"[{key!r}]" for key in subject.path[1:])
+        self.name = str(subject.path[0]) + "".join(
+            f"[{format_value(key)}]" for key in subject.path[1:]
+        )
         self.membership: tuple[str, str] | None = None
         self.value: Any = ABSENT
         self._object: object = None
@@ -52,10 +55,10 @@ class WatchedValue:
             if value is ABSENT or (not isinstance(key, str) and _is_object(value)):
                 break  # an object of the program's own is watched as a whole
             if issubclass(type(value), (set, frozenset)):
-                membership = repr(key), name.removeprefix(".")
-                name = f"({key!r} in {name.removeprefix('.')})"
+                membership = format_value(key), name.removeprefix(".")
+                name = f"({format_value(key)} in {name.removeprefix('.')})"
             else:
-                name += f".{key}" if is_attribute else f"[{key!r}]"
+                name += f".{key}" if is_attribute else f"[{format_value(key)}]"
             value = part_of(value, key)
         if value is not ABSENT:
             self.name, self.membership = name.removeprefix("."), membership

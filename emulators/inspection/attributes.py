@@ -8,11 +8,12 @@ An object stores them in its ``__dict__`` and in the slots of its classes. Prope
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from functools import lru_cache
 from inspect import getattr_static
 from types import FunctionType, MemberDescriptorType, MethodType, ModuleType
 from typing import Any
+from weakref import WeakKeyDictionary
 
 from emulators.base.source_locations import is_engine_file, is_framework_file, is_library_file
 
@@ -29,6 +30,15 @@ Slots = Mapping[str, MemberDescriptorType]
 """Descriptors of slots, by the names of their attributes."""
 IMMUTABLE_TYPES: frozenset[type] = frozenset({int, str, bool, float, bytes, type(None)})
 """Types whose values cannot change: they are shared instead of copied."""
+
+Label = str | Callable[[Any], str | None]
+"""A lecture's short text for the instances of a class: a template, or a function of the fields."""
+LABEL_BY_CLASS: WeakKeyDictionary[type, Label] = WeakKeyDictionary()
+"""The labels of the classes that runs have loaded.
+
+A label goes with its class, so it applies wherever a value turns up, and lectures that use the same
+class name do not interfere. It is not stored in the class, where the program would see it.
+"""
 
 # Bits of `type.__flags__`. A `class` statement always creates a mutable heap type.
 _HEAP_TYPE_FLAG = 1 << 9

@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import textwrap
 from collections.abc import Collection
 from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.phrases import devices
 from emulators.events.model import Event, Observer
+from emulators.events.value_text import format_message
 from emulators.events.wording import WORDINGS
-from emulators.properties.describe_events import message_label
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-_MAX_LABEL_LENGTH = 40
+_MAX_LABEL_LENGTH = 60
 _Channel = tuple[int, int]
 """A sender and a destination."""
 
@@ -119,7 +118,7 @@ class FaultLog(Observer):
 
         sender, destination = max(channels, key=relevance)  # A tie goes to the most recent loss.
         event = self._last_losses[sender, destination]
-        label = textwrap.shorten(message_label(event.envelope), _MAX_LABEL_LENGTH, placeholder=" …")
+        label = format_message(event.envelope, _MAX_LABEL_LENGTH)
         message = f"{label} from device {sender} to device {destination}"
         other_count = sum(self._loss_counts[channel] for channel in channels) - 1
         if other_count == 0:

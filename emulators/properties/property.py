@@ -7,13 +7,13 @@ function of the events so far, with its own state. It observes a run, but never 
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Hashable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 from emulators.base.time_units import seconds
 from emulators.events.copies import all_immutable
 from emulators.events.model import CHANGE, QUIET, AnyEvent, RawEvent, as_event
-from emulators.inspection.attributes import IMMUTABLE_TYPES, variables_of
+from emulators.inspection.attributes import IMMUTABLE_TYPES, LABEL_BY_CLASS, variables_of
 from emulators.kernel.drifting_clock import DriftingClock
 from emulators.kernel.thread_state import thread_state
 from emulators.properties.guard import PropertyGuard
@@ -277,10 +277,16 @@ class Held(tuple[Any, ...]):  # noqa: SLOT001  (a tuple has no slots for more)
     """The frozen form of an object: its class name, followed by (attribute, value) pairs."""
 
     def __repr__(self) -> str:
-        class_name, *attributes = self
-        arguments = ", ".join(f"{name}={value!r}" for name, value in attributes)
-        return f"{class_name}({arguments})"
+        return _format_held(self)
 
+
+def _format_held(held: Iterable[Any]) -> str:
+    class_name, *attributes = held
+    arguments = ", ".join(f"{name}={value!r}" for name, value in attributes)
+    return f"{class_name}({arguments})"
+
+
+LABEL_BY_CLASS[Held] = _format_held
 
 _NO_VALUE_HASH: tuple[Any, ...] = (object.__hash__, None)
 """The `__hash__` of a class whose objects are hashed by identity, or cannot be hashed."""

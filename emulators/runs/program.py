@@ -10,10 +10,10 @@ from __future__ import annotations
 import ast
 import contextlib
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
-from types import ModuleType
+from types import FunctionType, ModuleType
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import Unresponsive, UsageError
@@ -21,6 +21,7 @@ from emulators.course.catalog import current_course
 from emulators.course.declaration import DEFAULT_DEVICES, Algorithm, Lecture
 from emulators.course.roles import is_system, role_tables
 from emulators.Device import Device
+from emulators.inspection.attributes import LABEL_BY_CLASS, Label
 from emulators.inspection.device_classes import find_algorithms
 from emulators.kernel.decisions import Seeded
 from emulators.kernel.scheduler import activate_scheduler
@@ -64,6 +65,8 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
     except _LOAD_FAILURES as error:
         raise execution_error(path, error) from None
 
+    if labels := current_course().get(config.lecture, Lecture()).picture.labels:
+        _attach_labels(labels, loader.modules())
     apply_settings(config.settings, loader.modules())
     if config.is_live:  # the user makes the requests, so switch off the automatic clients
         apply_known_settings(config.workload().constants, loader.modules())
@@ -79,6 +82,37 @@ def load(config: RunConfig, program: ProgramCode | None = None) -> tuple[Loader,
     if config.real_run is not None:
         return loader, module, _create_isolated_factory(config, program)
     return loader, module, device_class
+
+
+def _attach_labels(labels: Mapping[str, Label], modules: list[ModuleType]) -> None:
+    """Give a lecture's labels to the classes of these modules and of its code that they use."""
+    pending = list(modules)
+    seen = {module.__name__ for module in modules}
+    while pending:
+        module = pending.pop()
+        for value in list(vars(module).values()):
+            home = _home_module(value)
+            if home == module.__name__:
+                if issubclass(type(value), type) and (label := _find_label(value, labels)):
+                    LABEL_BY_CLASS[value] = label
+            elif home.startswith("lectures.") and home not in seen and home in sys.modules:
+                seen.add(home)
+                pending.append(sys.modules[home])
+
+
+def _find_label(cls: type, labels: Mapping[str, Label]) -> Label | None:
+    """Return the label of a class, or else the nearest one that is declared as ``"Base+"``."""
+    keys = [cls.__name__, *(f"{base.__name__}+" for base in cls.__mro__)]
+    return next((labels[key] for key in keys if key in labels), None)
+
+
+def _home_module(value: Any) -> str:
+    """Return the name of a module, or of the one that defines a class or a function, or ""."""
+    if type(value) is ModuleType:
+        return value.__name__
+    if issubclass(type(value), (type, FunctionType)):
+        return str(value.__module__)
+    return ""
 
 
 def substitute_syntax_tree(config: RunConfig, path: Path) -> ast.Module | None:

@@ -20,7 +20,7 @@ from emulators.events.model import CALL, MESSAGE_KINDS, RawEvent
 from emulators.properties.property import Property
 from emulators.properties.subjects import SUBJECT_KINDS, Subject
 from emulators.properties.violation import Violation
-from emulators.runs.value_text import format_value
+from emulators.runs.recorded_values import recorded_text
 
 if TYPE_CHECKING:
     from emulators.simulation.run_view import RunView
@@ -68,7 +68,7 @@ def _describe_call(event: RawEvent) -> _CallText | None:
     if kind != CALL:
         return None
     method, value = subject
-    return replace_unprintable(method), replace_unprintable(format_value(value, _MAX_VALUE_LENGTH))
+    return replace_unprintable(method), replace_unprintable(recorded_text(value, _MAX_VALUE_LENGTH))
 
 
 def _format_path_key(key: Hashable) -> str:
@@ -79,7 +79,7 @@ def _format_path_key(key: Hashable) -> str:
     if isinstance(key, tuple):
         items = "".join(f"{_format_path_key(item)}," for item in key)
         return f"({items})"
-    text = key.name if isinstance(key, Enum) else format_value(key)
+    text = key.name if isinstance(key, Enum) else recorded_text(key)
     return replace_unprintable(text)
 
 

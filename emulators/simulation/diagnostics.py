@@ -12,7 +12,6 @@ from emulators.base.errors import (
     Refusal,
     describe,
     location_of_error,
-    safe_str,
 )
 from emulators.base.source_locations import (
     ProvidedCodeTest,
@@ -23,7 +22,7 @@ from emulators.base.source_locations import (
 )
 from emulators.base.time_units import ticks
 from emulators.Device import explain_missing_init
-from emulators.events.envelopes import open_envelope
+from emulators.events.envelopes import SENDER
 from emulators.events.model import INTERNAL_ERROR
 from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.hints.error_hints import hint_for_error
@@ -168,4 +167,7 @@ def describe_last_message(port: Port) -> str:
     """Return the last message that a device received as text, or "" if there was none."""
     if port.last_received is None:
         return ""
-    return safe_str(open_envelope(port.last_received))
+    # Imported here, so that an ordinary run starts faster.
+    from emulators.events.value_text import format_message
+
+    return f"{format_message(port.last_received)} from device {port.last_received[SENDER]}"

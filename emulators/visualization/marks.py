@@ -8,9 +8,9 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from emulators.base.errors import safe_str
 from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import closest_match
+from emulators.events.value_text import cut_text, format_value
 from emulators.visualization.description import Cell, Mark
 
 KINDS = ("role", "holds", "values", "dots", "pips", "cells", "points")
@@ -74,8 +74,9 @@ def short(value: object) -> str:
         return NO_VALUE
     if isinstance(value, Enum):
         value = value.name.lower().replace("_", " ")
-    text = f"{value:.10g}" if type(value) is float else " ".join(safe_str(value).split())
-    return replace_unprintable(text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…")
+    if isinstance(value, str):
+        return cut_text(replace_unprintable(" ".join(str.split(value))), _LONGEST)
+    return format_value(value, _LONGEST)
 
 
 def _several(said: Any) -> list[Any]:
@@ -83,7 +84,7 @@ def _several(said: Any) -> list[Any]:
     if said is None:
         return []
     if isinstance(said, (set, frozenset)):
-        return sorted(said, key=lambda thing: (len(safe_str(thing)), safe_str(thing)))
+        return sorted(said, key=lambda thing: (len(short(thing)), short(thing)))
     return [said] if isinstance(said, str) or not isinstance(said, Iterable) else list(said)
 
 

@@ -41,6 +41,10 @@ LECTURE = Lecture(
     survives=("delay",),
     properties=_properties,
     reads=("PingMessage",),
-    picture=Picture(marks=_marks, sentences={"pongs": "{device} has {value} pongs"}),
+    picture=Picture(
+        marks=_marks,
+        sentences={"pongs": "{device} has {value} pongs"},
+        labels={"PingMessage": lambda message: "ping" if message.is_ping else "pong"},
+    ),
     file="demo",
 )

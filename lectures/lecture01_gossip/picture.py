@@ -46,4 +46,7 @@ PICTURE = Picture(
         "knows": "{device} learns the secret of {value}",
         "secrets": "{device} knows {value} secrets",
     },
+    labels={
+        "GossipMessage": "secrets {secrets}",
+    },
 )

@@ -29,6 +29,18 @@ def _message_marks(message: object) -> Marks:
     return {"holds": ["packet"] if peek.has(message, "last_node") else []}
 
 
+# -- labels
+
+
+def _label_table(message: Any) -> str:
+    """Return the rows of a table: ``3 via 2 (4)`` is destination 3, next hop 2, distance 4."""
+    rows = []
+    for destination in sorted(message.table):
+        next_hop, distance = message.table[destination]
+        rows.append(f"{destination} via {next_hop} ({distance})")
+    return ", ".join(rows) or "Empty table"
+
+
 PICTURE = Picture(
     marks=_marks,
     message_marks=_message_marks,
@@ -36,5 +48,10 @@ PICTURE = Picture(
         "next hop": "{device} now routes to device 0 through {value}",
         "to 0:": "{device} notes that device 0 is at distance {value}",
         "routes": "{device} now has routes to {value} of the others",
+    },
+    labels={
+        "RipMessage": _label_table,
+        "RoutableMessage": "{content!r} from {first_node} for {last_node}",
+        "QuitMessage": "Quit",
     },
 )

@@ -231,7 +231,7 @@ class ShortestRoutes(Property):
                     yield wrong, *self._cause(network, tables, start, to)
             for to, row in rows.items():
                 if to not in reach(start) and not self._is_infinite(row):
-                    route = f"device {start} has a route to device {to}, {row!r}"
+                    route = f"device {start} has a route to device {to}, {words.format_value(row)}"
                     yield f"{route}, but that device is unreachable", _LOST, [_row(start, to)]
 
     def _is_infinite(self, row: Any) -> bool:
@@ -299,7 +299,8 @@ def _flaw(reach: Callable[[int], dict[int, int]], start: int, to: int, row: Any)
         hop, found = row
     except (TypeError, ValueError):
         return (
-            f"the row of device {start} for device {to} is {row!r}, not a next hop and a distance"
+            f"the row of device {start} for device {to} is {words.format_value(row)}, "
+            "not a next hop and a distance"
         )
     if found != far:
         return f"device {start} has device {to} at distance {found}, but the shortest is {far}"

@@ -17,8 +17,22 @@ def _marks(device: object) -> dict[str, Any]:
     return {} if correction is None else {"values": {"correction": f"{correction:+.3f} s"}}
 
 
+# -- labels
+
+
+def _label_answer(answer: Any) -> str:
+    received, sent = f"{answer.received:.2f}", f"{answer.sent:.2f}"
+    times = received if received == sent else f"{received} to {sent}"
+    return f"Answer #{answer.number}, time {times}"
+
+
 PICTURE = Picture(
     marks=_marks,
     sentences={"correction": "{device} now corrects its clock by {value}"},
     hidden_timers=("Chatter.run", "TimeServer.run", "TimeClient._read_clock"),
+    labels={
+        "Chat": lambda chat: f"Chat with stamp {chat.stamp}",
+        "Request": "Request #{number}",
+        "Answer": _label_answer,
+    },
 )

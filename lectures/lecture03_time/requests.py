@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 
-from emulators.api.lectures import Event, Property, about, frozen
+from emulators.api.lectures import Event, Property, about, frozen, words
 
 LONGEST_EXCHANGE = 2.3
 """Seconds for which an answer may still come: one for each way, and the time of a busy server."""
@@ -40,7 +40,8 @@ class NewNumbers(Property):
         self._open[event.device, number] = event
         if before and SAME_TIME < event.seconds - before.seconds <= LONGEST_EXCHANGE:
             self.violated(
-                f"device {event.device} sends a second request with number {number!r} before the "
+                f"device {event.device} "
+                f"sends a second request with number {words.format_value(number)} before the "
                 "first is answered (rule 1 of NTP: each request has a new number)",
                 before,
                 event,

@@ -129,6 +129,14 @@ OF_ELECTIONS = {
     "gave up": "{device} gives up: a larger device has answered",
 }
 
+# -- labels
+
+
+def _label_token(token: Any) -> str:
+    queue = f"queue {token.queue}" if token.queue else "empty queue"
+    return f"Token with {queue}, served {token.ln}"
+
+
 PICTURE = Picture(
     places=_places,
     partners=_partners,
@@ -143,5 +151,11 @@ PICTURE = Picture(
         "vote": "{device} has its vote back",
         "queue": "{device} defers the request of {value}",
         **OF_ELECTIONS,
+    },
+    labels={
+        "MutexMessage": "{type}",
+        "StampedMessage": "{type}, stamp {stamp}",
+        "SKToken": _label_token,
+        "Vote": lambda vote: f"{'Leader' if vote.decided else 'Candidate'} {vote.vote}",
     },
 )

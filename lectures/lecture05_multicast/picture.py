@@ -87,4 +87,11 @@ PICTURE = Picture(
         "delivered": "{device} delivers {value}",
         "held back": "{device} holds back {value}",
     },
+    labels={
+        "MulticastMessage": "Multicast {content}",
+        "NACK": "NACK for number {seq_number}",
+        "Resend": "Resend {message}",
+        "Order": "Order({message_id} is number {order})",
+        "Vote": lambda vote: f"Vote for {vote.message_id} as number {vote.order[0]}",
+    },
 )

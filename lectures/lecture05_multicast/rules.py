@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import Any, TypeGuard
 
-from emulators.api.lectures import Event, Property, about, frozen, multicast
+from emulators.api.lectures import Event, Property, about, frozen, multicast, words
 
 
 def _is_pair(value: object) -> TypeGuard[tuple[Any, Any]]:
@@ -56,7 +56,8 @@ class RisingProposals(Property):
         if number < agreed:
             self.violated(
                 f"device {event.device} proposes number {number} after delivering "
-                f"{content!r}, for which {agreed} was proposed (the rule: P = max(A, P) + 1)",
+                f"{words.format_value(content)}, for which {agreed} "
+                "was proposed (the rule: P = max(A, P) + 1)",
                 self._deliveries[event.device],
                 event,
                 hint="does an agreed number raise A? Or was that content delivered too early?",

@@ -101,6 +101,16 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     return layout.column(devices) if has_cells else layout.row(devices)
 
 
+# -- labels
+
+
+def _label_promise(promise: Any) -> str:
+    accepted = "nothing"
+    if promise.prev_value is not None:
+        accepted = f"{promise.prev_value} (number {promise.prev_uid})"
+    return f"Promise number {promise.uid}, accepted so far: {accepted}"
+
+
 PICTURE = Picture(
     places=_places,
     marks=_marks,
@@ -111,5 +121,13 @@ PICTURE = Picture(
         "prefers": "{device} now prefers {value}",
         "promises": "{device} has {value} promises",
         "knows": "{device} learns of {value}",
+    },
+    labels={
+        "VoteMessage": "Vote {value}",
+        "Propose": "Propose {value}",
+        "PrepareMessage": "Prepare number {uid}",
+        "PromiseMessage": _label_promise,
+        "RequestAcceptMessage": "RequestAccept {value}, number {uid}",
+        "AcceptMessage": "Accept {value}, number {uid}",
     },
 )

@@ -24,6 +24,12 @@ def _workload() -> Workload:
     return OF_CANDIDATES
 
 
+def _label_vote(vote: Any) -> str:
+    if vote.decided:
+        return f"Coordinator is {vote.vote}"
+    return "Election" if vote.source < vote.destination else "Answer"
+
+
 def _marks(device: object) -> dict[str, Any]:
     failed = peek.constant(device, "run", "FAILED")
     return (
@@ -52,5 +58,5 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("leader", "Vote", "STARTER", "FAILED"),
     workload=_workload,
-    picture=Picture(marks=_marks, sentences=OF_ELECTIONS),
+    picture=Picture(marks=_marks, sentences=OF_ELECTIONS, labels={"Vote": _label_vote}),
 )

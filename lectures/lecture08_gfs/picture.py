@@ -63,6 +63,14 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     return layout.column(devices) if len(devices) <= 12 else ()
 
 
+# -- labels
+
+
+def _label_lookup(request: Any) -> str:
+    verb = "Find or create" if request.createIfNotExists else "Find"
+    return f"{verb} chunk {request.chunkindex} of {request.filename}"
+
+
 PICTURE = Picture(
     places=_places,
     marks=_marks,
@@ -72,5 +80,15 @@ PICTURE = Picture(
         "replica": "{device} becomes a replica of the chunk",
         "chunk on": "{device} notes that the chunk is on {value}",
         "stored": "{device} is told that {value} records are stored",
+    },
+    labels={
+        "File2ChunkReqMessage": _label_lookup,
+        "File2ChunkRspMessage": "Chunk {chunkhandle} is on {locations}",
+        "AllocateChunkReqMessage": "Allocate chunk {chunkhandle} on {chunkservers}",
+        "AllocateChunkRspMessage": "Allocation of chunk {chunkhandle}: {result}",
+        "RecordAppendReqMessage": "Append {data} to chunk {chunkhandle}",
+        "RecordAppendRspMessage": "Append result: {result}",
+        "HeartbeatMessage": "Heartbeat",
+        "QuitMessage": "Quit",
     },
 )

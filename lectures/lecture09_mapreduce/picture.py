@@ -56,6 +56,18 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     return [(0.3, 0), (0.7, 0), *below]
 
 
+# -- labels
+
+
+def _format_count(number: int, noun: str) -> str:
+    return f"1 {noun}" if number == 1 else f"{number} {noun}s"
+
+
+def _format_size(task: Any) -> str:
+    files = _format_count(len(task.filenames), "file")
+    return f"{files}, {_format_count(task.number_partitions, 'partition')}"
+
+
 PICTURE = Picture(
     places=_places,
     marks=_marks,
@@ -64,5 +76,19 @@ PICTURE = Picture(
         "part": "{device} becomes the reducer of partition {value}",
         "results": "{device} has {value} results",
         "fetched": "{device} has fetched its partition from {value} mappers",
+    },
+    labels={
+        "ClientJobStartMessage": lambda job: f"Job with {_format_size(job)}",
+        "MapTaskMessage": lambda task: f"Map {_format_size(task)}",
+        "MappingDoneMessage": "Mapper {mapper} is done",
+        "ReduceTaskMessage": (
+            "Reduce partition {my_partition} of {number_partitions}, {number_mappers} mappers"
+        ),
+        "ReducerVisitMapperMessage": "Visit",
+        "ReducingDoneMessage": "Reduced into {result_filename}",
+        "ClientJobCompletedMessage": lambda job: (
+            f"Job done, {_format_count(len(job.result_files), 'file')}"
+        ),
+        "QuitMessage": "Quit",
     },
 )

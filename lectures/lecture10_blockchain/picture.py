@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
@@ -44,6 +45,33 @@ def _marks(device: object) -> dict[str, Any]:
     return {}
 
 
+# -- labels
+
+
+def _label_chain(message: Any) -> str:
+    chain = message.chain
+    if len(chain) == 1:
+        return "Blockchain of 1 block"
+    text = f"Blockchain of {len(chain)} blocks"
+    # A label cannot call `Block.hash`. The last link shows whether that is still the template's.
+    with suppress(AttributeError, LookupError, TypeError):
+        if _template_hash(chain[-2]) == chain[-1].previous_hash:
+            text += f", the last is {_template_hash(chain[-1])[:6]}"
+    return text
+
+
+def _template_hash(block: Any) -> str:
+    """Return the hash that the template gives a block whose transactions are strings."""
+    from hashlib import sha256  # an ordinary run needs no labels
+
+    time = float(block.timestamp) if isinstance(block.timestamp, float) else block.timestamp
+    text = (
+        f"block {block.index} [{', '.join(block.transactions)}] at {time}"
+        f" after {block.previous_hash} nonce {block.nonce}"
+    )
+    return sha256(text.encode()).hexdigest()
+
+
 PICTURE = Picture(
     places=_places,
     partners=_partners,
@@ -52,5 +80,11 @@ PICTURE = Picture(
     sentences={
         "chain": "{device} now has {value} in its chain",
         "confirmed": "{device} has seen {value} transactions in the chain",
+    },
+    labels={
+        "BlockchainMessage": _label_chain,
+        "BlockchainRequestMessage": "BlockchainRequest",
+        "TransactionMessage": "Transaction {transaction}",
+        "QuitMessage": "Quit",
     },
 )

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Event, Liar, Property, about, attribute, parts
+from emulators.api.lectures import Event, Liar, Property, about, attribute, parts, words
 from lectures.lecture11_chord.properties import Node, owner, ring_of, saved
 
 if TYPE_CHECKING:
@@ -190,9 +190,11 @@ def answers_come_from_the_owners(run: GradedRun) -> Answer:
         if not isinstance(guid, int) or guid not in stored:
             continue
         data = event.envelope.field("data")
-        answers = f"device {event.device} answers the GET for {guid} with {data!r}"
+        answers = (
+            f"device {event.device} answers the GET for {guid} with {words.format_value(data)}"
+        )
         if data and data == str(stored[guid]).rpartition(_SALT)[0]:
-            reason = f"{answers}, but the client has stored {stored[guid]!r}"
+            reason = f"{answers}, but the client has stored {words.format_value(stored[guid])}"
         elif data == stored[guid] and sources.isdisjoint(near_owner(ring, guid, _bits(run))):
             reason = f"{answers}, but has not heard from the owner"
         else:

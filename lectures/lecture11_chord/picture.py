@@ -58,4 +58,17 @@ PICTURE = Picture(
         "fingers": "{device} now has a finger to {value}",
         "found": "{device} has found {value} keys",
     },
+    labels={
+        "PutMessage": "Put {data!r} under {guid}",
+        "GetReqMessage": lambda request: f"Get {request.guid}",
+        "GetRspMessage": "{guid} holds {data!r}",
+        "StartJoinMessage": "StartJoin",
+        "JoinReqMessage": "JoinReq",
+        "JoinRspMessage": "JoinRsp",
+        "JoinDoneMessage": "JoinDone",
+        "NotifyMessage": "Notify",
+        "StabilizeMessage": "Stabilize",
+        "RoutingData": lambda node: f"node {node.chord_id}",
+        "QuitMessage": "Quit",
+    },
 )

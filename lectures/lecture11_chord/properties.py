@@ -404,7 +404,7 @@ def _in_words(entry: Any, other: Any) -> str:
     """Return an entry of the routing data in words that tell it from another one."""
     node = _as_node(entry)
     if len(node) != 2:
-        return repr(entry)
+        return words.format_value(entry)
     return f"device {node[0]}" if node[1:] == _as_node(other)[1:] else f"id {node[1]}"
 
 
@@ -560,7 +560,8 @@ class DataFound(Chord):
         for guid in missing:
             if not self.may_come(run, self._events[guid].time):
                 self.violated(
-                    f"the client asked for {guid} and did not get {self.stored[guid]!r}",
+                    f"the client asked for {guid} "
+                    f"and did not get {words.format_value(self.stored[guid])}",
                     self._events[guid],
                     about=self._subjects(run, guid),
                 )

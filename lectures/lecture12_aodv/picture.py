@@ -100,4 +100,10 @@ PICTURE = Picture(
         "back to *": "{device} notes that the way {name} is through {value}",
         "data received": "{device} receives data addressed to it",
     },
+    labels={
+        "AodvRreqMessage": "RREQ ({first} → {last})",
+        "AodvRrepMessage": "RREP ({first} → {last})",
+        "DataMessage": "DATA {data!r} for {last}",
+        "QuitMessage": "Quit",
+    },
 )

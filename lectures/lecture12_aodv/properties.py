@@ -212,14 +212,17 @@ class SavedOnce(DataArrives):
         for (last, data), senders in pieces.items():
             if (times := saved.get(last, []).count(data)) > senders:
                 self.violated(
-                    f"device {last} has saved {data!r} {times} times",
+                    f"device {last} has saved {words.format_value(data)} {times} times",
                     self._last_hop[last, data],
                     about=about.value(last, "saved_data"),
                 )
             if not self.missing[last, data]:
                 self._arrived += senders
                 if not saved[last] and not self.crashed and not under_way(run):
-                    reason = f"device {last} has received {data!r} but has saved nothing"
+                    reason = (
+                        f"device {last} has received {words.format_value(data)} "
+                        "but has saved nothing"
+                    )
                     arrival = self._last_hop[last, data]
                     subjects = [about.ignored(arrival), about.value(last, "saved_data")]
                     self.violated(reason, arrival, about=subjects)

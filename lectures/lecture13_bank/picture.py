@@ -42,6 +42,57 @@ def _message_marks(message: object) -> dict[str, Any]:
     return {"holds": ["token"]} if peek.is_a(message, "SnapshotToken") else {}
 
 
+# -- labels
+
+_COMMANDS = {
+    "Create": "Create node {0} with balance {1}",
+    "Connect": "Connect to device {0}",
+    "Send": "Send {1} to device {0}",
+    "Receive": "Receive from device {0}",
+    "Start": "Start snapshot {0} at device {1}",
+    "Begin": "Begin snapshot {0}",
+    "Collect": "Collect snapshot {0}",
+    "Go": "Go",
+    "Kill": "Kill",
+}
+"""A template over the arguments of each command."""
+_CONFIRMATIONS = {
+    "Create": "Created",
+    "Connect": "Connected",
+    "Receive": "Received",
+    "Start": "Started",
+    "Begin": "Begun",
+    "Go": "Going",
+    "Done": "Done",
+}
+
+
+def _label_command(command: Any) -> str:
+    return _COMMANDS[command.name].format(*command.arguments)
+
+
+def _label_reply(reply: Any) -> str:
+    values = reply.values
+    if reply.name in _CONFIRMATIONS:
+        return _CONFIRMATIONS[reply.name]
+    if reply.name == "Send":
+        is_sent, balance = values
+        return f"Sent, {balance} left" if is_sent else f"Not sent, only {balance} left"
+    if values and isinstance(values[0], int):
+        return _format_record(*values)
+    return "Records of all nodes"  # the observer's reply to Collect
+
+
+def _format_record(
+    snapshot: int, exists: bool, balance: Any, channels: Any, still_open: Any
+) -> str:
+    if not exists:
+        return f"No record of snapshot {snapshot}"
+    in_channels = sum(sum(amounts) for _source, *amounts in channels)
+    kind = "Unfinished record" if still_open else "Record"
+    return f"{kind} of snapshot {snapshot}: balance {balance}, {in_channels} in channels"
+
+
 PICTURE = Picture(
     places=_places,
     partners=_channels,
@@ -50,5 +101,11 @@ PICTURE = Picture(
     sentences={
         "snapshot *": "{device} has recorded {value} for {name}",
         "complete": "{device} has stopped recording its channels",
+    },
+    labels={
+        "Transfer": "Transfer {amount}",
+        "SnapshotToken": "Token of snapshot {snapshot}",
+        "Command": _label_command,
+        "Reply": _label_reply,
     },
 )

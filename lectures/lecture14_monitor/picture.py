@@ -35,8 +35,20 @@ def _message_marks(message: object) -> dict[str, Any]:
     return {"holds": ["token"]} if peek.is_a(message, "MonitorToken") else {}
 
 
+# -- labels
+
+
+def _label_token(token: Any) -> str:
+    queue = f"queue {token.queue}" if token.queue else "empty queue"
+    return f"Token with {queue}, served {token.ln}, {len(token.state)} bytes of state"
+
+
 PICTURE = Picture(
     marks=_marks,
     message_marks=_message_marks,
     sentences={"token": "{device} now has the token"},
+    labels={
+        "MonitorRequest": "Request number {number}",
+        "MonitorToken": _label_token,
+    },
 )

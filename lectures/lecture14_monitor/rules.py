@@ -47,7 +47,9 @@ class RequestRule(Property):
             )
         elif number != last or not last:
             self._report(
-                event, f"sends request {number!r}; its next number is {last + 1}", "number"
+                event,
+                f"sends request {words.format_value(number)}; its next number is {last + 1}",
+                "number",
             )
         elif device not in self.waiting and sent.destination not in self.unasked[device]:
             self._report(event, f"sends request {number} again, although it was served", "number")
@@ -192,7 +194,8 @@ class TokenRules(Property):
         right = max(0, last - (other in self.waiting))
         if number != right and not (is_in_line and number == last):
             self.violated(
-                f"device {event.device} sends the token with ln[{other}] = {number!r}; "
+                f"device {event.device} "
+                f"sends the token with ln[{other}] = {words.format_value(number)}; "
                 + (f"request {right}" if right else "no request")
                 + f" of device {other} was served{' last' * bool(right)}",
                 event,

@@ -74,6 +74,18 @@ def _score(devices: Sequence[object]) -> ShownScore | None:
     return None if keeper is None else keeper.so_far()
 
 
+# -- labels
+
+
+def _label_without_numbers(message: Any) -> str:
+    """Return a message without the two numbers that pair a request with its answer."""
+    name = str(message.class_name).removesuffix("Message")
+    fields = [
+        f"{field}={message[field]!r}" for field in message if field not in ("number", "answers")
+    ]
+    return f"{name}({', '.join(fields)})" if fields else name
+
+
 PICTURE = Picture(
     places=_places,
     partners=_partners,
@@ -88,4 +100,7 @@ PICTURE = Picture(
     },
     score=_score,
     bookkeeping=_BOOKKEEPING,
+    labels={
+        "ServerMessage+": _label_without_numbers,
+    },
 )

@@ -56,6 +56,14 @@ def _marks(device: object) -> dict[str, Any]:
     return {"role": role, "bold": role == "primary", "values": {"view": number, **texts}}
 
 
+# -- labels
+
+
+def _label_view(view: Any) -> str:
+    backup = "no backup" if view.backup is None else f"backup {view.backup}"
+    return f"view {view.number}, primary {view.primary}, {backup}"
+
+
 PICTURE = Picture(
     places=_places,
     partners=_partners,
@@ -70,5 +78,15 @@ PICTURE = Picture(
         "respond:get": "{device} learns that {key} is {result}",
         "respond:put": "{device} has put {value} under {key}",
         "respond:append": "{device} has appended {value}: {key} is {result}",
+    },
+    labels={
+        "Operation": lambda operation: f"{operation.name} {operation.key} {operation.word or ''}",
+        "View": _label_view,
+        "Request": "Request #{number} {operation}",
+        "Reply": "Reply #{number} {result!r}",
+        "Done": "Done #{number}",
+        "ViewIs": lambda message: str(message.view).capitalize(),
+        "Call": lambda call: f"Call {call.operation}",
+        "Answer": lambda answer: f"Answer {answer.result!r}",
     },
 )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture
 
@@ -15,6 +15,46 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     from emulators.api.lectures import layout
 
     return layout.column(devices)
+
+
+# -- labels
+
+_MAX_LISTED_ENTRIES = 3
+
+
+def _format_command(entry: Any) -> str:
+    return "no-op" if entry.command is None else str(entry.command) or "''"
+
+
+def _label_operation(operation: Any) -> str:
+    """Return ``x=1`` for a put, ``x+1`` for an append, and ``x?`` for a get."""
+    sign = {"put": "=", "append": "+"}.get(operation.name, "?")
+    return f"{operation.key}{sign}{operation.value or ''}"
+
+
+def _label_append_entries(message: Any) -> str:
+    entries = message.entries
+    if not entries:
+        return f"Heartbeat, term {message.term}"
+    try:
+        commands = [_format_command(entry) for entry in entries]
+    except (AttributeError, LookupError):  # a snapshot does not reach every entry
+        commands = ["…"]
+    if len(commands) > _MAX_LISTED_ENTRIES:
+        commands = [commands[0], "…", commands[-1]]
+    return f"Append {' '.join(commands)} at {message.prev_log_index + 1}, term {message.term}"
+
+
+def _label_append_reply(reply: Any) -> str:
+    if reply.success:
+        return f"Ack up to {reply.match_index}, term {reply.term}"
+    return f"Refusal, term {reply.term}"
+
+
+def _label_reply(reply: Any) -> str:
+    if not reply.ok:
+        return "Reply: not the leader"
+    return "Reply: accepted" if reply.result is None else f"Reply {reply.result!r}"
 
 
 PICTURE = Picture(
@@ -34,5 +74,19 @@ PICTURE = Picture(
         "respond:get": "{device} learns that {key} is {result}",
         "respond:put": "{device} has put {value} under {key}",
         "respond:append": "{device} has appended {value}: {key} is {result}",
+    },
+    labels={
+        "Entry": lambda entry: f"{_format_command(entry)} (term {entry.term})",
+        "Operation": _label_operation,
+        "RequestVote": lambda request: f"RequestVote for term {request.term}",
+        "Vote": lambda vote: f"Vote {'yes' if vote.granted else 'no'}, term {vote.term}",
+        "AppendEntries": _label_append_entries,
+        "AppendReply": _label_append_reply,
+        "InstallSnapshot": lambda message: (
+            f"Snapshot up to {message.last_index}, term {message.term}"
+        ),
+        "Submit": lambda message: f"Submit {message.command}",
+        "Request": lambda request: f"Request {request.operation}",
+        "Reply": _label_reply,
     },
 )

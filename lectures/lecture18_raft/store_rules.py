@@ -6,7 +6,7 @@ so is everything after a command that is no `Operation`.
 
 from __future__ import annotations
 
-from emulators.api.lectures import Event, about
+from emulators.api.lectures import Event, about, words
 from lectures.lecture18_raft.following import effects_of
 from lectures.lecture18_raft.logs import ServerState
 from lectures.lecture18_raft.messages import Operation, Reply, Request
@@ -63,8 +63,9 @@ class StoreRules(CommitProperty):
         if number == operation.number and sent.result != result:
             self.accuse(
                 f"task 4: device {server.device} answers {operation} of device {client} with "
-                f"{sent.result!r}, but at index {index} it has the result {result!r}",
-                (event, f"answers {sent.result!r}"),
+                f"{words.format_value(sent.result)}, but at index {index} "
+                f"it has the result {words.format_value(result)}",
+                (event, f"answers {words.format_value(sent.result)}"),
                 hint="each operation takes effect once, and a repeated operation gets its "
                 "original result",
                 at=index,

@@ -38,4 +38,8 @@ PICTURE = Picture(
         "decision": "{device} decides: {value}",
         "yes": "{device} has {value} yes votes",
     },
+    labels={
+        "Vote": lambda vote: "Vote Yes" if vote.yes else "Vote No",
+        "Decision": lambda decision: f"Decision {decision.outcome.capitalize()}",
+    },
 )

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Sequence, Sized
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
@@ -32,6 +32,28 @@ def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
     return [(0.1, 0.1), (0.5, 0.0), (0.9, 0.1), (0.3, 1.0), (0.7, 1.0), *between]
 
 
+# -- labels
+
+_PROVIDED_FIELDS = ("index", "number_of_replicas")
+
+
+def _label_state(message: Any) -> str:
+    """Return what a state holds, and not its value, in which a removal would not be seen."""
+    data = message.data
+    fields = {name: data[name] for name in data if name not in _PROVIDED_FIELDS}
+    if any(isinstance(value, Sized) and not isinstance(value, str) for value in fields.values()):
+        # Beside collections, a single number only counts tags.
+        fields = {name: value for name, value in fields.items() if value and type(value) is not int}
+    if not fields:
+        return f"Empty {message.class_name.lower()}"
+    contents = ", ".join(f"{name}={value!r}" for name, value in fields.items())
+    return f"{message.class_name}({contents})"
+
+
+def _label_elements(elements: Any) -> str:
+    return "{" + ", ".join(str(element) or '""' for element in elements) + "}"
+
+
 PICTURE = Picture(
     hidden_timers=("Watched._keep_looking", "Replica._use"),
     places=_places,
@@ -52,5 +74,10 @@ PICTURE = Picture(
         "respond:write": "{device} has written {value}",
         "respond:get": "{device} finds {result} in the cart",
         "respond:put": "{device} has put {value}",
+    },
+    labels={
+        "State": _label_state,
+        "Delta": _label_state,
+        "Elements": _label_elements,
     },
 )

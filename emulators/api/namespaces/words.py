@@ -8,7 +8,8 @@ if TYPE_CHECKING:
     from emulators.base.errors import describe
     from emulators.base.phrases import devices, listed
     from emulators.base.usage_error import closest_match
+    from emulators.events.value_text import format_message, format_value
 else:
     __getattr__, __dir__ = lazy_exports()
 
-__all__ = ["devices", "listed", "describe", "closest_match"]
+__all__ = ["devices", "listed", "describe", "closest_match", "format_value", "format_message"]

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from emulators.base.device_names import Names, device_name, with_names
-from emulators.base.errors import UsageError, safe_str
+from emulators.base.errors import UsageError
 from emulators.base.time_units import seconds
 from emulators.bootstrap.progress import Progress
 from emulators.cli.stepping.step_printer import Teller
@@ -21,7 +21,7 @@ from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import RawEvent
 from emulators.events.text_output import byzantine_sender_note
-from emulators.events.wording import wording_of
+from emulators.events.value_text import format_message
 from emulators.export.saved_run import left_out_of_watch, save_run
 from emulators.runs.device_names import read_device_names
 from emulators.runs.run import RunConfig
@@ -189,11 +189,8 @@ class Walk:
         last = stepper.last
         at = f"step {stepper.position}" if stepper.position else "the beginning"
         what = OVER if stepper.ended else stepper.emulator.describe_time()
-        if last is not None and last.envelope is None and not stepper.ended:
+        if last is not None and not stepper.ended:
             what += f": {self._describe(last)}"
-        elif last is not None and not stepper.ended:
-            what += f": {wording_of(last.kind).label.capitalize()} {safe_str(last.message)}"
-            what += byzantine_sender_note(last.subject, stepper.emulator.liars)
         print(f"{how} {at}, {what}{why}" if stepper.position else f"{how} {at}{why}")
 
     def _describe(self, event: RawEvent) -> str:
@@ -254,9 +251,13 @@ class Walk:
             print(f"No message is in transit{whose}")
             return
         print(f"Messages in transit{whose}: {len(waiting)}")
+        names = self._names()
         for pending in waiting[:_MOST_SHOWN]:
-            origin = byzantine_sender_note(pending.envelope, self.stepper.emulator.liars)
-            text = safe_str(pending.envelope.open())
+            envelope = pending.envelope
+            sender = device_name(envelope.sender, names)
+            destination = device_name(envelope.destination, names)
+            text = f"{format_message(envelope)} from {sender} to {destination}"
+            origin = byzantine_sender_note(envelope, self.stepper.emulator.liars)
             print(f"{pending.serial:6}  {text}{origin}  ({self._fate(pending)})")
         if len(waiting) > _MOST_SHOWN:
             print(f"        and {len(waiting) - _MOST_SHOWN} more")

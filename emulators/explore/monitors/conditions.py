@@ -12,10 +12,11 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from emulators.base.errors import Unresponsive, UsageError, describe, safe_str
+from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.usage_error import closest_match
 from emulators.Device import Device
 from emulators.events.model import RawEvent
+from emulators.events.value_text import format_value
 from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import FingerprintEncoder
 from emulators.inspection.attributes import variables_of
@@ -187,7 +188,7 @@ def _existing_attributes(device: Device, names: Iterable[str]) -> dict[str, Any]
 def _format_attributes(values: Mapping[str, Any]) -> str:
     """Return a phrase such as ``leader 2, term 1``, in which long values are cut off."""
     return ", ".join(
-        f"{name} {safe_str(repr(value))[:_MAX_VALUE_LENGTH]}" for name, value in values.items()
+        f"{name} {format_value(value, _MAX_VALUE_LENGTH)}" for name, value in values.items()
     )
 
 

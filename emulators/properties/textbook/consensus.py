@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.base.time_units import Limits
 from emulators.events.envelopes import as_envelope
 from emulators.events.model import CALL, AnyEvent, RawEvent
+from emulators.events.value_text import format_value
 from emulators.inspection.attributes import variables_of
 from emulators.MessageStub import MessageStub
 from emulators.properties import subjects as about
@@ -21,6 +22,11 @@ if TYPE_CHECKING:
 
 _MAX_BYZANTINE_SENDS_SHOWN = 8
 """The number of messages from Byzantine devices that a violation shows at most."""
+
+
+def format_decision(value: object) -> str:
+    """Return a decided or proposed value as text. Floats are exact, as decisions have to be."""
+    return repr(value) if type(value) is float else format_value(value)
 
 
 class Consensus(Property):
@@ -262,7 +268,8 @@ class Consensus(Property):
         device = min(self.decisions)
         value = self.decisions[device][0]  # the first value that it decided
         self.violated(
-            f"device {device} decides {value!r}, but no {expected_reader} has read its proposal",
+            f"device {device} decides {format_decision(value)}, "
+            f"but no {expected_reader} has read its proposal",
             *self.told((device, value)),
             hint="a device starts with its own value, the initial_value of its application",
             about=self.deciding(device),
@@ -277,7 +284,7 @@ def _describe_decision(event: RawEvent) -> str:
     method_name, value = subject
     if method_name != "consensus_reached":
         return ""
-    return f"decides {frozen(value)!r}"
+    return f"decides {format_decision(frozen(value))}"
 
 
 def _hint_if_not_a_value(decision: object) -> str:
@@ -307,7 +314,8 @@ class Agreement(Consensus):
         for device, (original, *later_values) in self.decisions.items():
             for value in later_values:  # Of several violations, only the first one counts.
                 self.violated(
-                    f"device {device} decides {value!r}, but it already decided {original!r}",
+                    f"device {device} decides {format_decision(value)}, "
+                    f"but it already decided {format_decision(original)}",
                     *self.told((device, original), (device, value)),
                     hint="a decision is final",
                     about=self.deciding(device),
@@ -316,8 +324,8 @@ class Agreement(Consensus):
         for device, value in decided:
             if value != first_value:
                 self.violated(
-                    f"device {device} decides {value!r}, "
-                    f"but device {first_device} has decided {first_value!r}",
+                    f"device {device} decides {format_decision(value)}, "
+                    f"but device {first_device} has decided {format_decision(first_value)}",
                     *self.told((first_device, first_value), (device, value)),
                     about=self.deciding(device, first_device),
                 )
@@ -376,7 +384,7 @@ class Validity(Consensus):
         for device, value in decided:
             if value not in proposed:
                 self.violated(
-                    f"device {device} decides {value!r}; the proposed values were "
+                    f"device {device} decides {format_decision(value)}; the proposed values were "
                     f"{listed(sorted(map(repr, proposed)))}",
                     *self.told((device, value)),
                     about=self.deciding(device),
@@ -433,8 +441,8 @@ class ByzantineIntegrity(Consensus):
         for device, value in decided:
             if value not in proposed:
                 self.violated(
-                    f"device {device} decides {value!r}, although {devices(proposers)} proposed "
-                    f"{proposal!r}",
+                    f"device {device} decides {format_decision(value)}, "
+                    f"although {devices(proposers)} proposed {format_decision(proposal)}",
                     *self.told((device, value)),
                     about=self.deciding(device),
                 )
@@ -473,8 +481,9 @@ class ByzantineIntegrity(Consensus):
             value = values[0]
             if value != proposal:
                 self.violated(
-                    f"device {device} decides {value!r}, although {devices(readers)} proposed "
-                    f"{proposal!r} and no other proposal was read",
+                    f"device {device} decides {format_decision(value)}, "
+                    f"although {devices(readers)} proposed {format_decision(proposal)} "
+                    "and no other proposal was read",
                     *self.told((device, value)),
                     about=self.deciding(device),
                 )

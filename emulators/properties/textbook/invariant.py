@@ -7,12 +7,11 @@ shows the attributes that it has looked at.
 from __future__ import annotations
 
 import contextlib
-import reprlib
 from collections.abc import Callable
-from enum import Enum
 from typing import Any
 
 from emulators.events.model import CHANGE, RawEvent
+from emulators.events.value_text import format_value
 from emulators.properties.mistakes import mistake_at_definition
 from emulators.properties.property import Property
 from emulators.properties.read_tracking import AttributeReads, reads_as_subjects, track_reads
@@ -26,9 +25,7 @@ _MAX_IN_DETAILS = 5
 """The number of devices, and of attributes of each, in the second line of a reason."""
 _MAX_CONFLICT_CANDIDATES = 100
 """The number of devices that are tried when looking for one that conflicts with another."""
-
-_short_repr = reprlib.Repr()
-_short_repr.maxother = _short_repr.maxstring = 60
+_MAX_VALUE_LENGTH = 60
 
 
 class Invariant(Property):
@@ -115,12 +112,8 @@ def _describe_reads(reads: AttributeReads) -> str:
 def _describe_device(index: int, attributes: dict[str, Any], max_attributes: int) -> str:
     """Return a phrase such as "device 2 has state HELD, clock 7"."""
     shown = list(attributes.items())[:max_attributes]
-    values = ", ".join(f"{name} {_format_briefly(value)}" for name, value in shown)
+    values = ", ".join(f"{name} {format_value(value, _MAX_VALUE_LENGTH)}" for name, value in shown)
     return f"device {index} has {values}"
-
-
-def _format_briefly(value: object) -> str:
-    return value.name if isinstance(value, Enum) else _short_repr.repr(value)
 
 
 # `make_invariant` adds only the handlers that an invariant needs, because a property is told about

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from emulators.base.cannot_tell import Missing
 from emulators.events.envelopes import CLASS, FIELDS, SENDER, SERIAL
 from emulators.events.model import CALL, AnyEvent, RawEvent
+from emulators.events.value_text import format_value
 from emulators.inspection.tolerant_readers import parts
 from emulators.properties import subjects as about
 from emulators.properties.property import Property, frozen
@@ -135,7 +136,7 @@ class Contents:
 
     def show(self, content: Hashable) -> str:
         """Return the content as text."""
-        return repr(content)
+        return format_value(content)
 
 
 MESSAGES = MessageView()

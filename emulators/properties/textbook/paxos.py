@@ -10,6 +10,7 @@ from emulators.inspection.tolerant_readers import class_names
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices
 from emulators.properties.property import Property, frozen
+from emulators.properties.textbook.consensus import format_decision
 
 
 class OneChosen(Property):
@@ -65,9 +66,9 @@ class OneChosen(Property):
             if old_value != value:
                 accept_events = self._accept_events[number, value]
                 self.violated(
-                    f"{value!r} is chosen under number {number} by "
+                    f"{format_decision(value)} is chosen under number {number} by "
                     f"{devices(self.accepted[number, value])}, "
-                    f"after {old_value!r} was chosen under number {old_number} by "
+                    f"after {format_decision(old_value)} was chosen under number {old_number} by "
                     f"{devices(self.accepted[old_number, old_value])}",
                     *self._accept_events[old_number, old_value],
                     *accept_events,
@@ -85,7 +86,7 @@ class OneChosen(Property):
         All are empty, except for the acceptance that completed the majority.
         """
         notes = [""] * len(self._accept_events[number, value])
-        notes[self._majority() - 1] = f"{value!r} is chosen"
+        notes[self._majority() - 1] = f"{format_decision(value)} is chosen"
         return notes
 
 

@@ -7,4 +7,5 @@ stepper from a configuration or a recording.
 - `breakpoints` decides where to stop. It builds on `condition_expressions`, which compiles a
   condition, and on `condition_values`, which reads values without disturbing the run.
 - `bookmarks` holds the steps that the user has marked, and `bookmark_file` stores them.
+- `device_state` returns the attributes of a device as text.
 """

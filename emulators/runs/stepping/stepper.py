@@ -19,7 +19,7 @@ from emulators.events.model import Event, Trace, is_step_event
 from emulators.runs.stepping.action_syntax import describe_action, parse_action
 from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
 from emulators.runs.stepping.breakpoints import parse_condition
-from emulators.runs.value_text import format_attributes
+from emulators.runs.stepping.device_state import format_attributes
 from emulators.scenarios.actions import Action
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode

@@ -77,6 +77,9 @@ class AddressChecker:
 
         `address` is its destination as text. If `device_exists`, that device is not a neighbor.
         """
+        # Imported here, so that an ordinary run starts faster.
+        from emulators.events.value_text import format_message
+
         if device_exists:
             reason, hint = self._explain_missing_channel(envelope)
         else:
@@ -84,7 +87,7 @@ class AddressChecker:
         problem = f"it sent a message to device {address}, which {reason}"
         details = []
         if envelope.destination is None:
-            problem = f"the destination is None: {safe_str(envelope.open())}"
+            problem = "the destination is None"
             general_hint = "check where the destination should have been set"
             hint = _hint_for_none_destination(envelope.cls) or general_hint
             details = [f"called at {caller}" for caller in caller_locations(sys._getframe())]
@@ -98,7 +101,8 @@ class AddressChecker:
             Failure(
                 device=envelope.sender,
                 when=self._diagnostics.describe_time(),
-                problem=problem,
+                problem=f"{problem}: {format_message(envelope)}",
+                recorded_problem=f"{problem}: {safe_str(envelope.open())}",
                 place=student_line,
                 details=details,
                 last_message=describe_last_message(self._ports[envelope.sender]),
@@ -180,7 +184,7 @@ class AddressChecker:
             hint += ", and their indices are numbers, not strings"
         elif isinstance(envelope.destination, (list, set, tuple, range)):
             hint = "a destination is one index: send a message to each device, in a loop"
-        return f"does not exist: {safe_str(envelope.open())}", hint
+        return "does not exist", hint
 
     def _explain_missing_channel(self, envelope: Envelope) -> tuple[str, str]:
         """Return the reason and the hint for a message to a device that is not a neighbor.
@@ -188,9 +192,8 @@ class AddressChecker:
         The reason completes the sentence "it sent a message to device 3, which ...".
         """
         neighbors = ", ".join(map(str, self._neighbors(envelope.sender))) or "no device"
-        reason = f"is not a neighbor: {safe_str(envelope.open())}"
         hint = f"self.medium.neighbors lists the devices that it can reach: {neighbors}"
-        return reason, hint
+        return "is not a neighbor", hint
 
 
 def _constructor_parameters(message_class: type) -> list[str]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import reprlib
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import pairwise, zip_longest
@@ -13,6 +12,7 @@ from emulators.base import errors
 from emulators.base.device_names import Names, list_devices
 from emulators.base.phrases import BYZANTINE_LABEL, devices, listed, wait_or_waits
 from emulators.events.model import CALL, RawEvent
+from emulators.events.value_text import format_value
 from emulators.events.wording import WORDINGS, wording_of
 from emulators.properties import subjects
 from emulators.properties.describe_violations import devices_mentioned_in
@@ -121,7 +121,7 @@ class Failures:
         if kind == CALL:
             sighting = self._sightings.of_call(event)
             row = past.near(device, sighting.rows if sighting else self._rows_until(time), time)
-            note = note or f"{subject[0]} {reprlib.repr(subject[1])}"
+            note = note or f"{subject[0]} {format_value(subject[1])}"
         else:
             row = row_of(past.rows, event)
         return None if row is None else Clue(row, shown(note or wording_of(kind).note))

@@ -10,8 +10,8 @@ from types import FrameType
 from typing import Any
 
 from emulators.Device import WorkerDevice
+from emulators.events.value_text import format_value
 from emulators.inspection.safe_evaluation import UnknownValue, evaluate_in_frame, is_true_in_frame
-from emulators.runs.value_text import format_value
 
 _LONGEST = 70
 _SIGNS = {ast.Lt: "<", ast.LtE: "≤", ast.Gt: ">", ast.GtE: "≥", ast.Eq: "=", ast.NotEq: "≠"}

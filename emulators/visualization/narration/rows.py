@@ -16,10 +16,10 @@ from emulators.events.copies import copy_message_fields
 from emulators.events.envelopes import RawEnvelope, open_envelope
 from emulators.events.event_text import EventDescriber, escape_braces, format_groups, subject_text
 from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
+from emulators.events.value_text import format_message
 from emulators.events.wording import WORDINGS, sentence_template
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
-from emulators.properties.describe_events import message_label
 from emulators.visualization.description import EventRow, Mark
 from emulators.visualization.narration.device_inspection import Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls
@@ -126,7 +126,7 @@ class EventRows:
         """Return a message as one line of text, and its marks."""
         kind = envelope[4]
         try:
-            text = self._student_calls.call(kind, "text", lambda: message_label(envelope))
+            text = format_message(envelope)
             has_marks = self._layout.picture.message_marks or hasattr(kind, "appearance")
             marks = self._looks.marks_of_message(open_envelope(envelope)) if has_marks else ()
         except (Exception, Unresponsive) as error:

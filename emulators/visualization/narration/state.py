@@ -25,13 +25,15 @@ from typing import Any
 
 from msgspec import Struct
 
-from emulators.base.errors import safe_str
 from emulators.base.phrases import replace_unprintable
 from emulators.Device import Device
-from emulators.inspection.attributes import ENGINE_AUTHOR, LIBRARY_AUTHOR, author_of
+from emulators.events.labels import display_name
+from emulators.events.outlines import order_key
+from emulators.events.snapshots import snapshot
+from emulators.events.value_text import format_value
+from emulators.inspection.attributes import ENGINE_AUTHOR, LABEL_BY_CLASS, LIBRARY_AUTHOR, author_of
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
-from emulators.runs.value_text import format_value
 from emulators.visualization.description import StateLine
 
 VALUE, LIST, TUPLE, SET, DICT = "value", "list", "tuple", "set", "dict"
@@ -42,6 +44,8 @@ Stacks = Mapping[int, Sequence[FrameType]]
 
 _ONE_LINE = 32
 """Letters up to which a value with parts stands in one line; twice as many for a message."""
+SUMMARY_LENGTH = 48
+"""The limit for the text of a value with parts. Its lines show the rest."""
 _LONGEST = 300
 _MOST_SHOWN = 30
 _MOST_LINES = 100
@@ -54,7 +58,7 @@ _ROOM = 2048
 _DEEPEST = 6
 _MOST_FRAMES = _MOST_THREADS = 8
 _PLAIN = frozenset({int, float, str, bytes, bool, type(None)})
-_BRACKETS = {LIST: "[]", TUPLE: "()", SET: "{}", DICT: "{}"}
+_COLLECTIONS = frozenset({LIST, TUPLE, SET, DICT})
 _TOOLS = (Device, type, ModuleType, FunctionType, MethodType, BuiltinFunctionType, partial)
 _NOTHING: Any = object()
 
@@ -158,21 +162,18 @@ class States:
         """
         kind = type(value)
         if kind in _PLAIN:
-            return _leaf(name, _plain(value), depth, value)
+            return _leaf(name, format_value(value, _LONGEST), depth, value)
         form = self._form(kind)
         if form == HIDDEN:
             return _LEFT_OUT
         if form == VALUE:
-            if isinstance(value, Enum):
-                return _leaf(
-                    name, replace_unprintable(value.name or str(value.value)), depth, value
-                )
-            return _leaf(name, _cut(replace_unprintable(format_value(value, _LONGEST))), depth)
+            constant = value if issubclass(kind, Enum) else _NOTHING
+            return _leaf(name, format_value(value, _LONGEST), depth, constant)
         if depth and form in (LIST, SET, DICT, OBJECT) and id(value) in self._named:
             text = f"the same as {_label(self._named[id(value)])}"
             return old if old.text == text else _leaf(name, text, depth)
         if not room or depth >= _DEEPEST or id(value) in self._above:
-            return _leaf(name, "…".join(_BRACKETS.get(form) or (f"{kind.__name__}(", ")")), depth)
+            return _leaf(name, format_value(snapshot(value, depth=0), SUMMARY_LENGTH), depth)
         old = old if old.kind is kind and old.room == room else UNSEEN
         return self._with_parts(name, value, depth, room, old)
 
@@ -185,20 +186,20 @@ class States:
         if known is not None and size == old.size and all(map(is_, known, sources)):
             return old
         nested = len(values) - sum(map(_PLAIN.__contains__, map(type, values)))
-        if nested > _MOST_NESTED and form in _BRACKETS:
+        if nested > _MOST_NESTED and form in _COLLECTIONS:
             keys, values, nested = keys[-_MOST_NESTED:], values[-_MOST_NESTED:], _MOST_NESTED
         self._above.append(id(value))
         share = room >> max(nested - 1, 0).bit_length()
         if form == SET:
             members = [self._node("", entry, depth + 1, share) for entry in _in_order(values)]
-            parts = _members(members, nested)
+            parts = dict(zip(_distinct([member.text for member in members]), members, strict=True))
         else:
             parts = self._parts(self._names(form, keys), values, depth + 1, share, old)
         self._above.pop()
         if old is not UNSEEN and size == old.size and _are_same(parts, old.parts):
             return old
-        node = Node(form, "", (), parts, (), kind, size, room)
-        node.text = _cut(replace_unprintable(safe_str(value)) if form == MESSAGE else _text(node))
+        text = format_value(value, 2 * _ONE_LINE if form == MESSAGE else SUMMARY_LENGTH)
+        node = Node(form, text, (), parts, (), kind, size, room)
         _unfold(node, name, depth)
         if all(part.constant is not _NOTHING for part in parts.values()):
             node.sources = sources
@@ -209,7 +210,7 @@ class States:
         """Return how many parts a value has, and the keys and values of those that are read."""
         if form == RECORD:
             return len(value), value._fields, [*value]
-        if form not in _BRACKETS:
+        if form not in _COLLECTIONS:
             own = self._own(value)
             if form == MESSAGE:
                 route = {"source": "_source", "destination": "_destination"}
@@ -229,15 +230,11 @@ class States:
 
     def _names(self, form: str, keys: Sequence[Any]) -> Iterable[str]:
         """Return what the parts of a value are called. An entry has its key in brackets."""
-        if form not in _BRACKETS:
+        if form not in _COLLECTIONS:
             return keys
         if isinstance(keys, range):
             return map("[{}]".format, keys)
-        texts = (
-            _plain(key) if type(key) in _PLAIN else self._node("", key, 1, _MOST_SHOWN).text
-            for key in keys
-        )
-        return _distinct([f"[{text}]" for text in texts])
+        return _distinct([f"[{format_value(key, _LONGEST)}]" for key in keys])
 
     def _own(self, holder: object) -> dict[str, Any]:
         kind = type(holder)
@@ -306,27 +303,11 @@ def _lines(parts: Iterable[Node]) -> tuple[StateLine, ...]:
 
 def _label(name: Any) -> str:
     """Return a name as it is shown: without the underscores and the class of a private one."""
-    text = str(name)
-    if text[:1] == "_":
-        text = text.strip("_").partition("__")[2] or text.lstrip("_") or text
-    return text if text.isprintable() else replace_unprintable(text)
+    return replace_unprintable(display_name(name))
 
 
 def _leaf(name: Any, text: str, depth: int, constant: Any = _NOTHING) -> Node:
     return Node(VALUE, text, (StateLine(depth, _label(name), text),), constant=constant)
-
-
-def _cut(text: str) -> str:
-    return text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…"
-
-
-def _plain(value: Any) -> str:
-    kind = type(value)
-    if kind is str or kind is bytes:
-        return _cut(repr(value[:_LONGEST]))
-    if kind is int and value.bit_length() > 3 * _LONGEST:
-        return f"a number of {value.bit_length():,} bits"
-    return repr(value)
 
 
 def _distinct(names: list[str]) -> list[str]:
@@ -341,55 +322,49 @@ def _distinct(names: list[str]) -> list[str]:
 
 
 def _in_order(members: list[Any]) -> list[Any]:
-    """Return the members of a set in their order, if they are plain and have one."""
+    """Return the members of a set in an order that is the same in every run."""
     if _PLAIN.issuperset(map(type, members)):
         with contextlib.suppress(TypeError):
             return sorted(members)
-        return sorted(members, key=_plain)
-    return members
-
-
-def _members(nodes: list[Node], nested: int) -> dict[str, Node]:
-    """Return the members of a set by their texts, which decide the order of `nested` ones."""
-    if nested:
-        nodes.sort(key=lambda node: (len(node.text), node.text))
-    return dict(zip(_distinct([node.text for node in nodes]), nodes, strict=True))
-
-
-def _text(node: Node) -> str:
-    """Return a value with parts in one line."""
-    form, parts = node.form, node.parts.items()
-    if form == DICT:
-        texts = [f"{key[1 : key.rindex(']')]}: {part.text or '…'}" for key, part in parts]
-    elif form in _BRACKETS:
-        texts = [part.text or "…" for _, part in parts]
-    else:
-        fields = ", ".join([f"{_label(name)}={part.text}" for name, part in parts if part.lines])
-        return f"{_header(node)}({fields})"
-    if node.size > len(texts):
-        return _header(node)
-    comma = "," if form == TUPLE and len(texts) == 1 else ""
-    return f"{', '.join(texts)}{comma}".join(_BRACKETS[form])
+    return sorted(members, key=order_key)
 
 
 def _header(node: Node) -> str:
     """Return what stands above the parts of a value."""
-    if node.form in _BRACKETS:
+    if node.form in _COLLECTIONS:
         return f"{node.size:,} {'entry' if node.size == 1 else 'entries'}"
+    if node.kind is not None and node.kind in LABEL_BY_CLASS:
+        return node.text
     return getattr(node.kind, "__name__", "")
+
+
+def _fits_one_line(node: Node) -> bool:
+    """Return whether the text of a value is short, and says as much as its parts would."""
+    if "…" in node.text or node.size > len(node.parts):
+        return False
+    if node.form == MESSAGE:
+        return True
+    has_messages = any(part.form == MESSAGE for part in node.parts.values())
+    return len(node.text) <= _ONE_LINE and not has_messages  # their texts have no route
+
+
+def _route(node: Node) -> str:
+    """Return what follows a message that stands in one line: its sender and its destination."""
+    if node.form != MESSAGE:
+        return ""
+    return f", from {node.parts['source'].text} to {node.parts['destination'].text}"
 
 
 def _unfold(node: Node, name: Any, depth: int) -> None:
     """Give a value with parts its lines. An object with a name of its own always shows them."""
     label, parts = _label(name), node.parts
     is_named = node.form == OBJECT and label[:1] not in ("[", "")
-    is_short = len(node.text) <= _ONE_LINE * (2 if node.form == MESSAGE else 1)
     shown = [key for key, part in parts.items() if part.lines]
-    if not shown or (is_short and not is_named and node.size == len(parts)):
-        node.lines = (StateLine(depth, label, node.text),)
+    if not shown or (not is_named and _fits_one_line(node)):
+        node.lines = (StateLine(depth, label, node.text + _route(node)),)
         return
     header = _header(node)
-    if node.form in _BRACKETS:
+    if node.form in _COLLECTIONS:
         del shown[:-_MOST_SHOWN]
         count = sum(len(parts[key].lines) for key in shown)
         while count > _MOST_LINES and shown[1:]:

@@ -7,11 +7,21 @@ from difflib import SequenceMatcher
 from itertools import islice
 from typing import Any
 
+from emulators.events.value_text import cut_text, format_value
+from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.visualization.description import Change
-from emulators.visualization.narration.state import DICT, FUNCTION, LIST, OBJECT, SET, UNSEEN, Node
+from emulators.visualization.narration.state import (
+    DICT,
+    FUNCTION,
+    LIST,
+    OBJECT,
+    SET,
+    SUMMARY_LENGTH,
+    UNSEEN,
+    Node,
+)
 
 _MOST_TOLD = 2
-_LONGEST = 48
 
 Pair = tuple[Any, Node | None, Node | None]
 """The name of a part, and what it was and is: None if it is new, or gone."""
@@ -137,5 +147,6 @@ def _in_words(name: str, before: Node | None, now: Node) -> Iterator[str]:
 
 
 def _short(node: Node) -> str:
-    text = node.text or "…"
-    return text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…"
+    if type(node.constant) in IMMUTABLE_TYPES:
+        return format_value(node.constant, SUMMARY_LENGTH)
+    return cut_text(node.text or "…", SUMMARY_LENGTH)

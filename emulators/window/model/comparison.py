@@ -7,7 +7,7 @@ import sys
 
 from emulators.base.errors import UsageError
 from emulators.events.model import is_step_event
-from emulators.properties.describe_events import message_label
+from emulators.events.value_text import format_message
 from emulators.runs.run import RunConfig, in_steps
 from emulators.runs.stepping.breakpoints import violated_property_names
 from emulators.runs.stepping.stepper import Stepper
@@ -96,7 +96,7 @@ def _later_message(walk: Walk, broken: set[str], last: int) -> str:
             raise UsageError("the search was stopped")
         if is_avoided:
             return (
-                f"if device {envelope.destination} receives {message_label(envelope)} "
+                f"if device {envelope.destination} receives {format_message(envelope)} "
                 f"from device {envelope.sender} later"
             )
         branch.children.remove(stepper.branch)

@@ -13,6 +13,7 @@ from emulators.EmulatorStub import EmulatorStub
 from emulators.events.canonical_json import to_canonical_json
 from emulators.events.copies import deep_copy
 from emulators.events.statistics import estimated_size
+from emulators.events.value_text import format_value
 from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import fingerprint
 from emulators.grading.classes.code_comparison import are_alike
@@ -30,7 +31,7 @@ from emulators.properties.property import frozen
 from emulators.properties.snapshots.plain_snapshot import SnapshotCache
 from emulators.properties.snapshots.value_snapshot import ValueSnapshot
 from emulators.runs.stepping.condition_values import read_attribute
-from emulators.runs.value_text import device_fields, format_value
+from emulators.runs.stepping.device_state import device_fields
 from emulators.scenarios.message_parts import iter_message_parts, replace_part
 from lectures.lecture10_blockchain.forgers import altered
 from tests.framework.inspection import awkward_values as awkward

@@ -12,6 +12,7 @@ from emulators.base.errors import UsageError
 from emulators.Device import Device
 from emulators.events.recording import encode_lines, event_to_line
 from emulators.events.recording_reader import Recorded
+from emulators.runs.recorded_values import recorded_text
 from emulators.runs.run import (
     RunConfig,
     config_of,
@@ -20,7 +21,6 @@ from emulators.runs.run import (
     prepared,
     save_recording,
 )
-from emulators.runs.value_text import format_value
 from tests.framework.making import Note
 from tests.framework.walking import accounts, picture, stepper
 from tests.running import SOLUTIONS
@@ -164,8 +164,8 @@ SHOWN = [
 ]
 
 
-def test_a_value_is_one_line_even_if_it_cannot_be_shown():
-    assert [format_value(value) for value, _ in SHOWN] == [shown for _, shown in SHOWN]
+def test_the_text_of_a_value_in_a_recording_never_changes():
+    assert [recorded_text(value) for value, _ in SHOWN] == [shown for _, shown in SHOWN]
 
 
 # -- files

@@ -1,7 +1,7 @@
-"""Formats the variables of a device for display, each on one line.
+"""The text by which a recording identifies a value in a stored violation.
 
-The text is like `repr`, but it is the same in every run, and it shows the attributes of the
-program's objects that have no `__repr__` of their own.
+A replay compares these texts with those that earlier releases have written, so they are a file
+format and must not change. They are never shown: `events.value_text` formats values for users.
 """
 
 from __future__ import annotations
@@ -28,21 +28,10 @@ _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 _SEPARATOR = ", "
 
 
-def device_fields(device: object) -> dict[str, Any]:
-    """Return the attributes of a device by name, without those of the framework."""
-    variables = variables_of(device)
-    return {name: value for name, value in variables.items() if name not in _FRAMEWORK_ATTRIBUTES}
-
-
-def format_attributes(device: object) -> dict[str, str]:
-    """Return the attributes of a device as text, by name, without those of the framework."""
-    return {name: format_value(value) for name, value in device_fields(device).items()}
-
-
-def format_value(value: Any, most: int = sys.maxsize) -> str:
+def recorded_text(value: Any, most: int = sys.maxsize) -> str:
     """Return a value as one line of text, or describe the exception that its ``__repr__`` raised.
 
-    `most` is the number of characters that the caller will show. Items of a collection beyond that
+    `most` is the number of characters that matter. Items of a collection beyond that
     are skipped to save time, but the result may still be longer.
     """
     try:

@@ -1,0 +1,23 @@
+"""The attributes of a device, as `Stepper.state` returns them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from emulators.events.value_text import format_value
+from emulators.inspection.attributes import variables_of
+
+_FRAMEWORK_ATTRIBUTES = ("_medium", "_id", "_number_of_devices", "_finished")
+_MAX_VALUE_LENGTH = 10_000
+
+
+def device_fields(device: object) -> dict[str, Any]:
+    """Return the attributes of a device by name, without those of the framework."""
+    variables = variables_of(device)
+    return {name: value for name, value in variables.items() if name not in _FRAMEWORK_ATTRIBUTES}
+
+
+def format_attributes(device: object) -> dict[str, str]:
+    """Return the attributes of a device as text, by name, without those of the framework."""
+    fields = device_fields(device)
+    return {name: format_value(value, _MAX_VALUE_LENGTH) for name, value in fields.items()}
