@@ -20,7 +20,8 @@ def library_repr(value: Any) -> str:
     A `repr` in angle brackets describes which object it is, not its value, and differs from run to
     run. The `repr` of an object that holds one of the program's would call the program's code.
     """
-    if type(value).__repr__ is object.__repr__:
+    kind: Any = type(value)
+    if kind.__repr__ is object.__repr__:
         return ""
     try:
         text = "" if _may_hold_program_object(value) else repr(value)

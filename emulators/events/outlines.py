@@ -43,7 +43,7 @@ _Reader = Callable[[Any, int], Any]
 """A function of a value and a width, which returns an outline with at most that many parts."""
 
 _COLLECTIONS = (dict, list, set, deque, tuple, frozenset)
-_DICT_VIEWS = (type({}.keys()), type({}.values()), type({}.items()))
+_DICT_VIEWS: tuple[type, ...] = (type({}.keys()), type({}.values()), type({}.items()))
 _NOT_DATA = (
     *(Device, Medium, type, ModuleType),
     *(FunctionType, BuiltinFunctionType, MethodType, partial),
@@ -144,7 +144,7 @@ def reader_of(kind: Any) -> _Reader:
 # -- values without parts
 
 
-def _scalar_reader(kind: type) -> _Reader | None:
+def _scalar_reader(kind: Any) -> _Reader | None:
     if issubclass(kind, Enum):
         return _read_enum_member
     if issubclass(kind, Timer):
@@ -153,12 +153,12 @@ def _scalar_reader(kind: type) -> _Reader | None:
         return _read_scalar_subclass
     for base in kind.__mro__:
         if _has_complete_text(base):
-            to_text: Any = base.__repr__ if base.__str__ is object.__str__ else base.__str__
+            to_text = base.__repr__ if base.__str__ is object.__str__ else base.__str__
             return lambda value, width: Word(to_text(value))
     return None
 
 
-def _has_complete_text(kind: type) -> bool:
+def _has_complete_text(kind: Any) -> bool:
     """Return whether a class of the standard library has no parts, and a text that says all."""
     if kind in (complex, range, bytearray):
         return True
@@ -322,7 +322,9 @@ def _read_message(message: Any, width: int) -> Record:
 
 
 def _route(fields: Mapping[str, Any]) -> tuple[tuple[str, int], ...]:
-    addresses = ((name, fields.get(f"_{name}")) for name in ("source", "destination"))
+    addresses: list[tuple[str, Any]] = [
+        (name, fields.get(f"_{name}")) for name in ("source", "destination")
+    ]
     return tuple(
         (name, int.__add__(index, 0)) for name, index in addresses if issubclass(type(index), int)
     )
