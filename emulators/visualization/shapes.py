@@ -158,8 +158,26 @@ def short_texts(text: str, width: float, measure: Measure) -> list[str]:
     starts = (" ".join(words[:count]).rstrip(",:;") for count in range(len(words) - 1, 0, -1))
     closed = (one for one in starts if sum(map(one.count, "([{")) == sum(map(one.count, ")]}")))
     short = (f"{one} {ELLIPSIS}" for one in closed if 2 < len(one) < len(text) - 2)
-    fit = [one for one in (text, *short) if measure(one) <= width]
+    fit = [one for one in (text, *short, *_with_fewer_fields(text)) if measure(one) <= width]
     return fit or [elided(text, width, measure)]
+
+
+def _with_fewer_fields(text: str) -> list[str]:
+    """Return ``Vote(term=1, …)`` and ``Vote(…)`` for ``Vote(term=1, granted=True)``."""
+    name, _, fields = text.partition("(")
+    if not name.isidentifier() or not fields.endswith(")"):
+        return []
+    starts = [f"{name}("]
+    depth = 0
+    for index, character in enumerate(fields):
+        if character in "([{":
+            depth += 1
+        elif character in ")]}":
+            depth -= 1
+        elif character == "," and depth == 0:
+            starts.append(f"{name}({fields[:index]}, ")
+    shorter = (f"{start}{ELLIPSIS})" for start in reversed(starts))
+    return [candidate for candidate in shorter if len(candidate) < len(text)]
 
 
 # -- colours

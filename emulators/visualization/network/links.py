@@ -186,8 +186,12 @@ def _message(row: EventRow, back: int, is_decisive: bool) -> Link:
 
 def _halves(text: str) -> Iterator[Saying]:
     """Return the ways to say a text in two lines."""
-    for at in (at for at, letter in enumerate(text) if letter == " "):
-        first, second = text[:at], text[at + 1 :]
+    breaks = [index for index, letter in enumerate(text) if letter == " "]
+    name, bracket, _ = text.partition("(")
+    if bracket and name.isidentifier():
+        breaks.append(len(name))  # between a class and its fields
+    for index in breaks:
+        first, second = text[:index], text[index:].lstrip()
         yield Saying(first, max(room_for(first, True), room_for(second, True)), second=second)
 
 

@@ -37,22 +37,22 @@ SESSIONS = {
  | Send PingMessage 0 -> 1: ping
  | Send PingMessage 0 -> 2: ping
  | ## ROUND 2 ## | Receive PingMessage 0 -> 1: ping
-back | Back to step 2, in round 1 (0 virtual seconds): Send PingMessage 0 -> 2: ping
+back | Back to step 2, in round 1 (0 virtual seconds): device 0 sends ping to device 2
 goto 4 | Send PingMessage 1 -> 0: pong
-goto 1 | Now at step 1, in round 1 (0 virtual seconds): Send PingMessage 0 -> 1: ping
+goto 1 | Now at step 1, in round 1 (0 virtual seconds): device 0 sends ping to device 1
 back | Back to the beginning
 goto 999 | Now at step 9, The run is over""",
     "the queue tells when messages arrive, and pick changes their order": """
 pick | no message is in transit
 goto 2 | Send PingMessage 0 -> 2: ping
-queue | Messages in transit: 2 | 1  PingMessage 0 -> 1: ping  (arrives with the next round)
-queue 2 | Messages in transit to device 2: 1 | 2  PingMessage 0 -> 2: ping  (arrives with
+queue | Messages in transit: 2 | 1  ping from device 0 to device 1  (arrives with the next round)
+queue 2 | Messages in transit to device 2: 1 | 2  ping from device 0 to device 2  (arrives with
 queue 0 | No message is in transit to device 0
 pick 2 5 | there is no message 5 to device 2; choose from 0 to 0
 pick | Pick PingMessage 0 -> 1: ping
 pick 2 | Pick PingMessage 0 -> 2: ping
  | Receive PingMessage 0 -> 2: ping
-queue | Messages in transit: 1 | 1  PingMessage 0 -> 1: ping  (has arrived)
+queue | Messages in transit: 1 | 1  ping from device 0 to device 1  (has arrived)
 pick 1 0 | Pick PingMessage 0 -> 1: ping""",
     "a person can do everything to messages and devices": """
 goto 2 | Send PingMessage 0 -> 2: ping
@@ -68,7 +68,7 @@ swap | ## The network is sync from now on ##""",
     "the state of a device has its line in context": """
 swap | ## The network is async from now on ##
  | Send PingMessage 0 -> 1: ping
-queue | 1  PingMessage 0 -> 1: ping  (arrives at 0.0
+queue | 1  ping from device 0 to device 1  (arrives at 0.0
 state | Device 0 is at exercises/demo.py, line | is_ping = True | in send_pings(): | other = 1
 state 0 | self.medium.send(PingMessage(self.index, other, is_ping=True))
 state 1 | Device 1 has not started
@@ -95,7 +95,7 @@ only 2 PingMessage | Only PingMessage messages from and to device 2
 back | Back: Step 2
 only | All messages""",
     "until stops where the condition holds": """
-until round 3 | Stopped at step 7, in round 3 (0.2 virtual seconds): Receive PingMessage
+until round 3 | Stopped at step 7, in round 3 (0.2 virtual seconds): device 0 receives pong
 until round 9 | The run is over: round 9 never held""",
 }
 """What is typed, and parts of what is printed."""

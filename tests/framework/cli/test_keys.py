@@ -64,7 +64,7 @@ def position(*keys, **options):
         ("space enter space", 1, ""),
         ("space c space", 1, ""),
         ("space end space", 1, ""),
-        ("space tab", 1, "     1  PingMessage 0 -> 1: ping"),
+        ("space tab", 1, "     1  ping from device 0 to device 1"),
         ("s", 0, "no message is in transit"),
         ("space space space s 3 enter", 3, "\tPick PingMessage 0 -> 3: ping"),
         ("space space space s enter s escape", 3, "\tPick PingMessage 0 -> 1: ping"),

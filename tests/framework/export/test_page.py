@@ -120,21 +120,10 @@ def test_servers_that_have_nothing_more_to_do_are_not_stuck(tmp_path):
     assert words(end.sentence).startswith("Stopped after")
 
 
-LABELS = {
-    "PingMessage 0 -> 1: ping": "ping",
-    "RREQ 0 -> 1: (0 -> 2), id 1": "RREQ (0 -> 2), id 1",
-    "HeartbeatMessage 0 -> 1": "Heartbeat",
-    "Vote 0 -> 1 : yes": "Vote yes",
-    "a text of its own": "a text of its own",
-    "": "Word",
-}
-
-
-def test_a_message_says_what_it_says(tmp_path, monkeypatch):
-    says = TALK[TALK.index('f"WordMessage') : TALK.index("\n\nclass Talker")]
-    monkeypatch.setattr(f"{__name__}.TALK", TALK.replace(says, "self.text"))
-    rows = exported(tmp_path, list(LABELS))["story"].rows
-    assert [row.text for row in rows if row.kind == "send"] == list(LABELS.values())
+def test_a_message_shows_its_fields_whatever_its_own_text_is(tmp_path):
+    rows = exported(tmp_path, ["ping", ""])["story"].rows
+    texts = [row.text for row in rows if row.kind == "send"]
+    assert texts == ["WordMessage(text='ping')", "WordMessage(text='')"]
 
 
 @pytest.mark.parametrize(

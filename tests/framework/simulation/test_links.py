@@ -127,9 +127,9 @@ def test_a_message_to_no_neighbor_is_undeliverable_and_reported(emulator):
 
     ran = over(emulator, sends, 4, topology="line")
     assert ran.problems == [
-        "it sent a message to device 2, which is not a neighbor: Note 0 -> 2: text=''",
-        "the destination is None: Note 0 -> None: text=''",
-        "it sent a message to device [1], which does not exist: Note 0 -> [1]: text=''",
+        "it sent a message to device 2, which is not a neighbor: Note(text='')",
+        "the destination is None: Note(text='')",
+        "it sent a message to device [1], which does not exist: Note(text='')",
     ]
     failure = ran.simulation.failures[0]
     assert not failure.fatal

@@ -60,14 +60,14 @@ DividesInThread | [1 / 0] | Device 1 failed in its thread | ZeroDivisionError: d
 SendsText | [send("hello")] | a str was sent, which is not a message | extends MessageStub
 SendsClass | [send(Hello)] | the class Hello was sent instead of a message | an object: Hello(…)
 SendsNothing | [send()] | TypeError: Medium.send() missing 1
-SendsToText | [send(Hello(1, "0"))] | device '0', which does not exist: Hello 1 -> 0 | not strings
+SendsToText | [send(Hello(1, "0"))] | device '0', which does not exist: Hello( | not strings
 SendsLongChain | [send(] | cannot be copied: its field 'content' is nested too deeply | as a list
 ReadsNoMessage | [print(] | receive() returns None when no message has arrived
 CallsModule | [MessageStub(1, 0)] | object is not callable | .MessageStub import MessageStub
 UsesEventLoop | [asyncio.run(] | an asyncio event loop waits for | without async and await
 UsesProcess | [Process(t] | multiprocessing starts real processes | threading.Thread and queue.Queue
-SendsToNobody | [send(Hello(1, 99))] | which does not exist: Hello 1 -> 99 | devices are 0 to 2
-SendsToNone | [send(] | the destination is None: Hello 1 -> None | where the destination should have
+SendsToNobody | [send(Hello(1, 99))] | which does not exist: Hello( | devices are 0 to 2
+SendsToNone | [send(] | the destination is None: Hello( | where the destination should have
 SendsGenerator | [send(] | cannot be copied: its field 'content' holds a generator | send only data
 SendsMedium | [send(] | cannot be copied: its field 'content' holds a Medium | send only data
 SendsForgetfulMessage | in __init__ | has no destination | call super().__init__(sender, destina

@@ -20,8 +20,9 @@ from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 
 class Note(MessageStub):
-    def __str__(self):
-        return f"Note {{self.source}}"
+    def __init__(self, sender, destination):
+        super().__init__(sender, destination)
+        self.by = sender
 
 class Host(Device):
     def run(self):
@@ -174,11 +175,9 @@ class Load:
     def __init__(self):
         self.parts = []
 
-class Note(MessageStub):
-    def __init__(self, *ends):
-        super().__init__(*ends)
-        self.load = Load()"""
-    file.write_text(file.read_text("utf-8").replace("class Note(MessageStub):", load), "utf-8")
+class Note(MessageStub):"""
+    source = file.read_text("utf-8").replace("class Note(MessageStub):", load)
+    file.write_text(source.replace("self.by = sender", "self.load = Load()"), "utf-8")
     steps, senders = of_host(config)
     assert news(steps) == [(sender,) for sender in senders]
 
@@ -205,13 +204,13 @@ def test_a_send_names_the_message_that_is_handled_and_shows_no_change_of_another
     steps, ends = of_host(program(LOOP.replace("handle", "answer")))
     assert news(steps) == [(ends[0],), (ends[1],), (), (), (), (ends[2],)]
     for step, end in zip(steps[3:], ends[3:], strict=True):
-        assert words(step.above).startswith(f"While it handles Note {end} from device {end}")
+        assert words(step.above).startswith(f"While it handles Note(by={end}) from device {end}")
 
 
 def test_a_step_has_the_variables_of_its_own_message(program):
     steps, ends = of_host(program(LOOP.replace("handle", "answer")))
     notes = [{line.text for line in s.devices[0].state if line.name == "note"} for s in steps]
-    assert notes == [{f"Note {end}"} for end in ends]
+    assert notes == [{f"Note(by={end}), from {end} to 0"} for end in ends]
 
 
 def test_what_follows_the_loop_belongs_to_the_next_send(program):
@@ -259,7 +258,7 @@ self.queue.append(self.medium.receive())
 self.handle(self.queue.popleft())
 """
     steps, ends = of_host(program(run))
-    said = f"It takes Note {ends[0]} from device {ends[0]} out of its queue"
+    said = f"It takes Note(by={ends[0]}) from device {ends[0]} out of its queue"
     assert said in words(steps[-1].above)
 
 

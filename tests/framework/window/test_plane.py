@@ -48,3 +48,4 @@ def test_ink_is_read_on_its_ground():
 def test_a_shortened_message_says_so_and_leaves_no_bracket_open():
     assert shapes.short_texts("0, 2", 20, len) == ["0, 2"]
     assert shapes.short_texts("Put on [2, 4, 3]", 14, len) == ["Put on …", "Put …"]
+    assert shapes.short_texts("Put(a=[1, 2], b=3, c=4)", 17, len) == ["Put(a=[1, 2], …)", "Put(…)"]
