@@ -19,6 +19,7 @@ from tests.framework.export.told_runs import RUN, story_in, words
 
 TALK = """
 from emulators.Device import Device
+from emulators.inspection.attributes import LABEL_BY_CLASS
 from emulators.MessageStub import MessageStub
 
 class Word(MessageStub):
@@ -27,6 +28,8 @@ class Word(MessageStub):
         self.text = text
     def __str__(self):
         return f"WordMessage {self.source} -> {self.destination}: {self.text}"
+
+LABEL_BY_CLASS[Word] = "{text}"  # as a lecture may declare it: any text can end up on a page
 
 class Talker(Device):
     def run(self):
@@ -120,10 +123,10 @@ def test_servers_that_have_nothing_more_to_do_are_not_stuck(tmp_path):
     assert words(end.sentence).startswith("Stopped after")
 
 
-def test_a_message_shows_its_fields_whatever_its_own_text_is(tmp_path):
+def test_a_message_shows_its_label_or_its_fields_but_never_its_own_text(tmp_path):
     rows = exported(tmp_path, ["ping", ""])["story"].rows
     texts = [row.text for row in rows if row.kind == "send"]
-    assert texts == ["WordMessage(text='ping')", "WordMessage(text='')"]
+    assert texts == ["ping", "Word(text='')"]
 
 
 @pytest.mark.parametrize(
