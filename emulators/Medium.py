@@ -109,7 +109,7 @@ class Medium:
 
     def receive_all(self) -> list[Any]:
         """Return a list of all messages that have arrived, which may be empty. Does not wait."""
-        messages = []  # the visualization reads this local variable by name
+        messages = []
         while (message := self._emulator.dequeue(self._id)) is not None:
             messages.append(message)
         return messages

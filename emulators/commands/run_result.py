@@ -12,7 +12,7 @@ from emulators.commands.result import CommandResult
 from emulators.course.declaration import NO_LECTURE, Score
 from emulators.events.statistics import Statistics
 from emulators.properties.describe_violations import format_verdicts, verdict_as_dict
-from emulators.properties.property_verdict import PropertyVerdict
+from emulators.properties.property_verdict import PropertyVerdict, are_passing
 from emulators.properties.violation import Violation
 from emulators.runs.advice import find_hint_and_location
 from emulators.runs.config import REAL_PROCESS_TYPES
@@ -65,6 +65,11 @@ class RunResult(CommandResult):
         """The parts of the exercise that are not implemented yet."""
         hint, place = find_hint_and_location(run.emulator)
         super().__init__(str(verdict), verdict.tone, status=status_of(run), hint=hint, place=place)
+
+    @property
+    def passed(self) -> bool:
+        """Whether something was checked, and every check passed."""
+        return super().passed and are_passing(self.properties)
 
     @cached_property
     def score(self) -> Score | None:  # type: ignore[override]

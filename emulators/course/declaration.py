@@ -267,6 +267,8 @@ class Picture(NamedTuple):
     - `"invoke:put"` and `"respond:put"` describe the start and the end of a client's operation
       `put`. These sentences can use the operation's `{key}`, and its argument as `{value}`. The
       sentence for the end can also use `{result}`.
+    - `"send:Request*"` describes the send of a message whose text begins with `Request`. The
+      sentence can use `{message}`, and the destination as `{to}`.
     """
     addresses: Callable[[Device], int] | None = None
     """A function of a device that returns the number of addresses on its ring. The devices are then
@@ -302,6 +304,19 @@ class Picture(NamedTuple):
     iterate over a collection, and iterate over the field names of an object. A member of an
     enumeration is its name. If a field is missing, or the function raises an exception or returns
     None, the default is shown.
+    """
+    reasons: Mapping[str, str | Callable[[int, Any, Any], str | None]] = _EMPTY
+    """The sentences that say why a device answers a message or does not, as in
+    `{"voted is True": "it has already voted"}`.
+
+    Without one, the visualization shows the fact that decided the program's condition, such as
+    `voted is True` or `grants != needed (1 != 2)`. A key is such a fact without its values in
+    brackets. `*` matches any text, and leading underscores of names are ignored. The first matching
+    sentence is used, in which `{left}` and `{right}` are the values of the two sides. An empty
+    sentence leaves the fact out.
+
+    In place of a sentence, a function gets the index of the device and the two values, and returns
+    a sentence or None. Numbers, strings and tuples are passed as they are, other values as text.
     """
 
 

@@ -101,6 +101,20 @@ def _are_sentences(value: object) -> bool:
     )
 
 
+def _are_reasons(value: object) -> bool:
+    """Return whether a value is valid for `Picture.reasons`."""
+    return isinstance(value, Mapping) and all(
+        isinstance(fact, str) and _is_reason(reason) for fact, reason in value.items()
+    )
+
+
+def _is_reason(value: object) -> bool:
+    if not isinstance(value, str):
+        return callable(value)
+    remainder = re.sub("{(left|right)}", "", value)
+    return "{" not in remainder and "}" not in remainder
+
+
 def _has_valid_placeholders(key: str, sentence: str) -> bool:
     """Return whether all braces in a sentence are placeholders that are available for its key."""
     prefix, _, _ = key.partition(":")
@@ -108,6 +122,8 @@ def _has_valid_placeholders(key: str, sentence: str) -> bool:
         allowed = "device|key|value"
     elif prefix == "respond":
         allowed = "device|key|value|result"
+    elif prefix == "send":
+        allowed = "device|to|message"
     else:
         allowed = "device|name|value"
     remainder = re.sub("{(" + allowed + ")}", "", sentence)
@@ -168,10 +184,14 @@ _RULES: dict[str, FieldRule] = {
     **dict.fromkeys(("data", "solutions"), _PATHS),
     **dict.fromkeys(("title", "file"), _TEXT),
     **dict.fromkeys(("requires", "published", "network", "prepare", "script"), _FUNCTION),
-    **dict.fromkeys(Picture._fields, _FUNCTION),  # except for the next five
+    **dict.fromkeys(Picture._fields, _FUNCTION),  # except for those below
     "bookkeeping": _NAMES,
     "hidden_timers": _NAMES,
     "final": _TEXT,
+    "reasons": (
+        _are_reasons,
+        'a dictionary of strings or functions, such as {"votes < *": "it has only {left} votes"}',
+    ),
     "sentences": (
         _are_sentences,
         'a dictionary of strings, such as {"vote": "{device} votes {value}"}',

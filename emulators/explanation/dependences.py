@@ -16,6 +16,7 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from emulators.events.snapshots import OPAQUE, scalars_in
+from emulators.explanation.effects import Effects
 from emulators.explanation.executions import BATCH, MESSAGE, OUTSIDE, Call, Cause, Execution, Write
 from emulators.explanation.history import Happening, History
 from emulators.explanation.statements import Kind, Statement
@@ -107,13 +108,7 @@ class Graph:
         history.make_index()
         self._of_statement, self._of_cause = history.by_statement, history.by_cause
         self._conditions = [*dict.fromkeys(key for key, _ in self._of_statement if key.branches)]
-        self._effects: dict[str, set[str]] = defaultdict(set)
-        for function in (function for file in history.functions.values() for function in file):
-            if not function.is_body:
-                self._effects[f"{function.name}()"] |= function.effects
-            elif function.owner:  # to make an object is to make one of its bases
-                self._effects[f"{function.owner}()"].update(f"{base}()" for base in function.bases)
-        self._with_callees = cache(self._closure)
+        self._effects = Effects(history.functions.values())
         self.has_had_effect = cache(self._has_had_effect)
         self._skipping = cache(self._conditions_that_skip)
         self._constants: dict[str, dict[str, Execution]] = defaultdict(dict)
@@ -157,19 +152,7 @@ class Graph:
         """Return what the code could have done that a condition has skipped."""
         if execution.outcome is None:
             return frozenset()
-        return self._with_callees(
-            execution.statement.skips.get(bool(execution.outcome), frozenset())
-        )
-
-    def _closure(self, effects: frozenset[str]) -> frozenset[str]:
-        found, waiting = set(effects), [*effects]
-        while waiting:
-            further = {
-                name for name in self._effects.get(waiting.pop(), ()) if name[0] != "="
-            } - found
-            found |= further
-            waiting += further
-        return frozenset(found)
+        return self._effects.skipped_by(execution.statement, bool(execution.outcome))
 
     def skipped(
         self, effects: Collection[str], device: int | None, since: int, before: int
@@ -193,8 +176,12 @@ class Graph:
         """Return the conditions that can skip one of some effects, with the outcomes that do."""
         found = []
         for statement in self._conditions:
-            skips = statement.skips.items() if not statement.is_dispatch else ()
-            if outcomes := {key for key, code in skips if self._with_callees(code) & effects}:
+            outcomes = {
+                outcome
+                for outcome in statement.skips
+                if self._effects.skipped_by(statement, outcome) & effects
+            }
+            if outcomes and not statement.is_dispatch:
                 found.append((statement, outcomes))
         return found
 

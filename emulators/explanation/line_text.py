@@ -11,25 +11,12 @@ from emulators.events.outlines import Collection, Record, Word
 from emulators.events.snapshots import ABSENT, OPAQUE, is_whole
 from emulators.events.value_text import format_message, format_value
 from emulators.explanation.executions import MOST_NOTED, Execution, Write
+from emulators.explanation.facts import OPPOSITES, SIGNS, deciding_parts
 from emulators.explanation.statements import Kind
 from emulators.inspection.syntax_trees import called_name
 
 _LONGEST = 84
 _MOST_NAMED = 4
-_SIGNS: dict[type, str] = {
-    ast.Lt: "<",
-    ast.LtE: "<=",
-    ast.Gt: ">",
-    ast.GtE: ">=",
-    ast.Eq: "==",
-    ast.NotEq: "!=",
-    ast.Is: "is",
-    ast.IsNot: "is not",
-    ast.In: "in",
-    ast.NotIn: "not in",
-}
-_OPPOSITES = {"==": "!=", "is": "is not", "in": "not in", "<": ">=", ">": "<="}
-_OPPOSITES |= {opposite: sign for sign, opposite in _OPPOSITES.items()}
 _UNKNOWN = object()
 
 
@@ -125,20 +112,12 @@ class _Line:
 
     def _reasons(self, test: ast.expr, outcome: bool) -> Iterator[str]:
         """Return the true facts by which a condition has its outcome."""
-        if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
-            yield from self._reasons(test.operand, not outcome)
-        elif isinstance(test, ast.BoolOp):
-            done = [*filter(self._is_evaluated, test.values)]
-            by_last = isinstance(test.op, ast.And) != outcome
-            if by_last and any(isinstance(part, ast.Constant) for part in test.values):
-                return
-            for part in done[-1:] if by_last else done:
-                yield from self._reasons(part, outcome)
-        elif isinstance(test, ast.Compare):
-            yield self._compared(test, outcome)
-        elif shown := self._shown(test):
-            self._said.add(test)
-            yield f"{_short(test)} is {shown}"
+        for part, is_true in deciding_parts(test, outcome, self._is_evaluated):
+            if isinstance(part, ast.Compare):
+                yield self._compared(part, is_true)
+            elif shown := self._shown(part):
+                self._said.add(part)
+                yield f"{_short(part)} is {shown}"
 
     def _compared(self, test: ast.Compare, holds: bool) -> str:
         """Return a comparison with the values of its operands; unless it `holds`, its opposite."""
@@ -152,11 +131,11 @@ class _Line:
         if not all(shown[:2]):
             return ""
         self._said.update(operands)
-        signs = [_SIGNS[type(sign)] for sign in test.ops]
+        signs = [SIGNS[type(sign)] for sign in test.ops]
         is_ordered = all(type(self._values.get(operand, 0)) is int for operand in operands)
         has_opposite = len(signs) == 1 and (is_ordered or signs[0][0] not in "<>")
         if not holds and has_opposite:
-            signs = [_OPPOSITES[signs[0]]]
+            signs = [OPPOSITES[signs[0]]]
         text = " ".join(
             [
                 shown[0],

@@ -18,6 +18,7 @@ from emulators.runs.config import OWN_CLOCKS_LABEL, RunConfig
 from emulators.runs.run import Result
 from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.simulation.simulation import Simulation
+from emulators.stand_ins.loader import ProgramCode, ProgramRewriter
 from emulators.visualization.description import EventRow
 from emulators.visualization.failure.findings import findings_of
 from emulators.visualization.narration.narrator import Narrator
@@ -33,12 +34,12 @@ MOST_SEEN_OF_A_GAME, MOST_OF_A_GAME = 1_000, 10_000
 """Steps of a game that show states, which take most time; and marks, which explain its score."""
 
 
-class RunRecorder(Observer):
+class RunRecorder(Observer, ProgramRewriter):
     """Observer that collects what the page of a run shows.
 
     It is one of the observers of a run; `watch` gets the emulator before the run begins, and `data`
     the result afterwards. The page begins after `skipped` events of the run, and has the next
-    `most` of them. Only one that `explains` traces the program, to give reasons.
+    `most` of them. Only one that `explains` says why a device answers or does not.
     """
 
     def __init__(self, skipped: int = 0, most: int = MOST_EVENTS, explains: bool = False) -> None:
@@ -53,6 +54,10 @@ class RunRecorder(Observer):
     def rows(self) -> Sequence[EventRow]:
         """The events so far."""
         return self._narrator.rows
+
+    def rewrite(self, original: ProgramCode | None) -> ProgramCode | None:
+        """Return the program with the hooks of the tracer, unless the devices are left out."""
+        return self._narrator.rewrite(original) if self._is_playable else original
 
     def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
         """Take note of the devices before they begin; `picture` is that of their lecture."""

@@ -89,7 +89,9 @@ def _recorded(
     if length is not None:
         from emulators.export.run_data import RunRecorder  # a right solution needs no page
 
-        recorder = RunRecorder(max(0, length - MOST_PLAYED), min(length, MOST_PLAYED))
+        recorder = RunRecorder(
+            max(0, length - MOST_PLAYED), min(length, MOST_PLAYED), explains=True
+        )
         # The page must not show the code of the suite.
         recorder.show_only(exercise_file(run.config).parent, default_exercises_folder())
     try:

@@ -15,7 +15,6 @@ from emulators.base.outcomes import (
     GOOD,
     HOLDS,
     NOT_JUDGED,
-    NOTHING_CHECKED,
     NOTHING_TO_JUDGE,
     OPEN,
     VIOLATED,
@@ -135,8 +134,6 @@ def count_verdicts(judgements: Sequence[PropertyVerdict]) -> str:
         return describe_holds(only.name) if holding else str(only)
     if holding == total:
         return describe_all_holding(total)
-    if idle == total:
-        return NOTHING_CHECKED
     if not holding:
         return describe_nothing_to_check(count_properties(idle))
     if not idle:

@@ -60,8 +60,8 @@ class RunVerdict:
     """The verdict of a run. `str(verdict)` joins the headline and the notes into one sentence."""
 
     tone: str
-    """`GOOD`, `BAD` or `OPEN`. `GOOD` means that all properties that had something to check hold,
-    and that there is at least one.
+    """`GOOD`, `BAD` or `OPEN`. `GOOD` means that the run has properties, and that all of those
+    that had something to check hold.
     """
     headline: str
     notes: Sequence[str] = ()
@@ -279,7 +279,9 @@ def _no_violation_verdict(
         notes.append(exemptions)
     notes += fault_notes
 
-    is_good = are_passing(judgements) and not is_unfinished and not _is_cut_short(result)
+    is_idle = bool(judgements) and all(judgement.had_nothing_to_check for judgement in judgements)
+    is_complete = not is_unfinished and not _is_cut_short(result)
+    is_good = is_complete and (is_idle or are_passing(judgements))
     # A limit that the run was meant to reach is no problem, so its hint stays out of the headline.
     return RunVerdict(
         tone=GOOD if is_good else OPEN,

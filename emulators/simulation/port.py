@@ -262,7 +262,7 @@ class Port:
             self.simulation.observers.handle_listener_error(listener, event, error)
 
         # This is the hot path, so the two usual cases of `open_envelope` are written out.
-        message: MessageStub  # `visualization.narration` reads this variable by its name
+        message: MessageStub
         if envelope[IS_PLAIN]:  # a shallow copy of its fields is enough
             message = new_object(envelope[CLASS])
             message.__dict__ = envelope[FIELDS].copy()

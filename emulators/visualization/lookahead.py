@@ -91,9 +91,8 @@ class Lookahead:
             self._as_it_stands(config, stepper)
         elif stepper.position not in self._known:
             with suppress_output():
-                narrator, emulator = self._copy_before(config, stepper, stepper.position, _BEFORE)
-                with narrator:
-                    emulator.advance(self._first_seen - 1)
+                _, emulator = self._copy_before(config, stepper, stepper.position, _BEFORE)
+                emulator.advance(self._first_seen - 1)
 
     def _forget_other_branch(self, stepper: Stepper) -> None:
         """Drop the copy and its steps if the stepper has moved to another branch or has acted."""
@@ -119,7 +118,7 @@ class Lookahead:
         """Describe the present step from the trace and the devices of the run itself."""
         trace, emulator = stepper.trace, stepper.emulator
         if self._follower is None or self._follower[0] is not trace:
-            narrator = Narrator(self.student_calls, explains=False)
+            narrator = Narrator(self.student_calls, traces=False)
             narrator.watch(emulator, config.declared_lecture.picture)
             narrator.wanted = lambda step: step >= stepper.position
             self._follower = trace, narrator, 0
@@ -166,9 +165,8 @@ class Lookahead:
         if self._is_over and self._narrator is not None and number > self._narrator.count:
             return
         narrator, emulator = self._copy_before(config, stepper, number, before)
-        with narrator:
-            while narrator.settled < number and not (emulator.ended or emulator.is_waiting):
-                emulator.advance(max(number, emulator.steps) + 1)
+        while narrator.settled < number and not (emulator.ended or emulator.is_waiting):
+            emulator.advance(max(number, emulator.steps) + 1)
         with emulator.watchdog:
             self._keep(replace(config, actions=tuple(stepper.branch.actions)), narrator, emulator)
 

@@ -88,7 +88,7 @@ def failed_run(evidence: Evidence, happened: str, file: Path, why: Why | None = 
     """
     if isinstance(evidence, _Repeatable):
         played = evidence.played_for(why or Why())
-        recorder = RunRecorder(played.start, len(played))
+        recorder = RunRecorder(played.start, len(played), explains=True)
         handle = watched(evidence.config, recorder)[1]
         story = recorder.story_with(replace(evidence.violation, hint=""))  # the site says it
     elif evidence.recording is not None:  # a search has found it

@@ -54,4 +54,8 @@ PICTURE = Picture(
         "RoutableMessage": "{content!r} from {first_node} for {last_node}",
         "QuitMessage": "Quit",
     },
+    reasons={
+        "* in routing_table": "it has a route to device {left}",
+        "* not in routing_table": "it has no route to device {left}",
+    },
 )

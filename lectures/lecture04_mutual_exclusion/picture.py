@@ -123,6 +123,26 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     return [(x, y) for y, x in layout.matrix(devices, _voting_set)]
 
 
+def order_of_requests(device: int, left: object, right: object) -> str | None:
+    """Say which of two requests goes first, if a condition compares pairs of stamp and device."""
+    match (left, right):
+        case ((int(), int()) as one, (int(), int()) as other) if one != other:
+            (stamp, first), (later_stamp, second) = sorted([tuple(one), tuple(other)])
+        case _:
+            return None
+    if stamp == later_stamp:
+        return f"both requests are equally old, and {first} comes before {second}"
+    return "its own request is older" if first == device else f"device {first}'s request is older"
+
+
+def _holder_of_grant(device: int, granted: object, _: object) -> str | None:
+    """Say to whom the coordinator has given its grant."""
+    if granted is None:
+        return "no device has the grant"
+    return f"device {granted} has the grant" if type(granted) is int else None
+
+
+ASKS_TO_ENTER = "{device} asks {to} to let it enter: {message}"
 OF_ELECTIONS = {
     "leader": "{device} becomes the leader",
     "follows": "{device} learns that {value} is the leader",
@@ -143,6 +163,7 @@ PICTURE = Picture(
     marks=_marks,
     message_marks=_message_marks,
     sentences={
+        "send:REQUEST*": ASKS_TO_ENTER,
         "token": "{device} has the token",
         "grant": "{device} may enter",
         "granted": "{device} lets {value} enter",
@@ -157,5 +178,27 @@ PICTURE = Picture(
         "StampedMessage": "{type}, stamp {stamp}",
         "SKToken": _label_token,
         "Vote": lambda vote: f"{'Leader' if vote.decided else 'Candidate'} {vote.vote}",
+    },
+    reasons={
+        "state is HELD": "it is in the critical section",
+        "state is WANTED": "it also wants to enter",
+        "state is RELEASED": "it does not want to enter",
+        "grants != *": "it has only {left} of {right} grants",
+        "grants < *": "it has only {left} of {right} grants",
+        "granted is *": _holder_of_grant,
+        "waiting is []": "no request is waiting",
+        "waiting is [*": "",
+        "voted is True": "it has already voted",
+        "voted is False": "it has not voted",
+        "token is None": "it has no token",
+        "has_token is False": "it has no token",
+        "requested is True": "it needs the token itself",
+        "is_open(*) is True": "it does not need the token, and the request is open",
+        "is_open(*) is False": "that request has already been served",
+        "participated is True": "it has already sent a larger candidate",
+        "*.vote() > index": "{left} is larger than its own number",
+        "leader == index": "the announcement has gone round the ring",
+        "leader != index": "the announcement has not yet gone round the ring",
+        "*": order_of_requests,
     },
 )

@@ -94,4 +94,9 @@ PICTURE = Picture(
         "Order": "Order({message_id} is number {order})",
         "Vote": lambda vote: f"Vote for {vote.message_id} as number {vote.order[0]}",
     },
+    reasons={
+        "* in received": "it has received this message before",
+        "* not in agreed": "the number of the first message in its queue is not yet agreed",
+        "len(*) != number_of_devices": "it has only {left} of {right} answers",
+    },
 )

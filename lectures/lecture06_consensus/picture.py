@@ -130,4 +130,11 @@ PICTURE = Picture(
         "RequestAcceptMessage": "RequestAccept {value}, number {uid}",
         "AcceptMessage": "Accept {value}, number {uid}",
     },
+    reasons={
+        "*.uid > promised_id": "it has promised only lower numbers, if any",
+        "*.uid >= promised_id": "it has promised no higher number",
+        "*.uid <* promised_id": "it has already promised #{right}",
+        "has_proposed is True": "it has already proposed",
+        "len(*) < *majority": "it has only {left} of the {right} answers that make a majority",
+    },
 )

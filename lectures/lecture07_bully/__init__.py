@@ -39,6 +39,11 @@ def _marks(device: object) -> dict[str, Any]:
     )
 
 
+_REASONS = {
+    "*.vote() < index": "its own number is larger than {left}",
+    "*.vote() >* index": "its own number is not larger than {left}",
+}
+
 LECTURE = Lecture(
     "Replication: the Bully algorithm",
     algorithms={"BullyWithLateFailure": Algorithm(("termination",))},
@@ -58,5 +63,7 @@ LECTURE = Lecture(
     properties=_properties,
     reads=("leader", "Vote", "STARTER", "FAILED"),
     workload=_workload,
-    picture=Picture(marks=_marks, sentences=OF_ELECTIONS, labels={"Vote": _label_vote}),
+    picture=Picture(
+        marks=_marks, sentences=OF_ELECTIONS, reasons=_REASONS, labels={"Vote": _label_vote}
+    ),
 )

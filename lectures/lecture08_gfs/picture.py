@@ -91,4 +91,11 @@ PICTURE = Picture(
         "HeartbeatMessage": "Heartbeat",
         "QuitMessage": "Quit",
     },
+    reasons={
+        "len(clients_done) != *": "only {left} of {right} clients are done",
+        "len(clients_done) == *": "all clients are done",
+        "is_done() is False": "it has more records to append",
+        "*.missing is []": "every replica has the record",
+        "*.missing is [*": "not every replica has the record yet",
+    },
 )

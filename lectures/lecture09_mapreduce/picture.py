@@ -91,4 +91,10 @@ PICTURE = Picture(
         ),
         "QuitMessage": "Quit",
     },
+    reasons={
+        "role is REDUCER": "it is a reducer",
+        "role is MAPPER": "it is a mapper",
+        "number_finished_reducers != *": "only {left} of {right} reducers have finished",
+        "number_finished_reducers == *": "all reducers have finished",
+    },
 )

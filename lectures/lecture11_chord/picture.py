@@ -71,4 +71,8 @@ PICTURE = Picture(
         "RoutingData": lambda node: f"node {node.chord_id}",
         "QuitMessage": "Quit",
     },
+    reasons={
+        "is_request_for_me(*) is True": "it is responsible for that key",
+        "is_request_for_me(*) is False": "it is not responsible for that key",
+    },
 )

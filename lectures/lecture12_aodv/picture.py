@@ -106,4 +106,9 @@ PICTURE = Picture(
         "DataMessage": "DATA {data!r} for {last}",
         "QuitMessage": "Quit",
     },
+    reasons={
+        "* in bcast_ids": "it has seen this request before",
+        "* not in bcast_ids": "it has not seen this request before",
+        "data_arrived(*) is True": "the last data have arrived",
+    },
 )

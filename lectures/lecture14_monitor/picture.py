@@ -51,4 +51,8 @@ PICTURE = Picture(
         "MonitorRequest": "Request number {number}",
         "MonitorToken": _label_token,
     },
+    reasons={
+        "token is None": "it has no token",
+        "wanted is True": "it needs the token itself",
+    },
 )

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture04_mutual_exclusion.picture import ASKS_TO_ENTER, order_of_requests
 
 if TYPE_CHECKING:
     from emulators.api.students import Device
@@ -54,8 +55,15 @@ PICTURE = Picture(
     partners=_coterie,
     marks=_marks,
     sentences={
+        "send:Request*": ASKS_TO_ENTER,
         "vote": "{device} votes for {value}",
         "votes": "{device} has {value} votes",
         "queue": "{device} queues the request from {value}",
+    },
+    reasons={
+        "candidate is None": "it has not voted",
+        "inquired is True": "it has already asked for its vote back",
+        "yes_votes != *": "it has only {left} of {right} votes",
+        "*": order_of_requests,
     },
 )

@@ -89,4 +89,10 @@ PICTURE = Picture(
         "Request": lambda request: f"Request {request.operation}",
         "Reply": _label_reply,
     },
+    reasons={
+        "role is 'leader'": "it is already the leader",
+        "role is 'follower'": "it is only a follower",
+        "is_majority(*) is True": "it has a majority",
+        "is_majority(*) is False": "it has no majority yet",
+    },
 )

@@ -45,7 +45,7 @@ class Retelling:
         self._batch, self._told, self._scene, self._row_of = batch, told, scene, row_of
         self._templates, self._moments, self._actor = templates, batch.moments, told[0][0].actor
         self._last_receipt = len(batch.receipts) - batch.first - 1
-        begin = batch.receipts[batch.first].row
+        begin = batch.receipts[batch.first].row.row
         events = (event for _, draft in told for event in draft.events if event.row > begin)
         self._deeds = [one for one in events if one.kind in _DEEDS and one.device == self._actor]
 
@@ -111,10 +111,13 @@ class Retelling:
         has_deeds = any(moment.sight.rows <= one.row < following.sight.rows for one in self._deeds)
         is_seen = has_deeds or (before.marks, before.own) != (after.marks, after.own)
         changed = changed_attributes(before.tree, after.tree)
+        changes = is_seen or bool(changed)
+        # To read a message in passing is not to handle it: what the device makes of it comes later.
+        has_effect = changes or moment.is_send or following.is_send
         return Stretch(
-            moment.in_hand,
+            moment.in_hand if has_effect or not moment.is_glance else attribution.NONE,
             moment.received,
-            changes=is_seen or bool(changed),
+            changes=changes,
             queues=not is_seen and all(any(map(_has_message, pair)) for pair in changed),
             keeps=following.kept - moment.kept,
             follows_send=moment.is_send,
@@ -135,7 +138,7 @@ class Retelling:
             draft = self._with_events(draft, before, shown)
             if place == 0:
                 draft = draft._replace(beforehand=self._changes(step, draft, 0, 1))
-            own = [self._batch.receipts[at] for at in shown.messages]
+            own = [self._batch.receipts[at].row for at in shown.messages]
             if is_receipt and len(own) > 1:
                 draft = draft._replace(batch=own)
             elif not is_receipt and len(own) == 1 < len(self._batch.receipts):

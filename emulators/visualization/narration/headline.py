@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import NamedTuple
@@ -23,7 +22,7 @@ from emulators.visualization.sentences import filled, named, sentence_of, with_d
 
 _MOST_TOLD = 3
 BETWEEN = Part("   ·   ")
-_ASKS = "{device} asks {to} to let it enter: {message}"
+_SEND_PREFIX = "send:"
 _HANDLES = "while it handles {message} from {from}"
 _RESUMES = "it takes {message} from {from} out of its queue"
 _FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
@@ -31,9 +30,6 @@ OUTCOMES = (*_FAULTS, "switch", "enter", "respond", "cut", "todo", "swap")
 """Events that make the headline of a step, if they follow its message."""
 _OF_NETWORK = ("partition", "heal")
 _CUTS_OFF = ("crash", "restart", "partition")
-_STATE = re.compile(r"\bits state is \w+")
-_WISHES = {"inside": "it is in the critical section", "waiting": "it also wants to enter"}
-"""What the state of a device that enters critical sections means, by its flags."""
 
 
 class Draft(NamedTuple):
@@ -43,15 +39,15 @@ class Draft(NamedTuple):
     messages that are shown as one, also those of later steps. A send is made while its `cause` is
     handled. `resumed` are earlier messages that leave a queue. What the device does `beforehand`
     and `afterwards` is not the work on this step's message; the latter `names_attributes` or only
-    marks. A worker enters critical sections. `network` says what the step's partitions and
-    healings come to.
+    marks. `network` says what the step's partitions and
+    healings come to. `declared` are the lecture's sentences, and `templates` the same if a mark has
+    changed.
     """
 
     events: Sequence[EventRow]
     names: Names
     actor: DeviceView | None = None
     templates: Mapping[str, str] | None = None
-    is_worker: bool = False
     reason: str = ""
     silence: str = ""
     batch: Sequence[EventRow] = ()
@@ -61,6 +57,7 @@ class Draft(NamedTuple):
     afterwards: Draft | None = None
     names_attributes: bool = True
     network: str = ""
+    declared: Mapping[str, str] = {}
 
 
 def headline(draft: Draft) -> tuple[Sentence, Sentence]:
@@ -102,7 +99,7 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     elif batch:
         above = [*above[-1:], (*_batch(batch, names), *_senders(", from", batch, names))]
     elif draft.reason and not outcome and main.kind == "send":
-        above = [*above[-1:], with_devices(f"because {_in_words(draft.reason, draft)}:", names)]
+        above = [*above[-1:], with_devices(f"because {draft.reason}:", names)]
     if draft.cause is not None:
         above.insert(0, sentence_of(draft.cause, names, _HANDLES))
     notes = (
@@ -125,9 +122,17 @@ def _lost_by_person(events: Sequence[EventRow]) -> list[EventRow]:
 def _told(event: EventRow, draft: Draft) -> Sentence:
     if draft.network and event.kind in _OF_NETWORK:
         return filled("{all}", {"all": Part(draft.network)})
-    is_waiting = draft.actor is not None and "waiting" in draft.actor.flags
-    asks = is_waiting and event.kind == "send" and event.text.lower().startswith("request")
-    return sentence_of(event, draft.names, _ASKS if asks else "")
+    return sentence_of(event, draft.names, _declared_template(event, draft))
+
+
+def _declared_template(event: EventRow, draft: Draft) -> str:
+    """Return the lecture's sentence for the send of a message, or an empty string."""
+    if event.kind == "send":
+        for key, template in draft.declared.items():
+            pattern = key.removeprefix(_SEND_PREFIX)
+            if key.startswith(_SEND_PREFIX) and fnmatchcase(event.text, pattern):
+                return template
+    return ""
 
 
 def _batch(events: Sequence[EventRow], names: Names) -> Sentence:
@@ -205,7 +210,7 @@ def outcome_of(draft: Draft) -> Sentence:
                 return filled(template, {"device": device, "name": Part(mark.name), "value": value})
     if not draft.silence:
         return ()
-    return with_devices(f"device {actor.index} {_in_words(draft.silence, draft)}", draft.names)
+    return with_devices(f"device {actor.index} {draft.silence}", draft.names)
 
 
 def _value_for(pattern: str, mark: Mark, names: Names) -> Sentence:
@@ -235,12 +240,3 @@ def _gained(mark: Mark, names: Names) -> Sentence:
     else:
         text = mark.name if mark.kind == "holds" else mark.text
     return (Part(text),) if text not in ("", NO_VALUE) else ()
-
-
-def _in_words(reason: str, draft: Draft) -> str:
-    """Say what the state of a device that enters critical sections means."""
-    if not draft.is_worker or draft.actor is None:
-        return reason
-    wish = next((words for flag, words in _WISHES.items() if flag in draft.actor.flags), "")
-    reason = _STATE.sub(wish or "it does not want to enter", reason)
-    return reason.replace("it has already requested", wish or "its own request is still pending")

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import os
 import sys
-from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable
 from types import FrameType
 from typing import NamedTuple
 
@@ -15,13 +14,13 @@ from emulators.base.time_units import seconds
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.course.declaration import Picture
 from emulators.course.layout import LectureLayout
-from emulators.Device import WorkerDevice
 from emulators.events.model import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_step_event
+from emulators.explanation.tracer import is_in_receive_all
+from emulators.inspection.source import refresh_line_cache
 from emulators.kernel.scheduler import Resumable, Task
-from emulators.Medium import Medium
-from emulators.simulation.port import Port
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
+from emulators.stand_ins.loader import ProgramCode, ProgramRewriter
 from emulators.visualization import sentences
 from emulators.visualization.description import (
     NOBODY,
@@ -36,17 +35,17 @@ from emulators.visualization.description import (
 from emulators.visualization.narration.batch_tracker import Batches
 from emulators.visualization.narration.controls import Controls
 from emulators.visualization.narration.device_inspection import Look, Looks
-from emulators.visualization.narration.guarded_calls import StudentCalls, call_of, of_program, stack
+from emulators.visualization.narration.guarded_calls import StudentCalls, of_program, stack
 from emulators.visualization.narration.headline import Draft, headline
-from emulators.visualization.narration.program_text import forget_programs
 from emulators.visualization.narration.reasons import Handling
 from emulators.visualization.narration.rows import EventRows
 from emulators.visualization.narration.scene import Scene
 from emulators.visualization.narration.state import with_locals_of
 from emulators.visualization.narration.step_observations import Sightings
+from emulators.visualization.narration.step_tracer import StepTracer
 
 _MOST_HANDLED = 40
-"""Steps of one device in a row up to which it is traced."""
+"""Steps of one device in a row after which their reasons are worked out, even if it goes on."""
 _LEFT_OUT = "Annotations, state and code are omitted this late in a run" + (
     "" if IN_BROWSER else "; the window shows them"
 )
@@ -64,15 +63,18 @@ class _Open(NamedTuple):
     sends_more: bool = False
 
 
-class Narrator(Observer):
+class Narrator(Observer, ProgramRewriter):
     """Describes a run: `rows` has its events, and `steps` those of its steps that are `wanted`.
 
     `watch` gets the run before it begins, and `end` is called after it. A step has neither lights
     nor a failure yet; `sightings` says at which steps properties were seen violated.
     Devices are looked at in the steps that are seen `closely`, and where a property is violated.
-    If it `explains`, the program is traced there. Of the other steps, those seen `roughly` still
-    have marks. The first `skipped` events are only counted, and so are all `left_out` after the
-    `most`. Only if it `names_attributes` does a sentence say which of them have changed.
+    Of the other steps, those seen `roughly` still have marks. The first `skipped` events are only
+    counted, and so are all `left_out` after the `most`.
+
+    Unless it only hears of the events afterward, it `traces` the steps that are seen closely. That
+    tells the effects of messages apart, and gives reasons if it `explains`. Only if it
+    `names_attributes` does a sentence say which of them have changed.
     """
 
     def __init__(
@@ -80,6 +82,7 @@ class Narrator(Observer):
         student_calls: StudentCalls | None = None,
         *,
         explains: bool = True,
+        traces: bool = True,
         skipped: int = 0,
         most: int = sys.maxsize,
     ) -> None:
@@ -96,6 +99,8 @@ class Narrator(Observer):
         self.rows = self._rows.rows
         self.sightings = Sightings(self.rows, lambda: self.count + (self._open is None))
         self._explains, self._skipped, self._most = explains, skipped, most
+        self._traces = traces
+        self._tracer = StepTracer()
         self.left_out = 0
         self._drafts: dict[int, Draft] = {}
         self._early: list[RawEvent] = []
@@ -111,6 +116,11 @@ class Narrator(Observer):
         self._rule: Sentence = ()
         self._is_beginning = False
 
+    def rewrite(self, original: ProgramCode | None) -> ProgramCode:
+        """Return the program with the hooks of the tracer."""
+        self._tracer.original = original or {}
+        return self._tracer.program
+
     def watch(self, run: Simulation, picture: Picture) -> None:
         """Describe the beginning of a run whose devices are constructed."""
         self._layout.picture = picture
@@ -118,14 +128,17 @@ class Narrator(Observer):
         self.main_file, rule = _file_of(run.devices), sentences.rule_of(run.devices)
         self.looks.main_folder = os.path.dirname(self.main_file)
         self._rule = (Part(rule),) if rule else ()
-        forget_programs()
-        self._batches = Batches(run, self.scene, self._rows, self._layout, self._untraced)
+        refresh_line_cache()
+        if self._traces:
+            self._tracer.watch(run)
+        self._batches = Batches(run, self.scene, self._rows, self._layout, self._tracer)
         self._controls = Controls(run, self._layout.picture.hidden_timers)
         self.sightings.watch(run)
         run.scheduler.after_step.append(self._after_task)
         if not self._skipped:
             with run.watchdog:
                 self._describe(0, None)
+        self._tracer.begin_step(self._is_traced_after(0))
         for event in self._early:
             self.on_event(event)
 
@@ -145,30 +158,10 @@ class Narrator(Observer):
         first = self.count if batch is None else batch.step
         return min([first, *self._drafts]) - 1
 
-    def __enter__(self) -> None:
-        if self._handling is not None:
-            self._handling.start(is_suspended=True)
-
-    def __exit__(self, *error: object) -> None:
-        """Leave the thread untraced while the run stands still."""
-        self._untrace()
-
-    def _untrace(self) -> None:
-        if self._handling is not None:
-            self._handling.stop()
-
-    @contextmanager
-    def _untraced(self) -> Iterator[None]:
-        tracer = sys.gettrace()
-        self._untrace()
-        yield
-        if self._handling is not None and sys.gettrace() is not tracer:
-            self._handling.start()
-
     def end(self) -> Step:
         """Describe the last step, and return the end of the run, without its verdict."""
         assert self._run is not None
-        self._untrace()
+        self._tracer.sleep()
         with self._run.watchdog:
             self._close()
             self._end_handling()
@@ -185,7 +178,7 @@ class Narrator(Observer):
         self._close()
 
     def wait(self) -> None:
-        """Describe all steps so far, because a live run waits for the person."""
+        """Describe all steps so far, because their device waits, or a live run for the person."""
         self._close()
         self._end_handling()
 
@@ -193,17 +186,27 @@ class Narrator(Observer):
 
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the step at hand, or begin a new step."""
-        self._untrace()
         if self._run is None:
             self._early.append(event)
-        else:
-            self._hear(self._run, event)
-        if self._handling is not None:
-            self._handling.start()
+            return
+        tracer, begins_step = self._tracer, is_step_event(event)
+        if begins_step:
+            tracer.begin_step(self._is_traced_after(self.count + 1))
+        if not tracer.is_awake:
+            self._hear(self._run, event, begins_step)
+            return
+        tracer.on_event(event)
+        with tracer.paused():
+            self._hear(self._run, event, begins_step)
 
-    def _hear(self, run: Simulation, event: RawEvent) -> None:
+    def _is_traced_after(self, number: int) -> bool:
+        """Return whether to trace what follows a step, which includes what leads to the next."""
+        if not self._traces or self._skipped or len(self.rows) >= self._most:
+            return False
+        return any(self.wanted(step) and self.closely(step) for step in (number, number + 1))
+
+    def _hear(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         kind, _, device, _ = event
-        begins_step = is_step_event(event)
         if begins_step:
             self._close(
                 kind == "send" and self._open is not None and self._open.event.device == device
@@ -245,15 +248,14 @@ class Narrator(Observer):
             scheduler = self._run.scheduler
             if scheduler.interrupted and item in scheduler.ready:  # it is stepped
                 return
-            if (
-                self._open
-                and item.coroutine
-                and call_of(Medium.receive_all, item.coroutine.frames())
-            ):
+            if self._open and self.wanted(self.count) and is_in_receive_all(item):
                 return
-        self._untrace()
-        self._close()
-        self._end_handling()
+        if self._tracer.is_awake:
+            with self._tracer.paused():
+                self.wait()
+        else:  # the hot path of a jump
+            self.wait()
+        self._tracer.trim()
 
     def _opened(self, event: EventRow, frames: list[FrameType]) -> _Open:
         """Begin the step of a message, and follow what its device does with received ones."""
@@ -266,28 +268,42 @@ class Narrator(Observer):
             self._end_handling()
         if run is None or device is None or not (self.wanted(number) and self.closely(number)):
             return _Open(event)
-        place, reason = self.looks.place_of(frames), ""
+        place = self.looks.place_of(frames)
         if event.kind not in STEPS:
             self._end_handling()
             return _Open(event, place)
         if event.kind == "receive":
-            giving = call_of(Port.deliver, stack(sys._getframe()))
-            if giving is not None and frames:
-                if self._seen == number - 1:  # or there is nothing to compare with
-                    batches.receives(event, giving, frames)
-                if self._explains:
-                    own = run.ports[device].device
-                    self._handling = self._handling or Handling(own, batches.on_line)
-                    self._handling.receives(number, giving, frames)
+            self._follow_receipt(event, frames)
             return _Open(event, place)
-        look, batch = self.scene.look(device, frames), batches.present
-        batches.sends(event, frames, look)
-        if self._handling is not None and before is not None:
-            is_known = batch is not None and bool(batch.in_hand)
-            self._handling.sends(frames, event.destination, is_known or event.time > before.time)
-            is_first = before.kind == "receive" or (batch is not None and batch.begins_turn)
-            reason = self._handling.reason() if is_first else ""
-        return _Open(event, place, reason, look)
+        look = self.scene.look(device, frames)
+        return _Open(event, place, self._follow_send(event, frames, look), look)
+
+    def _follow_receipt(self, event: EventRow, frames: list[FrameType]) -> None:
+        """Follow what the program's `frames` do with the message that they are about to get."""
+        tracer = self._tracer
+        cause = tracer.receipts.get(event.message)
+        if cause is None or not frames:
+            return
+        if self._seen == event.step - 1:  # or there is nothing to compare with
+            self._batches.receives(event, cause, frames)
+        if self._explains:
+            if self._handling is None:
+                self._handling = Handling(tracer, tracer.effects, self._layout, self.looks.is_shown)
+            self._handling.receives(event.step, cause)
+
+    def _follow_send(self, event: EventRow, frames: list[FrameType], look: Look) -> str:
+        """Note a send. Return its reason if it is the first for some message, and has one."""
+        happening = self._tracer.sends.get(event.message)
+        execution = None if happening is None else happening.execution
+        self._batches.sends(event, execution, frames, look)
+        if self._handling is None or event.device is None:
+            return ""
+        self._handling.sends(execution, event.destination)
+        batch = self._batches.present
+        follows_receipt = event.device in self._last and self._last[event.device].kind == "receive"
+        if follows_receipt or (batch is not None and batch.begins_turn):
+            return self._handling.reason_for(execution)
+        return ""
 
     def _is_followed(self) -> bool:
         """Return whether the devices are looked at in the step that begins."""
@@ -321,7 +337,7 @@ class Narrator(Observer):
         event = step.event if step else None
         actor = NOBODY if event is None or event.device is None else event.device
         is_close = self.closely(number) or self.sightings.has_violation_at(number)
-        draft = Draft(self.rows[first:], scene.names)
+        draft = Draft(self.rows[first:], scene.names, declared=self._layout.picture.sentences or {})
         is_seen = is_close or self.roughly(number)
         if is_seen:
             scene.read_states(is_close)
@@ -368,7 +384,6 @@ class Narrator(Observer):
         return draft._replace(
             actor=self.scene.devices[actor],
             templates=self._layout.picture.sentences if self.scene.changes_mark else None,
-            is_worker=isinstance(self._run.ports[actor].device, WorkerDevice),
             reason=step.reason,
         )
 
@@ -423,7 +438,6 @@ class Narrator(Observer):
         self._handling, self._drafts = None, {}
         if handling is None:
             return
-        handling.stop()
         for number, silence in handling.silences().items():
             if number in drafts and number in self.steps:
                 self._retell(self.steps[number], drafts[number]._replace(silence=silence))

@@ -1,229 +1,282 @@
-"""Reasons for what a device does with a message: the condition that decided whether it sends.
+"""Finds in the history why a device answers a message, or why it does not.
 
-Nothing is guessed: a condition is told only if the device would have sent something, or not, had it
-been otherwise, and with the values that it had.
+Nothing is guessed. A condition is a reason only if it depends on the state of the device, and if
+it decided whether something is sent or found that a count is not yet complete.
 """
 
 from __future__ import annotations
 
 import ast
-import sys
-from collections.abc import Callable, Iterable
-from functools import lru_cache
-from types import FrameType
+from collections import deque
+from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
-from emulators.inspection.attributes import variables_of
-from emulators.inspection.safe_evaluation import is_true_in_frame
-from emulators.MessageStub import MessageStub
-from emulators.visualization.narration.condition_text import in_words
-from emulators.visualization.narration.guarded_calls import is_of_program, stack
-from emulators.visualization.narration.program_text import (
-    Test,
-    program_in,
-    senders_of,
-    tests_around,
-)
+from emulators.course.layout import LectureLayout
+from emulators.events.envelopes import SENDER
+from emulators.events.outlines import Collection
+from emulators.explanation.effects import Effects
+from emulators.explanation.executions import Cause, Execution, Write
+from emulators.explanation.facts import Fact, facts_of
+from emulators.explanation.history import History
+from emulators.explanation.statements import Kind, Statement
+from emulators.inspection.syntax_trees import called_name
+from emulators.visualization.narration.reason_text import format_reason
 
 NO_ANSWER = "sends nothing"
-_MOST_NOTED = 2000
-Outcome = tuple[bool, str]
-"""Whether a condition was true, and in words why."""
-
-
-def _is_program(frame: FrameType) -> bool:
-    return is_of_program(frame.f_code.co_filename)
-
-
-@lru_cache(maxsize=1024)
-def _is_trivial(test: ast.expr) -> bool:
-    """Return whether a condition only asks whether there is a value."""
-    return ast.unparse(test).removesuffix(" is not None").isidentifier()
+_SEND = "send()"
+_MAX_QUEUE_ENTRIES = 256
+"""How many entries at the end of a list are searched for a deferred message."""
 
 
 class Handling:
-    """What a device does with messages: the last condition that has kept it from sending.
+    """The work of one device on the messages that it receives, from the first until it waits.
 
-    It traces the program between `start` and `stop`. Messages are known by the numbers of the steps
-    in which they are received. `on_line` hears of each traced frame and its event, and returns
-    whether the line is outside the work on any one message.
+    Only conditions in a file that `is_shown` are used.
     """
 
     def __init__(
-        self, device: Any, on_line: Callable[[FrameType, str], bool] = lambda frame, event: False
+        self,
+        history: History,
+        effects: Effects,
+        layout: LectureLayout,
+        is_shown: Callable[[str], bool],
     ) -> None:
-        self._tell_line = on_line
-        kind: Any = type(device)
-        self._device, self._senders = device, senders_of(kind)
-        self._frames: list[FrameType] = []
-        self._is_tracing = False
-        self._awaited = 0
-        self._steps: dict[int, MessageStub] = {}
-        self._reasons: dict[int, tuple[int, str]] = {}
-        self._messages: dict[int, MessageStub] = {}
-        self._answered: set[int] = set()
-        self._followed: set[int] = set()
-        self._kept: set[int] = set()
-        self._queued: set[int] = set()
-        self._outcomes: dict[ast.expr, Outcome | None] = {}
-        self._noted = 0
+        self._history = history
+        self._effects = effects
+        self._layout = layout
+        self._is_shown = is_shown
+        self._start = len(history.executions)
+        self._receipts: dict[int, Cause] = {}
+        self._answered: set[Cause] = set()
+        self._followed_by_send: set[Cause] = set()
 
-    def receives(self, step: int, giving: FrameType, frames: Iterable[FrameType]) -> None:
-        """Note that the frame `giving` is about to return a message to the program's `frames`."""
-        self._awaited, self._frames = step, [giving, *frames]
+    def receives(self, step: int, cause: Cause) -> None:
+        """Note that the device receives a message in a step."""
+        if not self._receipts and cause.taken_by is not None:
+            is_still_running = cause.taken_by.number == self._start - 1
+            self._start -= 1 if is_still_running else 0  # it may be a condition itself
+        self._receipts[step] = cause
 
-    def sends(self, frames: Iterable[FrameType], to: object, later: bool) -> None:
-        """Note that the device sends something, because of the message that it handles; or just
-        after the last one, unless that is `later`.
-        """
-        self._frames = list(frames)
-        last = next(reversed(self._messages.values()), None)
-        if last is not None and not later:
-            (self._answered if last.source == to else self._followed).add(id(last))
-        self._answered |= next(filter(None, map(self._held, self._frames)), set())
+    def sends(self, execution: Execution | None, destination: int | None) -> None:
+        """Note that the device sends a message in an execution, which is None in untraced code."""
+        if execution is not None and execution.in_hand is not None:
+            self._answered.add(execution.in_hand)
+        elif self._receipts:
+            last = next(reversed(self._receipts.values()))
+            is_answer = destination == _sender(last)
+            (self._answered if is_answer else self._followed_by_send).add(last)
 
-    def reason(self) -> str:
-        """Return why the program has come to the line at which it `sends`, or an empty text."""
-        for frame in self._frames if self._noted < _MOST_NOTED else ():
-            for test, holds in tests_around(frame.f_code.co_filename, frame.f_lineno):
-                if not _is_trivial(test):
-                    outcome = self._outcomes.get(test)
-                    return outcome[1] if outcome is not None and outcome[0] == holds else ""
+    # -- why it sends
+
+    def reason_for(self, send: Execution | None) -> str:
+        """Return why the program has come to a send, or an empty string if nothing says why."""
+        for execution in send.with_callers() if send else ():
+            for statement in _enclosing_conditions(execution.statement):
+                if _is_null_check(statement) or _chooses_destination(statement):
+                    continue
+                test = self._last_execution(statement, execution)
+                if test is None or not self._depends_on_state(test):
+                    return ""
+                return self._format(test)
         return ""
 
-    def _held(self, frame: FrameType) -> set[int]:
-        return {id(value) for value in frame.f_locals.values()} & self._messages.keys()
+    def _last_execution(self, statement: Statement, later: Execution) -> Execution | None:
+        """Return the last execution of a statement before another, since the first receipt."""
+        for execution in reversed(later.call.executions):
+            if execution.number < self._start:
+                break
+            if execution.statement is statement and execution.number < later.number:
+                return execution
+        return None
 
-    def start(self, is_suspended: bool = False) -> None:
-        """Trace the program, unless a debugger does."""
-        if sys.gettrace() is None:
-            self._is_tracing = True
-            for frame in self._frames:
-                frame.f_trace = self._on_line if _is_program(frame) else self._on_return
-            sys.settrace(self._on_call)
-            for frame in self._frames if is_suspended else ():
-                _report_lines(frame)
-
-    def stop(self) -> None:
-        """Stop tracing."""
-        if self._is_tracing:
-            sys.settrace(None)
-            self._is_tracing = False
-            for frame in self._frames:
-                frame.f_trace = None
-        if self._queued:
-            self._note_queues()
-
-    def _note_queues(self) -> None:
-        lists = [value for value in variables_of(self._device).values() if isinstance(value, list)]
-        for key in self._queued:
-            if any(_has(entries, self._messages[key]) for entries in lists):
-                self._kept.add(key)
-        self._queued -= self._kept
-
-    def _on_return(self, frame: FrameType, event: str, value: Any) -> Any:
-        if event == "return" and isinstance(value, MessageStub):
-            self._messages[id(value)] = self._steps[self._awaited] = value
-        return self._on_return
-
-    def _on_call(self, frame: FrameType, event: str, value: Any) -> Any:
-        is_wanted = is_of_program(frame.f_code.co_filename) and self._noted < _MOST_NOTED
-        return self._on_line if is_wanted else None
-
-    def _on_line(self, frame: FrameType, event: str, value: Any) -> Any:
-        """Trace a line of student code: note if it queues a message or decides against a reply."""
-        is_outside = self._tell_line(frame, event)
-        program, line = program_in(frame.f_code.co_filename), frame.f_lineno
-        found = program.tests.get(line)
-        known = found is not None or line in program.queues
-        if event != "line" or not known or self._noted >= _MOST_NOTED:
-            return self._on_line
-        self._noted += 1
-        if found is not None:
-            self._outcomes[found.test] = _outcome(found.test, frame)
-        around = [self._held(one) for one in stack(frame) if _is_program(one)]
-        message = next((one for held in around for one in held), 0)
-        depth = sum(message in held for held in around)
-        if message and found is None:
-            self._queued.add(message)
-        elif message and found is not None and depth >= self._reasons.get(message, (0, ""))[0]:
-            said = _refusal(found, self._outcomes[found.test], self._senders)
-            if said is not None and not (is_outside and message in self._reasons):
-                self._reasons[message] = depth, said
-        return self._on_line
+    # -- why it does not
 
     def silences(self) -> dict[int, str]:
-        """Return in words why the device does not answer messages, by the steps of these."""
-        found = {step: self._silence(message) for step, message in self._steps.items()}
-        return {step: words for step, words in found.items() if words}
+        """Return what the device does instead of answering a message, by the message's step."""
+        silences = {
+            step: self._silence(cause)
+            for step, cause in self._receipts.items()
+            if cause not in self._answered
+        }
+        return {step: text for step, text in silences.items() if text}
 
-    def _silence(self, message: MessageStub) -> str:
-        reason = self._reasons.get(id(message), (0, ""))[1]
-        if not reason or id(message) in self._answered:
+    def _silence(self, cause: Cause) -> str:
+        executions = self._history.executions[self._start :]
+        work = [execution for execution in executions if execution.in_hand is cause]
+        writes = (write for execution in work for write in execution.writes)
+        is_queued = any(_has_queued(write, cause) for write in writes)
+        test = self._refusal(cause, work)
+        if test is None and cause is next(reversed(self._receipts.values())):
+            # What follows the work on the last message counts only if it is tied to that message.
+            related = [
+                execution
+                for execution in _after_work_on(cause, executions)
+                if is_queued or not work or _writes_read_by(execution, cause)
+            ]
+            test = self._refusal(cause, related)
+        if test is None or not self._is_telling(test, cause):
             return ""
-        if reason.startswith("it has only"):
+        reason = self._format(test)
+        if not reason:
+            return ""
+        if _is_short_of_count(test, cause):
             return f"waits for more: {reason}"
-        who = f"device {message.source}"
-        if id(message) in self._kept:
-            return f"makes {who} wait: {reason}"
-        return "" if id(message) in self._followed else f"{NO_ANSWER}: {reason}"
+        if is_queued:
+            if _sender(cause) == cause.device:
+                return f"queues its own message: {reason}"
+            return f"makes device {_sender(cause)} wait: {reason}"
+        return "" if cause in self._followed_by_send else f"{NO_ANSWER}: {reason}"
+
+    def _refusal(self, cause: Cause, executions: Sequence[Execution]) -> Execution | None:
+        """Return the last condition that has skipped a send, in the innermost handler with one."""
+        refusals = [
+            execution
+            for execution in executions
+            if _is_if(execution.statement)
+            and execution.outcome is not None
+            and not _chooses_destination(execution.statement)
+            and (self._skips_send(execution) or _is_short_of_count(execution, cause))
+        ]
+        return max(
+            refusals, key=lambda test: (_handler_depth(test, cause), test.number), default=None
+        )
+
+    def _is_telling(self, test: Execution, cause: Cause) -> bool:
+        """Return whether a refusal is the reason, and not a choice between two kinds of work."""
+        if _is_short_of_count(test, cause):
+            return True
+        may_send_anyway = _SEND in self._effects.skipped_by(test.statement, not test.outcome)
+        return not may_send_anyway and self._depends_on_state(test)
+
+    def _skips_send(self, test: Execution) -> bool:
+        return _SEND in self._effects.skipped_by(test.statement, bool(test.outcome))
+
+    def _depends_on_state(self, test: Execution) -> bool:
+        """Return whether a condition reads the device, or a variable older than the messages."""
+        if "self" in test.statement.reads:
+            return True
+        function = test.statement.function
+        variables = function.variables.intersection(test.statement.reads)
+        if test.messages and len(variables) == 1:  # that is the message itself
+            return False
+        recent = [*self._history.executions[self._start : test.number], test]
+        recent += [cause.taken_by for cause in self._receipts.values() if cause.taken_by]
+        for execution in recent:
+            if execution.call is test.call:
+                variables -= _bound_by(execution.statement)
+        return not variables.issubset(function.parameters)
+
+    def _format(self, test: Execution) -> str:
+        if test.cause.device is None or not self._is_shown(test.statement.function.file):
+            return ""
+        return format_reason(facts_of(test), test.cause.device, self._layout)
 
 
-def _report_lines(frame: FrameType) -> None:
-    """Let a frame that was suspended before tracing began report its lines.
-
-    Since Python 3.12 it does so only after the events that are monitored in its code have changed.
-    """
-    if sys.version_info >= (3, 12):
-        monitoring = sys.monitoring
-        tool = next((number for number in range(6) if monitoring.get_tool(number) is None), None)
-        if tool is not None:
-            monitoring.use_tool_id(tool, __name__)
-            monitoring.set_local_events(tool, frame.f_code, monitoring.events.LINE)
-            monitoring.set_local_events(tool, frame.f_code, monitoring.events.NO_EVENTS)
-            monitoring.free_tool_id(tool)
+def _sender(cause: Cause) -> int:
+    assert cause.event is not None
+    return int(cause.event[3][SENDER])
 
 
-def _has(entries: list[Any], message: MessageStub) -> bool:
-    """Return whether a list has a message, or its sender."""
-    ends = (one[-1] if isinstance(one, tuple) and one else one for one in entries)
-    return any(one is message or (type(one) is int and one == message.source) for one in ends)
+def _bound_by(statement: Statement) -> set[str]:
+    """Return the variables that a statement assigns, also with ``:=``."""
+    parts = (part for node in statement.nodes for part in ast.walk(node))
+    return {
+        *statement.binds,
+        *(part.target.id for part in parts if isinstance(part, ast.NamedExpr)),
+    }
 
 
-@lru_cache(maxsize=1024)
-def _is_routing(test: ast.expr) -> bool:
-    """Return whether a condition only chooses to whom a message is sent, such as not to oneself."""
+def _after_work_on(cause: Cause, executions: Sequence[Execution]) -> Iterator[Execution]:
+    """Yield what follows the work on a message in the function that took it, as after its loop."""
+    touching = (execution for execution in executions if cause in execution.messages)
+    first = next(touching, cause.taken_by)
+    for execution in executions:
+        if execution.in_hand is not None or execution.cause.device != cause.device:
+            continue
+        if first is None or (
+            execution.number > first.number
+            and any(caller.call is first.call for caller in execution.with_callers())
+        ):
+            yield execution
+
+
+def _writes_read_by(execution: Execution, cause: Cause) -> list[Write]:
+    """Return the writes of the work on a message that an execution has read."""
+    return [write for _, write in execution.reads if write and write.execution.in_hand is cause]
+
+
+def _handler_depth(execution: Execution, cause: Cause) -> int:
+    """Return through how many functions a message was passed on the way to an execution."""
+    calls = (caller.call for caller in execution.with_callers())
+    return sum(any(argument is cause.message for argument in call.arguments) for call in calls)
+
+
+# -- kinds of conditions
+
+
+def _is_if(statement: Statement) -> bool:
+    return statement.kind is Kind.TEST and bool(statement.block) and not statement.is_while
+
+
+def _enclosing_conditions(statement: Statement) -> Iterator[Statement]:
+    """Yield the ``if`` statements around a statement, the innermost first."""
+    line = statement.lines[0]
+    while statement.controls:
+        statement = statement.controls[0]
+        if _is_if(statement) and line in statement.block:
+            yield statement
+
+
+def _is_null_check(statement: Statement) -> bool:
+    """Return whether a condition only asks whether a variable has a value."""
+    return ast.unparse(statement.nodes[0]).removesuffix(" is not None").isidentifier()
+
+
+def _chooses_destination(statement: Statement) -> bool:
+    """Return whether a condition only compares with the device's index, as a broadcast does."""
+    test = statement.nodes[0]
     if not isinstance(test, ast.Compare) or not isinstance(test.ops[0], (ast.Eq, ast.NotEq)):
         return False
-    ends = [ast.unparse(test.left), ast.unparse(test.comparators[0])]
-    return "self.index" in ends and not all(end.startswith("self.") for end in ends)
+    sides = [ast.unparse(test.left), ast.unparse(test.comparators[0])]
+    is_index = any(side in ("self.index", "self.index()") for side in sides)
+    return is_index and not all(side.startswith("self.") for side in sides)
 
 
-def _outcome(test: ast.expr, frame: FrameType) -> Outcome | None:
-    """Return what a condition is about to find; None if only running it can tell."""
-    try:
-        holds = is_true_in_frame(test, frame)
-        return holds, in_words(test, holds, frame)
-    except Exception:  # also of the text of a value
-        return None
+def _is_short_of_count(test: Execution, cause: Cause) -> bool:
+    """Return whether a message has raised a count, which a condition then finds too low."""
+    writes = _writes_read_by(test, cause)
+    if not writes:
+        return False
+    return any(_is_raised_count(fact, write) for fact in facts_of(test)[-1:] for write in writes)
 
 
-def _refusal(test: Test, outcome: Outcome | None, senders: frozenset[str]) -> str | None:
-    """Return in words why an ``if`` in student code skips the branch that sends a message.
-
-    None where that does not depend on the condition, an empty text if it cannot be told.
-    """
-    if_true, if_false = (not names.isdisjoint(senders) for names in (test.if_true, test.if_false))
-    if _is_routing(test.test):
-        return None
-    if outcome is None:
-        return "" if if_true or if_false else None
-    holds, said = outcome
-    if not (if_false if holds else if_true):
-        return said if not holds and said.startswith("it has only") else None
-    return said if _reads_state(test.test) and not (if_true and if_false) else ""
+def _is_raised_count(fact: Fact, write: Write) -> bool:
+    if type(fact.left) is not int or type(fact.right) is not int:
+        return False
+    if fact.sign not in ("<", "<=", "!=") or fact.left > fact.right:
+        return False
+    assert isinstance(fact.node, ast.Compare)
+    if called_name(fact.node.left) == "len":
+        return not write.is_attribute and write.has_changed
+    is_increment = isinstance(write.execution.statement.nodes[0], ast.AugAssign)
+    return is_increment and write.old == fact.left - 1 and write.new == fact.left
 
 
-@lru_cache(maxsize=1024)
-def _reads_state(test: ast.expr) -> bool:
-    return "self." in ast.unparse(test)
+def _has_queued(write: Write, cause: Cause) -> bool:
+    """Return whether a write has added a message, or its sender, to a list of the device."""
+    if type(write.owner) not in (list, deque) or write.is_attribute:
+        return False
+    is_collection = isinstance(write.old, Collection) and isinstance(write.new, Collection)
+    has_grown = is_collection and write.new.length > write.old.length
+    is_of_device = any(effect.startswith(".") for effect in write.execution.statement.effects)
+    if not has_grown or not is_of_device:
+        return False
+    entries = list(write.owner)[-_MAX_QUEUE_ENTRIES:]
+    return any(_stands_for(entry, cause) for entry in entries)
+
+
+def _stands_for(entry: Any, cause: Cause) -> bool:
+    """Return whether an entry is a message or its sender, perhaps at the end of a tuple."""
+    if type(entry) is tuple and entry:
+        entry = entry[-1]
+    return entry is cause.message or (type(entry) is int and entry == _sender(cause))

@@ -1,33 +1,30 @@
-"""A batch of messages that a device receives in a row, and the stages of its work on them."""
+"""A batch of messages that a device receives in a row, and the stages of its work on them.
+
+The history says which message is in hand. Whenever that changes, the batch takes a look at the
+device, so that each step can later show the device as it was after the step's own message.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import AbstractContextManager
-from types import CodeType, FrameType
+from collections.abc import Callable, Iterable, Sequence
+from types import FrameType
 from typing import Any, NamedTuple
 
 from emulators.course.declaration import Score
+from emulators.explanation.executions import Cause, Execution, scope_of
+from emulators.explanation.statements import Kind
 from emulators.inspection.attributes import variables_of
+from emulators.inspection.frames import local_variables
 from emulators.visualization.block_tree import Block
 from emulators.visualization.description import DeviceView, EventRow, Network
 from emulators.visualization.narration.attribution import NONE, Messages
 from emulators.visualization.narration.device_inspection import Look
-from emulators.visualization.narration.guarded_calls import stack
-from emulators.visualization.narration.handled_messages import (
-    Call,
-    Kept,
-    calls_of,
-    in_scope,
-    is_in_expression,
-    kept_in,
-    taken_out,
-)
 from emulators.visualization.narration.headline import Draft
+from emulators.visualization.narration.stored_messages import StoredMessage, stored_in, taken_out
 
 LONGEST = 200
 """Steps up to which a batch is followed."""
-_MOST_MOMENTS = 4 * LONGEST
+_MAX_MOMENTS = 4 * LONGEST
 
 
 class Sight(NamedTuple):
@@ -45,6 +42,8 @@ class Moment(NamedTuple):
     """A sight of the device, which from then on has some of the `received` messages `in_hand`.
 
     `kept` are those in its collections, and `resumed` the earlier ones that have left a queue.
+    `execution` is running. It `is_glance` if it has a message in hand only for a single statement,
+    as a comprehension does.
     """
 
     sight: Sight
@@ -53,14 +52,29 @@ class Moment(NamedTuple):
     kept: Messages = NONE
     resumed: Sequence[int] = ()
     is_send: bool = False
+    execution: Execution | None = None
+    is_glance: bool = False
+
+
+class Receipt(NamedTuple):
+    """The receipt of a message: its row, its entry in the history, and where the program stands.
+
+    `receive_all` is the frame of that method, if it takes the message.
+    """
+
+    row: EventRow
+    cause: Cause
+    frames: Sequence[FrameType]
+    receive_all: FrameType | None
 
 
 class Batch:
     """Messages that a device has received in a row, and its sends until it stops or receives again.
 
-    Its steps begin with the receipt at the place `first`; others have acted since those before it.
-    `former` are the devices before that step, and `start` is the sight of this one then. `see`
-    returns its present sight. A message that is received alone has no `moments`.
+    Its steps begin with the receipt at the index `first`. The `previous` ones were taken by the
+    same call of `receive_all`, but other devices have acted since. `former` are the devices before
+    the first step, and `start` is the sight of this one then. `see` returns its present sight.
+    A single message from `receive` has no `moments`, because there is nothing to tell apart.
     """
 
     def __init__(
@@ -69,29 +83,30 @@ class Batch:
         start: Sight,
         former: tuple[DeviceView, ...],
         see: Callable[[], Sight],
+        previous: Sequence[Receipt] = (),
     ) -> None:
-        self.former, self.first = former, 0
-        self.receipts: list[EventRow] = []
+        self.former = former
+        self.first = len(previous)
+        self.receipts = list(previous)
         self.drafts: dict[int, Draft] = {}
         self.moments: list[Moment] = []
-        self.dropped: set[int] = set()
-        self.earlier: list[Kept] = []
-        self.in_hand, self.sends = NONE, 0
-        self._device, self._start, self._see = device, start, see
-        self._places: dict[int, int] = {}
-        self._messages: list[object] = []
-        self._giving: FrameType | None = None
+        self.earlier: list[StoredMessage] = []
+        """The messages from other devices that were in its queues when the batch began."""
+        self.in_hand = NONE
+        self.sends = 0
+        self._device = device
+        self.start = start
+        self._see = see
+        self._indices = {receipt.cause: index for index, receipt in enumerate(previous)}
         self._frames: Sequence[FrameType] = ()
-        self._calls: list[Call] = []
-        self._taking: FrameType | None = None
-        self._taken_at: set[tuple[CodeType, int]] = set()
-        self._holder: object = None
-        self._handled = NONE
+        self._is_glance = False
+        self._is_traced = True
+        self._turn_ended_at = -1
 
     @property
     def step(self) -> int:
         """The number of its first step."""
-        return self.receipts[self.first].step
+        return self.receipts[self.first].row.step
 
     @property
     def length(self) -> int:
@@ -106,151 +121,162 @@ class Batch:
     @property
     def begins_turn(self) -> bool:
         """Whether the last send is the first for the message in hand."""
-        return bool(self.in_hand) and not self.moments[-2].is_send
+        return bool(self.in_hand) and len(self.moments) > 1 and not self.moments[-2].is_send
+
+    @property
+    def dropped(self) -> set[int]:
+        """The messages that a ``for`` loop has taken, but has left before it came to them."""
+        if not self._is_traced:
+            return set()
+        handled = NONE.union(*(moment.in_hand for moment in self.moments))
+        takers = (receipt.cause.taken_by for receipt in self.receipts)
+        return {
+            index
+            for index, taker in enumerate(takers)
+            if handled and index not in handled and taker and taker.statement.kind is Kind.LOOP
+        }
 
     # -- steps
 
-    def continues(self, receipts: Sequence[EventRow], messages: Sequence[object]) -> None:
-        """Begin with the messages that the same call has taken before others have acted."""
-        self.receipts, self.first = [*receipts], len(receipts)
-        for message in messages:
-            self._add(message)
+    def may_go_on(self, frames: Sequence[FrameType], has_had_effect: bool) -> bool:
+        """Return whether a further message belongs to it, as the last one is not yet handled.
 
-    def goes_on(self, frames: Sequence[FrameType], taking: FrameType | None) -> bool:
-        """Return whether a further message belongs to it: the last one may not be handled yet.
-
-        The frame `taking` is that of `receive_all`, if this receives it.
+        The program's `frames` receive it. `has_had_effect` is about the last message.
         """
-        if self.sends or self.moments:
-            return not self.sends
-        self._note_message()
-        last = self._messages[-1]
-        variables = (value for frame in frames for value in frame.f_locals.values())
-        if id(last) in kept_in([*self._attributes(), *variables]):
+        if self.sends:
+            return False
+        if self.moments:
             return True
-        holders = [frame for frame in frames if id(last) in map(id, frame.f_locals.values())]
-        if holders and (taking is not None or calls_of(frames) != self._calls):
-            return True  # it is no loop that puts the next one into that variable
-        return is_in_expression(frames, self._calls, holders)
+        self._frames = frames
+        return not has_had_effect or bool(self._kept())
 
-    def receives(
-        self,
-        event: EventRow,
-        giving: FrameType,
-        frames: Sequence[FrameType],
-        taking: FrameType | None,
-    ) -> None:
-        """Note that the frame `giving` is about to return a message to the program's `frames`."""
-        self._note_message()
-        is_first, is_same_call = (
-            len(self.receipts) == self.first,
-            taking is self._taking is not None,
-        )
-        self._giving, self._frames, self._taking = giving, frames, taking
-        self._calls = calls_of(frames)
+    def receives(self, receipt: Receipt) -> None:
+        """Note that the program is about to get a message."""
+        is_first = len(self.receipts) == self.first
+        is_same_call = not is_first and receipt.receive_all is self.receipts[-1].receive_all
+        self._frames = receipt.frames
         if is_first:
-            own = event.device
-            kept = (one for one in self._kept().values() if one.queue is not None)
-            self.earlier = [one for one in kept if vars(one.message).get("_source") != own]
-        elif not self.moments:
-            was_in_hand = self._among(one.message for one in self._kept().values())
-            self.moments = [Moment(self._start, 0), Moment(self._start, 1, was_in_hand)]
-        self.receipts.append(event)
-        if taking is not None:
-            self._taken_at.update((frame.f_code, frame.f_lineno) for frame in frames)
-            self.moments = self.moments or [Moment(self._start, 0)]
-        if is_same_call:
-            self.moments[-1] = self.moments[-1]._replace(received=len(self.receipts))
+            self.earlier = self._queued_messages(receipt.row.device)
+        if not self.moments and (receipt.receive_all is not None or not is_first):
+            self.moments.append(Moment(self.start, 0))
+            if not is_first:  # only now is there something to tell apart from the first message
+                self.moments.append(Moment(self.start, 1, self.in_hand or self._kept()))
+
+        cause = receipt.cause
+        self._indices[cause] = len(self.receipts)
+        self.receipts.append(receipt)
+        is_in_hand = cause.taken_by is not None and cause.taken_by.in_hand is cause
+        self._hold(cause if is_in_hand else None, cause.taken_by)
+        if is_same_call and receipt.receive_all is not None:  # no line of the program has run
+            self.moments[-1] = self.moments[-1]._replace(received=len(self.receipts), in_hand=NONE)
         elif self.moments:
             self._note(self._see())
 
-    def sent(self, frames: Sequence[FrameType], see: Callable[[], Sight]) -> None:
+    def sent(
+        self, frames: Sequence[FrameType], execution: Execution | None, see: Callable[[], Sight]
+    ) -> None:
         """Note that the device sends a message, at the sight that `see` returns."""
         self.sends += 1
         self._frames = frames
         if self.moments:
-            self._note(see(), is_send=True)
+            self._note(see(), execution, is_send=True)
 
     def end(self, sight: Sight) -> None:
         """Note the sight of the device when it has stopped."""
-        self._frames, self._holder = (), self
+        self._frames = ()
         self._note(sight)
+        self._share_joint_work()
 
     def resumed(self) -> list[int]:
-        """Return the places of those among the `earlier` messages that have left their queues."""
+        """Return the indices of those among the `earlier` messages that have left their queues."""
         return taken_out(self.earlier) if self.earlier else []
 
     # -- the message in hand
 
-    def in_turn(
-        self,
-        messages: list[Any],
-        is_present: Callable[[], bool],
-        untraced: Callable[[], AbstractContextManager[None]],
-    ) -> Iterator[Any]:
-        """Give messages to a loop, and note each as in hand until it asks for the next one."""
-        self._note_message()
-        is_outermost = self._holder is None and self._among(messages[-1:])
-        left = set(self._among(messages))
-        try:
-            for message in messages:
-                if is_outermost and is_present():
-                    with untraced():
-                        self._hold(self._among([message]), self)
-                    left -= self.in_hand
-                yield message
-        finally:
-            if is_outermost and is_present():
-                self.dropped |= left
-                with untraced():
-                    self._hold(NONE, None)
-
-    def on_line(self, frame: FrameType, event: str) -> None:
-        """Note which messages a traced function works on, unless one that has called it does."""
-        if not self.moments or self._holder not in (None, frame) or event == "exception":
+    def on_turn(self, cause: Cause | None, execution: Execution | None, clock: int) -> None:
+        """Note that the device turns to another message or to none, after `clock` executions."""
+        if not self.moments or not self._is_traced:
             return
-        if self._giving is not None and self._giving in stack(frame):  # it copies the message
+        if len(self.moments) >= _MAX_MOMENTS:
+            self.lose_track()
             return
-        self._note_message()
-        values = in_scope(frame, self._taken_at) if event == "line" else ()
-        places = [self._places[id(value)] for value in values if id(value) in self._places]
-        in_hand = frozenset(places[:1]).union(
-            place for place in places if place in self.in_hand or place not in self._handled
+        self._hold(cause, execution)
+        # Nothing happens between the end of one turn of a loop and the start of the next.
+        is_next_turn = (
+            execution is not None
+            and execution.statement.kind is Kind.ITEM
+            and execution.number == self._turn_ended_at
         )
-        if in_hand != self.in_hand:
-            self._hold(in_hand, frame if in_hand else None)
+        self._note(self.moments[-1].sight if is_next_turn else self._see(), execution)
+        self._turn_ended_at = clock if cause is None else -1
 
-    def _hold(self, in_hand: Messages, holder: object) -> None:
-        is_too_long = len(self.moments) >= _MOST_MOMENTS
-        self.in_hand, self._holder = (NONE, self) if is_too_long else (in_hand, holder)
-        self._handled |= self.in_hand
-        if holder is self and self._taking is not None:  # no line has run since the receipts
-            self.moments.append(self.moments[-1]._replace(in_hand=self.in_hand))
-        elif not is_too_long or self.moments[-1].in_hand:
-            self._note(self._see())
-        self._taking = None
+    def lose_track(self) -> None:
+        """Note that from now on the device may be working on any of its messages."""
+        self._is_traced = False
+        self.in_hand = NONE
+        if self.moments:
+            self.moments[-1] = self.moments[-1]._replace(in_hand=NONE)
 
-    def _note(self, sight: Sight, is_send: bool = False) -> None:
-        kept = self._among(one.message for one in self._kept().values())
-        received = len(self.receipts)
-        self.moments.append(Moment(sight, received, self.in_hand, kept, self.resumed(), is_send))
+    def _hold(self, cause: Cause | None, execution: Execution | None) -> None:
+        self.in_hand = self._indices_of([cause] if cause and self._is_traced else [])
+        self._is_glance = (
+            cause is not None
+            and execution is not None
+            and execution.statement.kind is not Kind.LOOP
+            and not scope_of(cause, execution).is_firm
+        )
 
-    def _kept(self) -> dict[int, Kept]:
-        variables = (value for frame in self._frames for value in frame.f_locals.values())
-        return kept_in([*self._attributes(), *variables])
+    def _share_joint_work(self) -> None:
+        """Let a statement that combines several messages, such as a sum, belong to all of them.
 
-    def _attributes(self) -> Iterable[Any]:
-        return variables_of(self._device).values()
+        It writes or sends its result at its end, which is in the last moment that it has begun.
+        """
+        last_moments = {
+            execution: index
+            for index, moment in enumerate(self.moments)
+            if moment.execution is not None
+            for execution in moment.execution.with_callers()
+        }
+        for execution, index in last_moments.items():
+            used = self._indices_of(execution.messages)
+            moment = self.moments[index]
+            if moment.is_glance and len(used) > 1 and (execution.writes or execution.events):
+                self.moments[index] = moment._replace(in_hand=moment.in_hand | used)
 
-    def _among(self, values: Iterable[object]) -> Messages:
-        return frozenset(self._places[key] for key in map(id, values) if key in self._places)
+    def _note(
+        self, sight: Sight, execution: Execution | None = None, is_send: bool = False
+    ) -> None:
+        moment = Moment(
+            sight,
+            len(self.receipts),
+            self.in_hand,
+            self._kept(),
+            self.resumed(),
+            is_send,
+            execution,
+            self._is_glance,
+        )
+        self.moments.append(moment)
 
-    def _note_message(self) -> None:
-        """Learn the message that was received last, from the frame that has returned it."""
-        if self._giving is not None:
-            self._add(self._giving.f_locals.get("message", object()))
-            self._giving = None
+    def _indices_of(self, causes: Iterable[Cause]) -> Messages:
+        return frozenset(self._indices[cause] for cause in causes if cause in self._indices)
 
-    def _add(self, message: object) -> None:
-        self._places[id(message)] = len(self._messages)
-        self._messages.append(message)
+    # -- stored messages
+
+    def _stored(self) -> dict[int, StoredMessage]:
+        """Return the messages in the collections of the device and of its running functions."""
+        values = list(variables_of(self._device).values())
+        for frame in self._frames:
+            values += local_variables(frame).values()
+        return stored_in(values)
+
+    def _kept(self) -> Messages:
+        stored = self._stored()
+        return self._indices_of(cause for cause in self._indices if id(cause.message) in stored)
+
+    def _queued_messages(self, device: int | None) -> list[StoredMessage]:
+        return [
+            stored
+            for stored in self._stored().values()
+            if stored.queue is not None and vars(stored.message).get("_source") != device
+        ]

@@ -32,6 +32,7 @@ from emulators.events.outlines import order_key
 from emulators.events.snapshots import snapshot
 from emulators.events.value_text import format_value
 from emulators.inspection.attributes import ENGINE_AUTHOR, LABEL_BY_CLASS, LIBRARY_AUTHOR, author_of
+from emulators.inspection.frames import local_variables
 from emulators.inspection.own_attributes import OwnAttributes
 from emulators.MessageStub import MessageStub
 from emulators.visualization.description import StateLine
@@ -281,7 +282,7 @@ def _calls(frames: Sequence[FrameType]) -> list[tuple[int, str, dict[str, Any]]]
     """
     calls: list[tuple[int, str, dict[str, Any]]] = []
     for frame in reversed(frames):
-        name, variables = frame.f_code.co_name, dict(frame.f_locals)
+        name, variables = frame.f_code.co_name, local_variables(frame)
         if variables.pop(".0", None) is not None and calls and name.startswith("<"):
             calls[-1][2].update(variables)
         else:

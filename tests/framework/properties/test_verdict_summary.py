@@ -28,7 +28,7 @@ BROKEN = PropertyVerdict("own", "", NOT_JUDGED, "the property itself fails")
         ([HOLDING, IDLE, WAIVED], "1 property holds, and 2 had nothing to check", True),
         ([], "", False),
         ([IDLE], "fairness had nothing to check (nobody asked)", False),
-        ([IDLE, WAIVED], "no property had anything to check", False),
+        ([IDLE, WAIVED], "2 properties had nothing to check", False),
         ([HOLDING, TOO_LARGE], "1 property holds; order: cannot tell: the run is too large", False),
         ([HOLDING, BROKEN], "1 property holds; own: not checked: the property itself fails", False),
         ([TOO_LARGE] * 3, "3 properties: cannot tell: the run is too large", False),

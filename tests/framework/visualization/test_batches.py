@@ -49,6 +49,11 @@ IN_ORDER = {
     "filtered": f"notes = [note for note in {ALL} if note.source]\n{EACH}",
     "enumerated": f"for at, note in enumerate({ALL}):\n    self.heard.add(note.source)",
     "indexed": f"notes = {ALL}\nfor at in range(len(notes)):\n    self.handle(notes[at])",
+    "indexed in place": f"notes = {ALL}\nfor at in range(3):\n    self.heard.add(notes[at].source)",
+    "sorted": f"notes = sorted({ALL}, key=lambda note: 0 * note.source)\n{EACH}",
+    "with continue": f"for note in {ALL}:\n    self.handle(note)\n    continue",
+    "beside earlier ones": f"for note in {ALL}:\n    self.queue.append(note)\n"
+    "    self.heard = {queued.source for queued in self.queue}",
     "comprehension": f"[self.handle(note) for note in {ALL}]",
     "own queue": f"self.queue += {ALL}\nwhile self.queue:\n"
     "    note = self.queue.popleft()\n    self.heard.add(note.source)",
@@ -66,7 +71,8 @@ IN_ORDER = {
 AS_ONE = {
     "reversed": f"notes = {ALL}[::-1]\n{EACH}",
     "at once": f"self.heard = {{note.source for note in {ALL}}}",
-    "indexed in place": f"notes = {ALL}\nfor at in range(3):\n    self.heard.add(notes[at].source)",
+    "summed up": f"sources = [note.source for note in {ALL}]\nself.heard = set(sources)",
+    "filtered at once": f"self.heard = {{note.source for note in {ALL} if note.source}}",
     "unpacked": f"a, b, c = {ALL}\nself.heard |= {{a.source, b.source, c.source}}",
     "first is looked at": f"notes = {ALL}\nfirst = notes[0]\nself.heard = {{1, 2, 3}}",
     "in variables": "a = self.medium.receive()\nb = self.medium.receive()\n"
@@ -86,16 +92,19 @@ def program(tmp_path):
     return program
 
 
-def story(config, explains=True):
-    recorder = RunRecorder(explains=explains)
-    with prepared(config, observers=[recorder], quiet=True) as run:
+def story(config, is_traced=True):
+    """Return the story of a run. A recorder that comes late, as in a notebook, cannot trace it."""
+    recorder = RunRecorder(explains=True)
+    with prepared(config, observers=[recorder] if is_traced else [], quiet=True) as run:
+        if not is_traced:
+            run.emulator.observe(recorder)
         recorder.watch(run.emulator, config.declared_lecture.picture)
         return recorder.story(run.go())
 
 
-def of_host(config, explains=True):
+def of_host(config, is_traced=True):
     """Return the steps of device 0, each with the other end of its message."""
-    told = story(config, explains)
+    told = story(config, is_traced)
     steps = [step for step in told.steps if step.actor == 0]
     return steps, [
         told.rows[step.event].source or told.rows[step.event].destination for step in steps
@@ -110,9 +119,8 @@ def news(steps):
     return [mark(step, "heard").new for step in steps]
 
 
-@pytest.mark.parametrize("explains", [True, False])
-def test_a_loop_over_all_messages_shows_each_with_its_effect_also_untraced(program, explains):
-    steps, senders = of_host(program(LOOP), explains)
+def test_a_loop_over_all_messages_shows_each_with_its_effect(program):
+    steps, senders = of_host(program(LOOP))
     assert news(steps) == [(sender,) for sender in senders]
     assert all(step.changes_mark and not step.batch for step in steps)
 
@@ -126,12 +134,12 @@ def test_tracing_finds_the_message_that_is_handled(program, style):
 
 @pytest.mark.sampled(every=5)
 @pytest.mark.parametrize(
-    ("run", "explains"),
+    ("run", "is_traced"),
     [pytest.param(run, True, id=name) for name, run in AS_ONE.items()]
     + [pytest.param(run, False, id=f"{name}, untraced") for name, run in IN_ORDER.items()],
 )
-def test_messages_whose_effects_cannot_be_told_apart_are_shown_as_one(program, run, explains):
-    steps, _ = of_host(program(run), explains)
+def test_messages_whose_effects_cannot_be_told_apart_are_shown_as_one(program, run, is_traced):
+    steps, _ = of_host(program(run), is_traced)
     assert news(steps) == [(), (), (1, 2, 3)]
     assert [(len(step.batch), step.is_inner) for step in steps] == [
         (1, True),
@@ -149,8 +157,9 @@ def test_messages_whose_effects_cannot_be_told_apart_are_shown_as_one(program, r
         "for _ in range(3):\n    self.heard.add(self.medium.receive().source)",
     ],
 )
-def test_messages_that_are_handled_as_they_are_received_need_no_tracing(program, run):
-    steps, senders = of_host(program(run), explains=False)
+@pytest.mark.parametrize("is_traced", [True, False])
+def test_messages_that_are_handled_as_they_are_received_need_no_tracing(program, run, is_traced):
+    steps, senders = of_host(program(run), is_traced)
     assert news(steps) == [(sender,) for sender in senders]
 
 
@@ -291,6 +300,11 @@ def test_a_batch_that_is_longer_than_is_followed_pairs_no_message_with_another_e
     assert (news(steps), len(steps[-1].batch)) == ([(), (), (1, 2, 3)], 3)
 
 
+def test_work_that_is_too_long_to_trace_pairs_no_message_with_another_effect(program):
+    steps, _ = of_host(program(f"{LOOP}    for _ in range(3000):\n        pass"))
+    assert (news(steps), len(steps[-1].batch)) == ([(), (), (1, 2, 3)], 3)
+
+
 def test_a_device_that_crashes_within_its_loop_shows_only_what_it_has_handled(program):
     config, stepper = in_steps(program(LOOP.replace("handle", "answer")))
     with closing(stepper), closing(Lookahead()) as lookahead:
@@ -325,7 +339,7 @@ def test_a_request_changes_its_own_entry_and_the_token_stays_until_it_is_sent():
     assert [mark(step, "rn").text for step in steps] == ["0 1 0 0 0", "0 1 1 0 0", "0 1 1 0 0"]
     held = [[one.name for one in step.devices[0].marks if one.kind == "holds"] for step in steps]
     assert held == [["token"], ["token"], []]
-    assert words(steps[2].above) == "While it handles REQUEST, stamp 1 from device 1"
+    assert words(steps[2].above).startswith("While it handles REQUEST, stamp 1 from device 1")
 
 
 @pytest.mark.slow
@@ -334,5 +348,5 @@ def test_an_acceptor_promises_the_number_of_the_prepare_that_is_shown():
     assert [words(step.sentence) for step in steps] == [
         "Device 0 promises #1",
         "Device 0 promises #2",
-        "Device 0 sends nothing: the uid 0 < its promised id 2",
+        "Device 0 sends nothing: it has already promised #2",
     ]

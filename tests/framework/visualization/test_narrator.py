@@ -1,7 +1,6 @@
 """What the description of a step says: its marks, its moment and its sentences."""
 
 import random
-import re
 import sys
 import textwrap
 from contextlib import closing
@@ -9,7 +8,7 @@ from contextlib import closing
 import pytest
 
 from emulators.export.repeated_run import run_again
-from emulators.runs.run import RunConfig, in_steps, prepared
+from emulators.runs.run import RunConfig, in_steps
 from emulators.visualization.lookahead import Lookahead
 
 PROGRAM = """
@@ -139,47 +138,15 @@ def test_an_appearance_that_draws_numbers_and_reads_the_clock_leaves_the_run_alo
     assert run_again(program(restless, run))[0]["events"] == calm["events"]
 
 
-def test_describing_a_run_leaves_the_thread_untraced(program):
-    before = sys.gettrace()
-    steps(program(), [3])
-    run_again(program())
-    assert sys.gettrace() is before
+def test_describing_a_run_needs_no_trace_function(program, monkeypatch):
+    monkeypatch.delattr(sys, "settrace")
+    assert steps(program(), [3])[0].changes_mark
+    assert run_again(program())[0]["story"]
 
 
-ANSWERS = """
-self.term, self.seats, self.log, self.votes = 1, 0, [3, 9], defaultdict(int)
-if self.index == 0:
-    self.medium.send(Hello(0, 1))
-elif self.index == 1:
-    message = self.medium.wait_for_message()
-    if {condition}:
-        self.term = 5
-        self.medium.send(Hello(1, random.randrange(3)))
-    self.medium.log(f"{{random.random()}} {{dict(self.votes)}}")
-"""
-
-
-@pytest.mark.parametrize(
-    ("condition", "said"),
-    [
-        ("self.term < 5", "Because its term 1 < 5:"),
-        ("max(self.log) > self.term", "Because its term 1 < its max(log) 9:"),
-        ("self.seats > 0", "Device 1 sends nothing: its seats 0 ≤ 0"),
-        ("self.lucky", None),
-    ],
-)
-def test_a_reason_has_the_values_that_were_tested(program, condition, said):
-    told = steps(program("{}", ANSWERS.format(condition=condition)), [2, 3])
-    text = " ".join(words(line) for step in told for line in (step.above, step.sentence))
-    assert re.findall("Because .*?:|Device 1 sends nothing.*?≤ 0", text) == ([said] if said else [])
-
-
-@pytest.mark.parametrize("condition", ["self.lucky", "self.term > 1 or self.votes.pop(2, 1)"])
-def test_finding_a_reason_leaves_the_run_alone(program, condition):
-    config = program("{}", ANSWERS.format(condition=condition))
-    with prepared(config, quiet=True, trace=True) as run:
-        run.go()
-    assert next(run.trace.of("log")).subject in run_again(config)[0]["texts"]
+def test_the_state_has_no_variable_of_the_tracer(program):
+    (step,) = steps(program(), [2])
+    assert [line.name for line in step.devices[0].state] == ["run()", "other"]
 
 
 def test_an_appearance_reads_the_clock_of_the_run(program):

@@ -360,7 +360,7 @@ class Shy(Device):
 """,
         encoding="utf-8",
     )
-    assert "sends nothing: it is tired" in told("Shy", 8, exercises=tmp_path).values()
+    assert "sends nothing: tired is True" in told("Shy", 8, exercises=tmp_path).values()
 
 
 @pytest.mark.slow

@@ -1,0 +1,173 @@
+"""The facts that decided a condition, in the program's own terms and with their values.
+
+A fact is always true. If ``self.term < message.term`` was false, the fact is
+``term >= message.term (3 >= 2)``. Names are shown as they are written, and are never interpreted.
+"""
+
+from __future__ import annotations
+
+import ast
+import re
+from collections.abc import Callable, Iterator
+from typing import Any, NamedTuple
+
+from emulators.events.outlines import Collection, Word
+from emulators.events.snapshots import OPAQUE
+from emulators.events.value_text import format_value
+from emulators.explanation.executions import Execution
+from emulators.inspection.attributes import IMMUTABLE_TYPES
+
+SIGNS: dict[type, str] = {
+    ast.Lt: "<",
+    ast.LtE: "<=",
+    ast.Gt: ">",
+    ast.GtE: ">=",
+    ast.Eq: "==",
+    ast.NotEq: "!=",
+    ast.Is: "is",
+    ast.IsNot: "is not",
+    ast.In: "in",
+    ast.NotIn: "not in",
+}
+OPPOSITES = {"==": "!=", "is": "is not", "in": "not in", "<": ">=", ">": "<="}
+OPPOSITES |= {opposite: sign for sign, opposite in OPPOSITES.items()}
+_EQUALITIES = ("==", "!=", "is", "is not")
+_ORDERINGS = ("<", "<=", ">", ">=")
+_MAX_VALUE_LENGTH = 24
+_SELF = re.compile(r"(?<![\w.])self\.")
+
+
+class Fact(NamedTuple):
+    """A true `claim` about the `node` of a condition, as in ``votes < 3`` or ``token is None``.
+
+    `left` and `right` are the snapshots of its two sides, and `sign` is the relation between them.
+    `values` is the claim with these in place of the names, if that adds anything.
+    """
+
+    node: ast.expr
+    claim: str
+    left: Any = OPAQUE
+    sign: str = "is"
+    right: Any = OPAQUE
+    values: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.claim} ({self.values})" if self.values else self.claim
+
+
+def deciding_parts(
+    test: ast.expr, outcome: bool, is_evaluated: Callable[[ast.expr], bool]
+) -> Iterator[tuple[ast.expr, bool]]:
+    """Yield the operands of ``and``, ``or`` and ``not`` that decided a condition, with their truth.
+
+    Nothing is yielded for an operation that a literal among its operands may have decided.
+    """
+    if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
+        yield from deciding_parts(test.operand, not outcome, is_evaluated)
+    elif isinstance(test, ast.BoolOp):
+        operands = [operand for operand in test.values if is_evaluated(operand)]
+        is_short_circuited = isinstance(test.op, ast.And) != outcome
+        if is_short_circuited:
+            if any(isinstance(operand, ast.Constant) for operand in test.values):
+                return
+            operands = operands[-1:]
+        for operand in operands:
+            yield from deciding_parts(operand, outcome, is_evaluated)
+    else:
+        yield test, outcome
+
+
+def facts_of(execution: Execution) -> list[Fact]:
+    """Return the facts that decided the condition of an execution, in the order of evaluation."""
+    test = execution.statement.nodes[0]
+    if execution.outcome is None or not isinstance(test, ast.expr):
+        return []
+    condition = _Condition(execution)
+    parts = deciding_parts(test, bool(execution.outcome), condition.is_evaluated)
+    facts = (condition.fact(part, is_true) for part, is_true in parts)
+    return list({fact.claim: fact for fact in facts}.values())
+
+
+class _Condition:
+    """One execution of a condition, with the values of its parts."""
+
+    def __init__(self, execution: Execution) -> None:
+        parts = execution.statement.parts
+        self._variables = execution.statement.function.variables
+        self._values = {
+            parts[int(number)]: value for number, value in execution.values if number in parts
+        }
+
+    def is_evaluated(self, node: ast.expr) -> bool:
+        return any(part in self._values for part in ast.walk(node))
+
+    def fact(self, node: ast.expr, is_true: bool) -> Fact:
+        """Return what is known from the truth of an expression without logical operators."""
+        if isinstance(node, ast.Compare) and len(node.ops) == 1:
+            return self._comparison(node, is_true)
+        if isinstance(node, ast.Compare):
+            return Fact(node, _source(node) if is_true else f"not ({_source(node)})")
+        value = self._value(node)
+        if value is OPAQUE:
+            value = is_true
+        return Fact(node, f"{_source(node)} is {_format(value)}", value)
+
+    def _comparison(self, node: ast.Compare, is_true: bool) -> Fact:
+        left_node, right_node = node.left, node.comparators[0]
+        left, right = self._value(left_node), self._value(right_node)
+        sign = SIGNS[type(node.ops[0])]
+        if sign in _EQUALITIES and self._is_symbol(right_node) and _is_simple(left):
+            # `state is WANTED` says more than `state != State.HELD`.
+            return Fact(node, f"{_source(left_node)} is {_format(left)}", left)
+
+        # Sets and the program's own classes may be ordered only partially.
+        has_opposite = sign not in _ORDERINGS or (_is_ordered(left) and _is_ordered(right))
+        if not is_true and has_opposite:
+            sign = OPPOSITES[sign]
+        claim = f"{_operand(left_node)} {sign} {_operand(right_node)}"
+        values = f"{_format(left)} {sign} {_format(right)}"
+        if not is_true and not has_opposite:
+            claim, values = f"not {claim}", f"not {values}"
+        if left is OPAQUE or right is OPAQUE or right is None or values == claim:
+            values = ""
+        return Fact(node, claim, left, sign, right, values)
+
+    def _value(self, node: ast.expr) -> Any:
+        return node.value if isinstance(node, ast.Constant) else self._values.get(node, OPAQUE)
+
+    def _is_symbol(self, node: ast.expr) -> bool:
+        """Return whether an expression is a constant other than a number, such as `State.HELD`."""
+        names = {part.id for part in ast.walk(node) if isinstance(part, ast.Name)}
+        value = self._value(node)
+        is_number = type(value) in (int, float)
+        return names.isdisjoint(self._variables) and _is_simple(value) and not is_number
+
+
+def _is_simple(snapshot: Any) -> bool:
+    return type(snapshot) in IMMUTABLE_TYPES or (isinstance(snapshot, Word) and snapshot.is_whole)
+
+
+def _is_ordered(snapshot: Any) -> bool:
+    """Return whether a value has a total order, so that ``not a < b`` means ``a >= b``."""
+    if isinstance(snapshot, Collection):
+        return snapshot.kind in (tuple, list) and all(map(_is_ordered, snapshot.items))
+    return type(snapshot) in (int, float, bool, str, bytes)
+
+
+def _format(snapshot: Any) -> str:
+    return format_value(snapshot, _MAX_VALUE_LENGTH)
+
+
+def _operand(node: ast.expr) -> str:
+    needs_brackets = isinstance(node, (ast.BoolOp, ast.Compare, ast.IfExp))
+    return f"({_source(node)})" if needs_brackets else _source(node)
+
+
+def _source(node: ast.expr) -> str:
+    """Return the code of an expression, without ``self.``."""
+    text = ast.unparse(node)
+    if isinstance(node, ast.Call) and not node.keywords:
+        match node.args:
+            case [ast.GeneratorExp() as generator]:  # `unparse` would double the brackets
+                text = ast.unparse(node.func) + ast.unparse(generator)
+    return _SELF.sub("", text)
