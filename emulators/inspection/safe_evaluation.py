@@ -83,18 +83,6 @@ class EvaluationScope(NamedTuple):
             return UNKNOWN
 
 
-def evaluate_in_frame(node: ast.expr, frame: FrameType) -> Any:
-    """Return the value of an expression in a frame. Raises `UnknownValue`."""
-    return _require_known(EvaluationScope.from_frame(frame).evaluate(node))
-
-
-def is_true_in_frame(test: ast.expr, frame: FrameType) -> bool:
-    """Return whether a condition is true in a frame. Raises `UnknownValue`."""
-    # Evaluating `not test` avoids `bool(value)`, which could call the program's `__bool__`.
-    negation = ast.UnaryOp(ast.Not(), test)
-    return not evaluate_in_frame(negation, frame)
-
-
 def _require_known(value: Any) -> Any:
     if value is UNKNOWN:
         raise UnknownValue

@@ -12,20 +12,29 @@ from emulators.kernel.scheduler import Scheduler, active_scheduler, set_active_s
 _ANY_NUMBERS = Seeded(0)
 
 
-@contextmanager
-def beside_run(scheduler: Scheduler) -> Iterator[None]:
-    """Context manager: code inside it reads the clock of a run, but takes no time or numbers."""
-    active, state = (
-        active_scheduler(),
-        (scheduler.current, scheduler.choices, scheduler.input_count),
-    )
-    set_active_scheduler(scheduler)
-    scheduler.current, scheduler.choices = None, _ANY_NUMBERS
-    try:
-        yield
-    finally:
-        scheduler.current, scheduler.choices, scheduler.input_count = state
-        set_active_scheduler(active)
+class beside_run:  # noqa: N801
+    """Context manager: code inside it reads the clock of a run, but takes no time or numbers.
+
+    It is entered for each event, and a class is several times as fast as `contextmanager`.
+    """
+
+    __slots__ = ("_active", "_scheduler", "_state")
+
+    def __init__(self, scheduler: Scheduler) -> None:
+        self._scheduler = scheduler
+
+    def __enter__(self) -> None:
+        scheduler = self._scheduler
+        self._active = active_scheduler()
+        self._state = scheduler.current, scheduler.choices, scheduler.input_count
+        set_active_scheduler(scheduler)
+        scheduler.current = None
+        scheduler.choices = _ANY_NUMBERS
+
+    def __exit__(self, *error: object) -> None:
+        scheduler = self._scheduler
+        scheduler.current, scheduler.choices, scheduler.input_count = self._state
+        set_active_scheduler(self._active)
 
 
 class _MediumToRead:

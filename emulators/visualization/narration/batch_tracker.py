@@ -11,11 +11,12 @@ from emulators.course.layout import LectureLayout
 from emulators.events.model import RawEvent
 from emulators.explanation.executions import Cause, Execution
 from emulators.Medium import Medium
+from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.visualization.description import EventRow, Step
 from emulators.visualization.narration.batch_narration import Retelling, Told
 from emulators.visualization.narration.device_inspection import Look
-from emulators.visualization.narration.guarded_calls import beside_run, call_of, of_program, stack
+from emulators.visualization.narration.guarded_calls import call_of, of_program, stack
 from emulators.visualization.narration.receive_batch import Batch, Receipt, Sight
 from emulators.visualization.narration.rows import EventRows
 from emulators.visualization.narration.scene import Scene

@@ -49,7 +49,10 @@ def stack(frame: FrameType | None) -> Iterator[FrameType]:
 def call_of(function: Callable[..., object], frames: Iterable[FrameType]) -> FrameType | None:
     """Return the frame in which a function runs, if it is among some."""
     code = function.__code__
-    return next((frame for frame in frames if frame.f_code is code), None)
+    for frame in frames:
+        if frame.f_code is code:
+            return frame
+    return None
 
 
 is_of_program = lru_cache(maxsize=1024)(is_program_file)

@@ -33,11 +33,12 @@ from emulators.visualization.description import (
     Step,
 )
 from emulators.visualization.narration.batch_tracker import Batches
+from emulators.visualization.narration.broadcasts import continues_broadcast
 from emulators.visualization.narration.controls import Controls
 from emulators.visualization.narration.device_inspection import Look, Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls, of_program, stack
 from emulators.visualization.narration.headline import Draft, headline
-from emulators.visualization.narration.reasons import Handling
+from emulators.visualization.narration.reasons import ReasonFinder
 from emulators.visualization.narration.rows import EventRows
 from emulators.visualization.narration.scene import Scene
 from emulators.visualization.narration.state import with_locals_of
@@ -111,7 +112,7 @@ class Narrator(Observer, ProgramRewriter):
         """The last step and its first row, if it was over before the run stopped at it."""
         self._sends: list[EventRow] = []
         self._last: dict[int, EventRow] = {}
-        self._handling: Handling | None = None
+        self._reasons: ReasonFinder | None = None
         self._seen = -1
         self._rule: Sentence = ()
         self._is_beginning = False
@@ -189,7 +190,11 @@ class Narrator(Observer, ProgramRewriter):
         if self._run is None:
             self._early.append(event)
             return
-        tracer, begins_step = self._tracer, is_step_event(event)
+        if event[0] in STEPS and self._can_skip_step(self._run):
+            self._skip_step(self._run, event)
+            return
+        tracer = self._tracer
+        begins_step = is_step_event(event)
         if begins_step:
             tracer.begin_step(self._is_traced_after(self.count + 1))
         if not tracer.is_awake:
@@ -198,6 +203,30 @@ class Narrator(Observer, ProgramRewriter):
         tracer.on_event(event)
         with tracer.paused():
             self._hear(self._run, event, begins_step)
+
+    def _can_skip_step(self, run: Simulation) -> bool:
+        """Return whether no step near the one that begins needs more than its row."""
+        if self._tracer.is_awake or self._reasons is not None or self._batches.present is not None:
+            return False
+        if run.is_user_acting or self._skipped or len(self.rows) >= self._most:
+            return False
+        count = self.count
+        return not (self.wanted(count + 2) or self.wanted(count + 1) or self.wanted(count))
+
+    def _skip_step(self, run: Simulation, event: RawEvent) -> None:
+        """Count a send or a receipt that nobody looks at. This is the hot path of a jump."""
+        kind = event[0]
+        self._close()
+        self.count += 1
+        self._controls.note(kind)
+        with beside_run(run.scheduler):
+            self._rows.add(event, self.count, line=0)
+        row = self.rows[-1]
+        self._note_broadcast(row)
+        self._open = _Open(row)
+        if row.device is not None:
+            self.scene.note(kind, row.device)
+            self._last[row.device] = row
 
     def _is_traced_after(self, number: int) -> bool:
         """Return whether to trace what follows a step, which includes what leads to the next."""
@@ -287,22 +316,24 @@ class Narrator(Observer, ProgramRewriter):
         if self._seen == event.step - 1:  # or there is nothing to compare with
             self._batches.receives(event, cause, frames)
         if self._explains:
-            if self._handling is None:
-                self._handling = Handling(tracer, tracer.effects, self._layout, self.looks.is_shown)
-            self._handling.receives(event.step, cause)
+            if self._reasons is None:
+                self._reasons = ReasonFinder(
+                    tracer, tracer.effects, self._layout, self.looks.is_shown
+                )
+            self._reasons.receives(event.step, cause)
 
     def _follow_send(self, event: EventRow, frames: list[FrameType], look: Look) -> str:
         """Note a send. Return its reason if it is the first for some message, and has one."""
         happening = self._tracer.sends.get(event.message)
         execution = None if happening is None else happening.execution
         self._batches.sends(event, execution, frames, look)
-        if self._handling is None or event.device is None:
+        if self._reasons is None or event.device is None:
             return ""
-        self._handling.sends(execution, event.destination)
+        self._reasons.sends(execution, event.destination)
         batch = self._batches.present
         follows_receipt = event.device in self._last and self._last[event.device].kind == "receive"
         if follows_receipt or (batch is not None and batch.begins_turn):
-            return self._handling.reason_for(execution)
+            return self._reasons.reason_for(execution)
         return ""
 
     def _is_followed(self) -> bool:
@@ -311,7 +342,7 @@ class Narrator(Observer, ProgramRewriter):
         return is_told and self.closely(self.count)
 
     def _note_broadcast(self, event: EventRow) -> None:
-        if not self._sends or not _goes_on(self._sends, event):
+        if not self._sends or not continues_broadcast(self._sends, event):
             self._sends = []
         elif inner := self.steps.get(event.step - 1):
             self.steps[inner.number] = replace(inner, is_inner=True)
@@ -326,7 +357,10 @@ class Narrator(Observer, ProgramRewriter):
         if step is None or self._run is None:
             return
         self._paused = (step, self._told) if step.event.kind in ("idle", "timeout") else None
-        self._describe(step.event.step, step._replace(sends_more=sends_more))
+        if self.wanted(step.event.step):
+            self._describe(step.event.step, step._replace(sends_more=sends_more))
+        else:
+            self._told = len(self.rows)
 
     def _describe(self, number: int, step: _Open | None) -> None:
         run, scene, first = self._run, self.scene, self._told
@@ -348,7 +382,7 @@ class Narrator(Observer, ProgramRewriter):
             draft = self._with_actor(draft._replace(names=scene.names), actor, step)
         if is_seen and any(row.kind in ("partition", "heal") for row in draft.events):
             draft = draft._replace(network=scene.network_in_words())
-        if self._handling is not None:
+        if self._reasons is not None:
             self._drafts[number] = draft
         if self._batches.present is not None:
             self._batches.present.drafts[number] = draft
@@ -433,22 +467,15 @@ class Narrator(Observer, ProgramRewriter):
 
     def _end_handling(self) -> None:
         """Let the steps of messages that a device has not answered say why."""
-        self._end_batch()
-        handling, drafts = self._handling, self._drafts
-        self._handling, self._drafts = None, {}
-        if handling is None:
+        if self._batches.present is not None:
+            self._end_batch()
+        reasons, drafts = self._reasons, self._drafts
+        self._reasons, self._drafts = None, {}
+        if reasons is None:
             return
-        for number, silence in handling.silences().items():
+        for number, silence in reasons.silences().items():
             if number in drafts and number in self.steps:
                 self._retell(self.steps[number], drafts[number]._replace(silence=silence))
-
-
-def _goes_on(sends: list[EventRow], event: EventRow) -> bool:
-    """Return whether a message belongs to the broadcast that was sent just before it."""
-    last = sends[-1]
-    is_alike = (event.kind, event.device, event.type) == (last.kind, last.device, last.type)
-    is_same = event.text.split()[:1] == last.text.split()[:1] and event.time == last.time
-    return is_alike and is_same and all(send.destination != event.destination for send in sends)
 
 
 def _file_of(devices: Iterable[object]) -> str:

@@ -28,8 +28,8 @@ _MAX_QUEUE_ENTRIES = 256
 """How many entries at the end of a list are searched for a deferred message."""
 
 
-class Handling:
-    """The work of one device on the messages that it receives, from the first until it waits.
+class ReasonFinder:
+    """Finds the reasons for the messages that one device receives, from the first until it waits.
 
     Only conditions in a file that `is_shown` are used.
     """

@@ -9,7 +9,7 @@ import pytest
 
 from emulators.inspection.attributes import UNKNOWN
 from emulators.inspection.legacy_syntax import CallableInt
-from emulators.inspection.safe_evaluation import EvaluationScope, evaluate_in_frame
+from emulators.inspection.safe_evaluation import EvaluationScope
 from emulators.inspection.source import parse_expression
 from emulators.inspection.syntax_trees import parse_file
 from tests.framework.inspection import awkward_values as awkward
@@ -109,6 +109,6 @@ def test_a_private_name_means_the_attribute_of_the_class_around_it():
         def look(self):
             self.__number  # noqa: B018
             function = parse_file(__file__).functions_by_line[Private.look.__code__.co_firstlineno]
-            return evaluate_in_frame(function.body[0].value, sys._getframe())
+            return EvaluationScope.from_frame(sys._getframe()).evaluate(function.body[0].value)
 
     assert Private().look() == 7
