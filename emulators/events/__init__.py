@@ -6,6 +6,7 @@ model             events, observers, and the trace that keeps all events in memo
 envelopes         messages in transit
 copies            fast deep copies of messages
 value_text        the text of a value or a message, within a length limit
+value_layout      fits a collection or an object into a line
 outlines          reads one level of any value, without running the program's code
 snapshots         a value as it is at one time
 labels            applies a lecture's labels for its classes

@@ -13,6 +13,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from emulators.events.outlines import Collection, Record, Word, outline
+from emulators.events.value_text import format_float
 
 _Format = Callable[[Any], str]
 """A function that returns the text of a part."""
@@ -134,10 +135,3 @@ class _Name(str):
 
     def __repr__(self) -> str:
         return str(self)
-
-
-def format_float(number: float) -> str:
-    """Return a number with six decimal places at most, or six significant digits if it is small."""
-    if abs(number) >= 1:
-        return repr(round(number, 6)).removesuffix(".0")
-    return f"{number:.6g}"

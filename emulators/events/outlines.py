@@ -167,7 +167,7 @@ def _has_complete_text(kind: Any) -> bool:
 
 
 def _read_enum_member(member: Any, width: int) -> Any:
-    variables = variables_of(member)
+    variables = object.__getattribute__(member, "__dict__")
     name = variables.get("_name_")
     if type(name) is str:
         return Word(name)
@@ -190,7 +190,7 @@ def _read_scalar_subclass(value: Any, width: int) -> Any:
 def _read_name(value: Any, width: int) -> Name:
     kind = type(value)
     if issubclass(kind, (Device, Medium)):
-        return Name(class_name(kind), is_participant=True)
+        return _participant(kind)
     if issubclass(kind, type):
         return Name(class_name(value))
     if kind is MethodType:
@@ -200,6 +200,11 @@ def _read_name(value: Any, width: int) -> Name:
     if kind in (FunctionType, BuiltinFunctionType, ModuleType):
         return Name(value.__name__.strip("<>"))  # as in "<lambda>"
     return Name(class_name(kind))
+
+
+@lru_cache(maxsize=64)
+def _participant(kind: Any) -> Name:
+    return Name(class_name(kind), is_participant=True)
 
 
 # -- collections
@@ -244,7 +249,7 @@ def _read_set(base: Any, value: Any, width: int) -> Collection:
     if length > width * _MAX_EXCESS_OF_SCALARS:
         return Collection(base, (), length)
     members = list(base.__iter__(value))
-    if not _sort_natively(members):
+    if length > 1 and not _sort_natively(members):
         if length > width * _MAX_EXCESS_OF_OBJECTS:
             return Collection(base, (), length)
         members.sort(key=order_key)

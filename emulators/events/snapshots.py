@@ -63,7 +63,7 @@ def _take(value: Any, width: int, depth: int) -> Any:
             ]
         return Collection(outline.kind, tuple(items), outline.length, outline.label)
 
-    if type(outline) is Record:
+    if type(outline) is Record and outline.fields:
         fields = [
             (name, item if type(item) in IMMUTABLE_TYPES else _take(item, width, depth))
             for name, item in outline.fields

@@ -156,7 +156,7 @@ def test_the_inspector_shows_the_line_and_what_changed(shown, session):
 def test_one_sentence_says_what_happens_and_how_it_ended(shown, session):
     assert shown.headline.text == "Nothing has happened yet"
     press(shown, Key.Key_Space)
-    assert shown.headline.text == "Device 0 sends Hello 0 to device 1"
+    assert shown.headline.text == "Device 0 sends Hello(text=0) to device 1"
     session.request("act", "crash", 2)
     settled(session)
     assert shown.headline.text == "Device 2 crashes"
