@@ -121,7 +121,7 @@ class Failure:
     `source`.
     """
     last_message: str = ""
-    """The last message that the device received, as text."""
+    """The last message that the device received, as `str` returns it."""
     hint: str = ""
     """What to try."""
     details: list[str] = field(default_factory=list)
@@ -140,6 +140,8 @@ class Failure:
     """The exception, if it was raised by an observer from outside the framework."""
     recorded_problem: str = field(default="", repr=False)
     """What a recording stores in place of `problem`, unless it is empty."""
+    last_received: str = field(default="", repr=False)
+    """How the report shows `last_message`: by its fields or its label, and with its sender."""
 
     @property
     def headline(self) -> str:
@@ -165,7 +167,7 @@ class Failure:
         """The whole report, in several lines."""
         lines = [self.headline, *self.location_lines]
         if self.last_message:
-            lines.append(f"  last message received: {self.last_message}")
+            lines.append(f"  last message received: {self.last_received or self.last_message}")
         if self.hint:
             lines.append(f"  try: {self.hint}")
         return "\n".join(lines)

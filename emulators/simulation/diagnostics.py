@@ -12,6 +12,7 @@ from emulators.base.errors import (
     Refusal,
     describe,
     location_of_error,
+    safe_str,
 )
 from emulators.base.source_locations import (
     ProvidedCodeTest,
@@ -22,8 +23,9 @@ from emulators.base.source_locations import (
 )
 from emulators.base.time_units import ticks
 from emulators.Device import explain_missing_init
-from emulators.events.envelopes import SENDER
+from emulators.events.envelopes import SENDER, open_envelope
 from emulators.events.model import INTERNAL_ERROR
+from emulators.events.value_text import format_message
 from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.hints.error_hints import hint_for_error
 from emulators.simulation.observers import Observers
@@ -148,6 +150,7 @@ class Diagnostics:
             raised_in="" if raising_line is None else raising_line.function,
             details=details,
             last_message="" if port is None else describe_last_message(port),
+            last_received="" if port is None else describe_last_received(port),
             hint=hint_for_error(error),
         )
 
@@ -164,10 +167,14 @@ class Diagnostics:
 
 
 def describe_last_message(port: Port) -> str:
-    """Return the last message that a device received as text, or "" if there was none."""
+    """Return `str` of the last message that a device received, or "" if there was none."""
     if port.last_received is None:
         return ""
-    # Imported here, so that an ordinary run starts faster.
-    from emulators.events.value_text import format_message
+    return safe_str(open_envelope(port.last_received))
 
+
+def describe_last_received(port: Port) -> str:
+    """Return the last message that a device received as a report shows it, or else ""."""
+    if port.last_received is None:
+        return ""
     return f"{format_message(port.last_received)} from device {port.last_received[SENDER]}"

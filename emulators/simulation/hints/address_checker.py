@@ -18,9 +18,14 @@ from emulators.base.source_locations import (
     location_of_function,
 )
 from emulators.events.envelopes import Envelope
+from emulators.events.value_text import format_message
 from emulators.inspection.attributes import get_static_attribute
 from emulators.inspection.syntax_trees import called_name, definition_of
-from emulators.simulation.diagnostics import Diagnostics, describe_last_message
+from emulators.simulation.diagnostics import (
+    Diagnostics,
+    describe_last_message,
+    describe_last_received,
+)
 from emulators.simulation.port import Port
 
 if TYPE_CHECKING:
@@ -77,9 +82,6 @@ class AddressChecker:
 
         `address` is its destination as text. If `device_exists`, that device is not a neighbor.
         """
-        # Imported here, so that an ordinary run starts faster.
-        from emulators.events.value_text import format_message
-
         if device_exists:
             reason, hint = self._explain_missing_channel(envelope)
         else:
@@ -106,6 +108,7 @@ class AddressChecker:
                 place=student_line,
                 details=details,
                 last_message=describe_last_message(self._ports[envelope.sender]),
+                last_received=describe_last_received(self._ports[envelope.sender]),
                 hint=hint,
                 fatal=False,
             )
@@ -126,6 +129,7 @@ class AddressChecker:
                 place=constructor if has_source else sending_line,
                 details=[f"sent at {sending_line}"] if has_source and sending_line else [],
                 last_message=describe_last_message(self._ports[envelope.sender]),
+                last_received=describe_last_received(self._ports[envelope.sender]),
                 hint=f"call super().__init__(sender, destination) in {class_name}",
                 fatal=False,
                 tolerated=False,  # grading does not ignore it

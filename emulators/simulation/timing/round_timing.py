@@ -24,7 +24,7 @@ from emulators.Device import Device
 from emulators.events.envelopes import SENDER, SERIAL, RawEnvelope, as_envelope
 from emulators.kernel.scheduler import Task
 from emulators.MessageStub import MessageStub
-from emulators.simulation.diagnostics import describe_last_message
+from emulators.simulation.diagnostics import describe_last_message, describe_last_received
 from emulators.simulation.port import Port
 from emulators.simulation.timing.interface import Timing
 
@@ -330,12 +330,14 @@ class RoundTiming(Timing):
         device = None
         location = None
         last_message = ""
+        last_received = ""
         details = []
         if len(late_ports) == 1:
             port = late_ports[0]
             device = port.index
             location = simulation.waiting_location(port)
             last_message = describe_last_message(port)
+            last_received = describe_last_received(port)
         else:
             for port in late_ports[:_MAX_REPORTED_DEVICES]:
                 where = simulation.waiting_location(port) or "its beginning"
@@ -349,6 +351,7 @@ class RoundTiming(Timing):
             ),
             place=location,
             last_message=last_message,
+            last_received=last_received,
             details=details,
             hint=(
                 "call self.medium.wait_for_next_round() in the loop: a round ends when every "

@@ -142,7 +142,7 @@ def test_going_back_is_exact_though_the_file_was_broken_until_a_restart(shown, t
     shown.do("back")
 
 
-def test_texts_that_raise_are_shown_as_such_and_looks_come_from_the_file(begin):
+def test_texts_that_would_raise_are_never_asked_for_and_looks_come_from_the_file(begin):
     source = TALK.replace('return f"Hello', 'raise ValueError(1); return f"').replace(
         "self.leader = None", "self.leader = Bad()"
     )
@@ -160,9 +160,9 @@ class Bad(int):
 """
     )
     shown.do("step")
-    assert shown.events[-1].text == "<Hello: its __str__ raises ValueError: 1>"
+    assert shown.events[-1].text == "Hello(text=0)"
     devices = shown.snapshot.devices
-    assert "ZeroDivisionError" in state(devices[0])["leader"]
+    assert state(devices[0])["leader"] == "0"
     assert (devices[1].text, devices[1].color, devices[1].shape) == ("11", "red", "square")
     assert devices[2].text == "appearance(): none"
 

@@ -201,7 +201,7 @@ def test_events_can_be_narrowed(shown, session):
     assert view.filtered.rowCount() == 1
     view.list.activated.emit(view.filtered.index(0, 0))
     settled(session)
-    assert shown.headline.text == "Device 1 sends Hello 3 to device 2"
+    assert shown.headline.text == "Device 1 sends Hello(text=3) to device 2"
 
 
 @pytest.mark.slow
