@@ -24,7 +24,8 @@ _MAX_DECIMAL_BITS = 2000
 
 def format_value(value: Any, most: int = DEFAULT_LENGTH) -> str:
     """Return a value, or a snapshot of one, as one line of at most `most` characters."""
-    if type(value) in IMMUTABLE_TYPES:
+    kind = type(value)
+    if type(kind) is type and kind in IMMUTABLE_TYPES:  # a metaclass may make a class unhashable
         return format_scalar(value, most)
     # Imported here, because every run loads properties that may never have a value to show.
     from emulators.events.value_layout import fit_in_line

@@ -196,7 +196,7 @@ def test_events_can_be_narrowed(shown, session):
     assert 0 < view.filtered.rowCount() < len(received)
     view.kind.setCurrentIndex(0)
     view.device.setCurrentIndex(0)
-    view.text.setText("hello 3 TO device 2")
+    view.text.setText("hello(text=3) TO device 2")
     view._narrow()
     assert view.filtered.rowCount() == 1
     view.list.activated.emit(view.filtered.index(0, 0))
