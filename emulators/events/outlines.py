@@ -190,7 +190,7 @@ def _read_scalar_subclass(value: Any, width: int) -> Any:
 def _read_name(value: Any, width: int) -> Name:
     kind = type(value)
     if issubclass(kind, (Device, Medium)):
-        return _participant(kind)
+        return _participant(kind)  # type: ignore[arg-type]  # every class is hashable
     if issubclass(kind, type):
         return Name(class_name(value))
     if kind is MethodType:
