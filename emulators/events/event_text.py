@@ -41,7 +41,7 @@ class EventDescriber:
 
     def __init__(self, names: Names = NO_NAMES, declared: Mapping[str, str] = NO_SENTENCES) -> None:
         self.names = names
-        self._declared = declared
+        self.declared = declared
         self._operations: dict[int | None, Operation] = {}
 
     def note(self, event: RawEvent) -> None:
@@ -66,7 +66,7 @@ class EventDescriber:
             return ""
 
         name, argument, key = self._operations.get(device, _UNKNOWN_OPERATION)
-        if declared := self._declared.get(f"{kind}:{safe_str(name)}"):
+        if declared := self.declared.get(f"{kind}:{safe_str(name)}"):
             return declared.format(
                 device="{device}",
                 key=escape_braces(_format_plainly(key)),

@@ -18,7 +18,7 @@ from emulators.base.time_units import seconds
 from emulators.course.declaration import Picture
 from emulators.events.envelopes import ForgedEnvelope, RawEnvelope, as_envelope
 from emulators.events.event_text import EventDescriber
-from emulators.events.model import Observer, RawEvent
+from emulators.events.model import Observer, RawEvent, as_event
 from emulators.events.value_text import format_value
 from emulators.events.wording import WORDINGS
 from emulators.kernel.scheduler import Resumable, Task
@@ -238,7 +238,7 @@ class _Narrator(Observer):
         waited = self._advance_local_clock(device)
         if cause is not None:
             # A long wait is mentioned, because the device may have been waiting for this message.
-            is_receipt = isinstance(cause, _Told) and cause.event[0] == "receive"
+            is_receipt = isinstance(cause, _Told) and as_event(cause.event).kind == "receive"
             if waited >= _LONG_WAIT_TICKS and is_receipt:
                 step.actions.append(f"waits {seconds(waited):.3g} s {LOCAL_WAIT_TEXT}")
             step.actions.append(cause)

@@ -10,7 +10,7 @@ import { areApart, sideOf } from "./partitions";
 const LEAST_LABELLED = 0.85;
 const UNMARKED = ["lose", "round", "swap", "partition", "heal", "invoke", "respond", "idle", "live"];
 const OF_DEVICE = ["request", "timeout", "restart", "pause", "resume"];
-/** `DEEDS` of `emulators/visualization/sentences.py`; a request has its own text. */
+/** The labels of `emulators/events/wording.py`, as `test_wording.py` checks; a request has its own text. */
 const DEEDS: Record<string, string> = { timeout: "time out", corrupt: "change",
   ...Object.fromEntries(["crash", "restart", "pause", "resume", "heal", "lose", "delay", "duplicate"].map((kind) => [kind, kind])) };
 const WRONG = { ink: "on_color", fill: "bad", outline: "bad", bold: true };

@@ -41,7 +41,7 @@ class EventRows:
         self._layout, self._looks, self._student_calls = layout, looks, student_calls
         self._sent: dict[int, EventRow] = {}
         self._first_round = 0
-        self._describer = EventDescriber(declared=layout.picture.sentences or {})
+        self._describer = EventDescriber()
         self._calls: dict[int | None, Invocation] = {}
         """The last operation of each client."""
 
@@ -77,6 +77,8 @@ class EventRows:
             self._calls[device] = subject
         call = self._calls.get(device, Invocation("", ""))
         _, argument, _ = call
+        # The layout gets its lecture's picture only after these rows have been created.
+        self._describer.declared = self._layout.picture.sentences or {}
         wording = self._describer.special_template(event)
         text = _row_text(kind, subject)
         if kind == "refuse":  # It is drawn as an answer.

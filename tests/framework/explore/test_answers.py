@@ -200,7 +200,7 @@ CIRCLE -> HOLDS
 Maekawa --check fairness,mutual_exclusion,deadlock --devices 2 --entries 1 -> VIOLATED
     devices 0 and 1 wait for each other$
 ChangRoberts --check 'device[1].leader == device[2].leader' -> VIOLATED
-    device 2 sends Vote 2 -> 0: leader 2\nIn every state: .*\ndevice 1 has leader None;
+    device 2 sends Leader 2 to device 0\nIn every state: .*\ndevice 1 has leader None;
 ChangRoberts --check 'all(d.leader == 2 or not d.leader for d in devices)' -> HOLDS
 ChangRoberts --check 'device[1].leader == device[2].leader' --strategy random -> VIOLATED
 HASTY --check 'device[0].value != 5' -> HOLDS
@@ -216,7 +216,7 @@ TokenRing --check can_finish --losses 1 -> VIOLATED
     devices 0, 1 and 2 can never enter the critical section, whatever happens$
 TokenRing --check can_finish -> HOLDS
 Centralised --check can_finish --crashes 1 -> VIOLATED
-    ^device 0 crashes\n
+    ^coordinator 0 crashes\n
 TokenRing --check mutual_exclusion --check everyone_enters -> BOUNDED
     ^everyone_enters was not checked: it measures time, and a search has no clock; try can_finish$
 POLITE --check livelock -> VIOLATED
@@ -250,7 +250,7 @@ TokenRing --devices 2 --type sync --network 'loss = 0.1' -> BOUNDED
     ^the scenario's losses, duplicates and crashes are not explored in rounds$
 TokenRing --check can_finish --network 'loss = 0.1' -> VIOLATED
 Centralised --check can_finish --network 'crash = [{device = 1, at = "5r"}]' -> VIOLATED
-    device 1 crashes\nFrom every state
+    requester 1 crashes\nFrom every state
 ChangRoberts --check one_leader \
     --network 'crash = [{device = 1, at = "5r", recovery = "2r"}]' -> BOUNDED
     ^a device that crashes does not restart here, although it does in the scenario$

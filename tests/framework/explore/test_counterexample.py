@@ -49,7 +49,7 @@ def explored(folder, source, *more):
 
 
 def test_the_message_that_should_have_come_later_is_named_where_that_saves_the_run(tmp_path):
-    change = "This does not happen if device 0 receives Note(value=2) from device 2 later"
+    change = "This does not happen if device 0 receives Note(text=2) from device 2 later"
     assert change in explored(tmp_path, ORDER)
     assert "This does not happen" not in explored(tmp_path, ORDER.replace("== 1", "== 3"))
 
@@ -148,7 +148,7 @@ def test_a_run_in_rounds_shows_them_and_who_lies_and_is_followed_again():
     )
     done = command(*king.split(), "--budget", 20, "--show-all")
     assert "## ROUND 2 ##" in done.out
-    assert "device 0 (byzantine) sends Vote 0 -> 1" in done.out
+    assert re.search(r"device 0 \(byzantine\) sends Vote.* to device 1\b", done.out)
     again = words_of(done.out.splitlines()[-2])[-2:]
     assert again[1].startswith("rounds 3: ")
     told = done.out.splitlines()

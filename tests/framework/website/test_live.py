@@ -49,7 +49,7 @@ def test_the_menu_has_the_requests_of_the_lecture_and_each_is_a_step(short_pages
     told = story(asked)
     opening = next(step for step in told.steps if step.number == asked["run"]["step"])
     assert (told.rows[opening.event].kind, opening.actor) == ("request", 1)
-    assert said(asked)[1].startswith("You asked device 1 to submit X. The run is live")
+    assert said(asked)[1].startswith("You asked server 1 to submit X. The run is live")
 
 
 @pytest.mark.slow

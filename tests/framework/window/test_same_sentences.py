@@ -26,8 +26,8 @@ pytestmark = pytest.mark.slow
 CASE = "a_late_message"
 FAILURE = "coordinator sends COMMIT, but bank 2 has not given it a vote"
 EVENTS = (
-    "Vote(yes=True) from bank 1 to coordinator 0 is duplicated",
-    "Coordinator 0 receives Vote(yes=True) from bank 1",
+    "Vote Yes from bank 1 to coordinator 0 is duplicated",
+    "Coordinator 0 receives Vote Yes from bank 1",
 )
 
 
