@@ -1,7 +1,8 @@
 """The text by which a recording identifies a value in a stored violation.
 
 A replay compares these texts with those that earlier releases have written, so they are a file
-format and must not change. They are never shown: `events.value_text` formats values for users.
+format and must not change. `Stepper.state` returns the same texts to scripts. They are never shown:
+`events.value_text` formats values for users.
 """
 
 from __future__ import annotations

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from emulators.events.value_text import format_value
 from emulators.inspection.attributes import variables_of
+from emulators.runs.recorded_values import recorded_text
 
 _FRAMEWORK_ATTRIBUTES = ("_medium", "_id", "_number_of_devices", "_finished")
-_MAX_VALUE_LENGTH = 10_000
 
 
 def device_fields(device: object) -> dict[str, Any]:
@@ -18,6 +17,9 @@ def device_fields(device: object) -> dict[str, Any]:
 
 
 def format_attributes(device: object) -> dict[str, str]:
-    """Return the attributes of a device as text, by name, without those of the framework."""
+    """Return the attributes of a device as text, by name, without those of the framework.
+
+    Scripts compare these texts, so they do not follow the formatter for people.
+    """
     fields = device_fields(device)
-    return {name: format_value(value, _MAX_VALUE_LENGTH) for name, value in fields.items()}
+    return {name: recorded_text(value) for name, value in fields.items()}

@@ -21,6 +21,7 @@ from emulators.runs.run import (
     prepared,
     save_recording,
 )
+from emulators.runs.stepping.device_state import format_attributes
 from tests.framework.making import Note
 from tests.framework.walking import accounts, picture, stepper
 from tests.running import SOLUTIONS
@@ -166,6 +167,11 @@ SHOWN = [
 
 def test_the_text_of_a_value_in_a_recording_never_changes():
     assert [recorded_text(value) for value, _ in SHOWN] == [shown for _, shown in SHOWN]
+
+
+def test_the_state_that_a_script_reads_never_changes():
+    device = Shown(rate=1.0, numbers=list(range(5000)))
+    assert format_attributes(device) == {"rate": "1.0", "numbers": repr(list(range(5000)))}
 
 
 # -- files
