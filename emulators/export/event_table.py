@@ -5,17 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from emulators.events.wording import wording_of
+from emulators.export.frozen_text import SENTENCES
 from emulators.visualization.description import EventRow
 
 UNREAD = "not received"
-_FIXED_SENTENCES = {
-    "invoke": "{device} asks: {text}",
-    "respond": "{device}'s {text}",
-    "pause": "{device} pauses",
-    "failure": "{text}",
-}
-"""Where the exported formats, which other programs read, differ from `WORDINGS`."""
 
 
 def event_table(rows: Iterable[EventRow], devices: int) -> dict[str, Any]:
@@ -46,16 +39,12 @@ def event_table(rows: Iterable[EventRow], devices: int) -> dict[str, Any]:
     return {
         "devices": devices,
         "kinds": list(kinds),
-        "sentences": {kind: _exported_sentence(kind) for kind in kinds},
+        "sentences": {kind: SENTENCES[kind] for kind in kinds if kind in SENTENCES},
         "events": events,
         "messages": messages,
         "rounds": rounds,
         "texts": list(texts),
     }
-
-
-def _exported_sentence(kind: str) -> str:
-    return _FIXED_SENTENCES.get(kind) or wording_of(kind).sentence
 
 
 def _or_none(device: int | None) -> int:

@@ -23,6 +23,8 @@ FORMATS: dict[str, tuple[str, Callable[[dict[str, Any]], str]]] = {
     ".log": ("a ShiViz log", shiviz),
     ".csv": ("a table for spreadsheets", spreadsheet),
 }
+TEXT_FORMATS = (".mmd", ".log", ".csv")
+"""The formats that other programs read, which have the wording of `frozen_text`."""
 SLIDES = {".pdf": "slides of the bookmarked steps", ".gif": "the bookmarked steps as an animation"}
 """The formats that the window's painter writes."""
 

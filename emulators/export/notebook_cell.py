@@ -80,7 +80,9 @@ def result_html(
     frame = ""
     with contextlib.suppress(UsageError):  # the recording or its program is gone
         if recording is not None:
-            data, _ = recorded_data(recording, exercises, tuple(checks), most=_MOST_IN_NOTEBOOK)
+            data, _ = recorded_data(
+                recording, exercises, tuple(checks), most=_MOST_IN_NOTEBOOK, for_text=False
+            )
             frame = _frame(data)
     return f"<pre>{html.escape(text)}</pre>{frame}"
 

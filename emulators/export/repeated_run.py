@@ -21,13 +21,18 @@ from emulators.stand_ins.output_capture import suppress_output
 
 
 def run_again(
-    config: RunConfig, recorded: Recorded | None = None, *, for_page: bool = True
+    config: RunConfig,
+    recorded: Recorded | None = None,
+    *,
+    for_page: bool = True,
+    for_text: bool = True,
 ) -> tuple[dict[str, Any], str]:
     """Repeat a run; return its data, and where the program diverges from its recording.
 
-    Data that are not `for_page` serve all other formats.
+    Data that are not `for_page` serve all other formats. Data that are not `for_text` must not be
+    written as Mermaid, ShiViz or CSV.
     """
-    with repeated(config, recorded, for_page) as (recorder, result):
+    with repeated(config, recorded, for_page, for_text=for_text) as (recorder, result):
         data = recorder.data(result)
     if for_page and recorded is None:
         data |= _why(recorder, result, replace(config, seed=result.seed))
@@ -54,6 +59,7 @@ def repeated(
     only_exercise: bool = False,
     wanted: Collection[int] = (),
     program: ProgramCode | None = None,
+    for_text: bool = False,
 ) -> Iterator[tuple[RunRecorder, Result]]:
     """Context manager: repeat a run silently; yield what has watched it, and its result.
 
@@ -63,6 +69,8 @@ def repeated(
     recorder = RunRecorder(most=most, explains=True)
     if not for_page:
         recorder.leave_out_devices()
+    if for_text:
+        recorder.keep_frozen_texts()
     if only_exercise:
         recorder.show_only(exercise_file(config))
     with (
@@ -82,12 +90,15 @@ def recorded_data(
     *,
     for_page: bool = True,
     most: int = MOST_EVENTS,
+    for_text: bool = True,
 ) -> tuple[dict[str, Any], str]:
     """Return the data of a recorded run, and where the program diverges from the recording.
 
     Without `checks` it is judged by its promises. The data have its first `most` events.
+    `for_page` and `for_text` are as in `run_again`.
     """
-    with replayed(recording, exercises, checks, for_page=for_page, most=most) as (recorder, result):
+    replay = replayed(recording, exercises, checks, for_page=for_page, most=most, for_text=for_text)
+    with replay as (recorder, result):
         data = recorder.data(result)
     if for_page:
         data |= _why(recorder, result, result.config, recording)
@@ -104,6 +115,7 @@ def replayed(
     most: int = MOST_EVENTS,
     only_exercise: bool = False,
     wanted: Collection[int] = (),
+    for_text: bool = False,
 ) -> Iterator[tuple[RunRecorder, Result]]:
     """Context manager: replay a recording silently; yield what has watched it, and its result.
 
@@ -115,7 +127,9 @@ def replayed(
         judged = with_default_checks(
             with_recorded_violation(replace(config, checks=checks), recorded.header)
         )
-        with repeated(judged, recorded, for_page, most, only_exercise, wanted) as (
+        with repeated(
+            judged, recorded, for_page, most, only_exercise, wanted, for_text=for_text
+        ) as (
             recorder,
             result,
         ):

@@ -12,11 +12,13 @@ from emulators.base.outcomes import BAD, GOOD, VIOLATED
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.events.model import Observer, RawEvent
 from emulators.export.event_table import event_table
+from emulators.export.frozen_text import FrozenTexts
 from emulators.properties.property_verdict import PropertyVerdict
 from emulators.properties.violation import Violation
 from emulators.runs.config import OWN_CLOCKS_LABEL, RunConfig
 from emulators.runs.run import Result
 from emulators.runs.verdict import RunVerdict, verdict_of
+from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, ProgramRewriter
 from emulators.visualization.description import EventRow
@@ -47,6 +49,8 @@ class RunRecorder(Observer, ProgramRewriter):
         narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN
         self._result: Result | None = None
         self._is_playable = True
+        self._frozen_texts: FrozenTexts | None = None
+        self._emulator: Simulation | None = None
         self.violation: Violation | None = None
         """The failure at which the last story opens."""
 
@@ -61,6 +65,7 @@ class RunRecorder(Observer, ProgramRewriter):
 
     def watch(self, emulator: Simulation, picture: Picture | None = None) -> None:
         """Take note of the devices before they begin; `picture` is that of their lecture."""
+        self._emulator = emulator
         narrator, picture = self._narrator, picture or Picture()
         narrator.looks.states.left_out = picture.bookkeeping
         if picture.score and self._is_playable:
@@ -79,6 +84,10 @@ class RunRecorder(Observer, ProgramRewriter):
         """Keep only what a diagram or a table of the events needs, which takes much less time."""
         self._narrator.closely, self._is_playable = (lambda number: number == 0), False
 
+    def keep_frozen_texts(self) -> None:
+        """Word the table in `data` for the text formats. No events may be `skipped`."""
+        self._frozen_texts = FrozenTexts()
+
     def show_only(self, *paths: Path) -> None:
         """Leave out the code and the local variables of all but some files or folders."""
         shown = {path.resolve() for path in paths}
@@ -93,6 +102,13 @@ class RunRecorder(Observer, ProgramRewriter):
     def on_event(self, event: RawEvent) -> None:
         """Add an event to the story."""
         self._narrator.on_event(event)
+        if self._frozen_texts is None or self._narrator.left_out:
+            return
+        if self._emulator is None:
+            self._frozen_texts.add(event)
+            return
+        with beside_run(self._emulator.scheduler):
+            self._frozen_texts.add(event)
 
     def end(self, result: Result) -> None:
         """Take a last look at the devices of the run, which is over."""
@@ -129,7 +145,12 @@ class RunRecorder(Observer, ProgramRewriter):
         self, result: Result, verdict: RunVerdict | None = None, about: str = ""
     ) -> dict[str, Any]:
         """Return the run as JSON values."""
-        return data_of(self.story(result, verdict, about), self._is_playable)
+        story = self.story(result, verdict, about)
+        data = data_of(story, self._is_playable)
+        if self._frozen_texts is not None:
+            rows = self._frozen_texts.reword(story.rows)
+            data |= event_table(rows, data["devices"])
+        return data
 
     def data_with(self, wrong: Violation | None) -> dict[str, Any]:
         """Return the `story_with` a violation as JSON values."""

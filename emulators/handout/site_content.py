@@ -217,7 +217,7 @@ def _run_to_watch(number: int) -> dict[str, Any] | None:
             with suppress_output(), prepared(config, quiet=True) as run:
                 failures = run.go().failures
             if not failures:
-                return run_again(config)[0]
+                return run_again(config, for_text=False)[0]
     return None
 
 

@@ -13,6 +13,7 @@ from emulators.cli.slide_export import export_slides, prepare_painting
 from emulators.export.formats import (
     FORMATS,
     SLIDES,
+    TEXT_FORMATS,
     check_path,
     left_out,
     recorded_data,
@@ -49,7 +50,9 @@ def _write(options: argparse.Namespace, to: Path) -> tuple[list[str], str]:
             return [export_slides(story_of_file(*run), to)], ""
         if ending == ".html" and read_bookmarks(options.recording).bookmarks:
             return [write(data_of(story_of_file(*run)), to)], ""
-        data, divergence = recorded_data(*run, for_page=ending == ".html")
+        data, divergence = recorded_data(
+            *run, for_page=ending == ".html", for_text=ending in TEXT_FORMATS
+        )
     if ending != ".png":
         return [write(data, to)], divergence
     prepare_painting()

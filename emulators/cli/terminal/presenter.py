@@ -83,7 +83,9 @@ def _is_page_written(result: CommandResult, options: argparse.Namespace) -> bool
         print(f"No run to show, so {page} was not written", file=sys.stderr)
         return True
     with Progress("Repeating the run to export it"):
-        data, divergence = recorded_data(run.recording, run.exercises, tuple(run.checks))
+        data, divergence = recorded_data(
+            run.recording, run.exercises, tuple(run.checks), for_text=False
+        )
     try:
         write(data, page)
     except OSError as error:

@@ -8,7 +8,7 @@ from typing import Any
 
 from emulators.base.device_names import with_names
 from emulators.base.errors import UsageError
-from emulators.export.formats import FORMATS, SLIDES, check_path, write
+from emulators.export.formats import FORMATS, SLIDES, TEXT_FORMATS, check_path, write
 from emulators.export.repeated_run import run_again
 from emulators.export.run_data import data_of
 from emulators.export.saved_run import left_out_of_watch, save_run, story_of_branch
@@ -122,7 +122,9 @@ class Walk(Navigation):
         if ending == ".html" and stepper.bookmarks.on_branch(stepper.branch):
             data = data_of(story_of_branch(self.config, stepper))
         else:
-            data, _ = run_again(config_of_branch(self.config, stepper))
+            data, _ = run_again(
+                config_of_branch(self.config, stepper), for_text=ending in TEXT_FORMATS
+            )
         self.report("noted", export_run(data, Path(path)))
 
     def open(self, path: str | Path | None, program: str = "", step: int | None = None) -> None:

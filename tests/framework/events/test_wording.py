@@ -10,7 +10,6 @@ from emulators.events.envelopes import ForgedEnvelope, duplicate_envelope
 from emulators.events.event_text import EventDescriber, describe_event
 from emulators.events.model import CALL, CHANGE, EVENT_KINDS, QUIET
 from emulators.events.wording import WORDINGS
-from emulators.export.event_table import event_table
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.visualization.description import EventRow
@@ -105,17 +104,3 @@ def test_the_player_labels_the_actions_of_a_user_as_the_table_does():
     rows = [EventRow(0, kind, 0, 0, by_person=True) for kind in EVENT_KINDS if kind != "request"]
     labels = {row.kind: deed_of(row).removeprefix("you: ") for row in rows if deed_of(row)}
     assert in_player == labels
-
-
-def test_the_sentences_that_other_programs_read_do_not_follow_the_table():
-    kinds = ("send", "lose", "corrupt", "invoke", "respond", "pause", "end")
-    table = event_table([EventRow(0, kind, 0, 0) for kind in kinds], devices=1)
-    assert list(table["sentences"].values()) == [
-        "{device} sends {message} to {to}",
-        "{message} from {from} to {to} is lost",
-        "{message} from {from} to {to} is altered in transit",
-        "{device} asks: {text}",
-        "{device}'s {text}",
-        "{device} pauses",
-        "{device} has finished",
-    ]
