@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter
+from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.Device import Device
 from emulators.events.log_files import LogFileWriter
 from emulators.events.model import Trace
@@ -100,7 +101,10 @@ class Result:
             return known_names
         from emulators.runs.device_names import read_device_names
 
-        return read_device_names(self.emulator, self.config.declared_lecture.picture)
+        # An emulator that a script or a notebook has created may belong to no lecture.
+        has_lecture = self.config.lecture != NO_LECTURE
+        picture = self.config.declared_lecture.picture if has_lecture else Picture()
+        return read_device_names(self.emulator, picture)
 
     def name_devices_in(self, text: str) -> str:
         """Return prose about this run with the names of the devices that it mentions."""
