@@ -105,14 +105,18 @@ def _result(request: RunRequest, result: Result, record: Path | None) -> RunResu
 
 
 def _explained(
-    request: RunRequest, config: RunConfig, violation: Violation, program: ProgramCode | None = None
+    request: RunRequest,
+    config: RunConfig,
+    violation: Violation,
+    program: ProgramCode | None = None,
+    messages: int = 0,
 ) -> Why:
     """Repeat a run, and return the chain of one of its violations."""
     from emulators.explanation.queries import explain
 
     simulated = replace(config, type="async") if config.type in REAL_PROCESS_TYPES else config
     with request.in_course(), Progress("Tracing the run"):
-        return explain(simulated, violation, program=program)
+        return explain(simulated, violation, program=program, messages=messages)
 
 
 def _again(request: RunRequest, seed: int) -> str:
@@ -168,7 +172,8 @@ def _simulated(
         result = _result(request, ended, record)
         if result.failed:
             same = with_recorded_decisions(ended.config, recorded) if recorded else ended.config
-            result.explain = partial(_explained, request, same, program=program)
+            sent = ended.statistics.sent
+            result.explain = partial(_explained, request, same, program=program, messages=sent)
             result.again = _again(request, ended.seed)
         listener.end(result)
     return result

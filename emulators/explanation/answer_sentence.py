@@ -60,6 +60,8 @@ def _of_value(graph: Graph, lead: Lead) -> str:
     old, new = format_value(change.old), format_value(change.new)
     if change.is_restart:
         return f"{name} was lost in a restart: it was {old}, and is now {new}."
+    if change.is_untraced:
+        return f"{name} became {new} in a part of this long run that was not traced."
     if change.cause is None and change.execution is None:
         return f"{name} has been {new} from the start."
     who = f"Line {change.execution.statement.lines[0]}" if change.execution else "Given code"

@@ -246,6 +246,7 @@ class Graph:
         call = execution.call
         place = bisect_left(call.executions, whole.number, key=_number)
         earlier = call.executions[max(0, place - _FAR_BACK) : place][::-1]
+        earlier = self.history.gaps.without_superseded(earlier, execution)
         yield from self._of_variables(execution, earlier)
         yield from self._of_attributes(execution)
         yield from self._of_control(execution, earlier)
@@ -264,16 +265,12 @@ class Graph:
             if statement.kind is Kind.FILTER and name in statement.binds:
                 continue
             binder = next((other for other in earlier if _binds(other, name)), None)
-            if binder is None and len(earlier) == _FAR_BACK:
-                binder = next(
-                    (other for other in call.executions[:_FAR_BACK] if _binds(other, name)), None
-                )
-            if binder is not None:
-                yield Edge(binder, Link.VARIABLE)
+            if binders := self._binders(execution, name, binder, earlier):
+                yield from edges(binders, Link.VARIABLE)
             elif name in call.function.parameters:
                 if call.caller is not None and name != "self":
                     yield Edge(call.caller, Link.ARGUMENT)
-            elif outer := self._outer_binder(call, name, execution.number):
+            elif outer := self._outer_binder(execution, name):
                 yield Edge(
                     outer, Link.CONSTANT if outer.statement.function.is_body else Link.VARIABLE
                 )
@@ -285,13 +282,38 @@ class Graph:
             }
             yield from edges([*skipping.values()][:-_MOST_OF_KIND:-1], Link.SKIPPED_HERE)
 
-    def _outer_binder(self, call: Call, name: str, before: int) -> Execution | None:
-        outer = call.outer
+    def _binders(
+        self, execution: Execution, name: str, nearest: Execution | None, earlier: list[Execution]
+    ) -> list[Execution]:
+        """Return the last execution that has bound a variable, which may be the `nearest` one.
+
+        If that has only updated the variable, also return the other statements that have bound it
+        too long ago to be among the `earlier` executions.
+        """
+        call, device = execution.call, execution.cause.device
+        binders = [nearest] if nearest else []
+        has_distant_past = len(call.executions) > _FAR_BACK or self.history.gaps
+        if not has_distant_past or (nearest and name not in nearest.statement.reads):
+            return binders
+        recent = {other.statement for other in earlier}
+        distant: list[Execution] = []
+        for statement in call.function.statements:
+            if name in statement.binds and statement not in recent:
+                executions = self.executions_of(statement, device, execution.number)
+                distant += islice((other for other in executions if other.call is call), 1)
+        binders += sorted(distant, key=_number, reverse=True)
+        if not binders or self.history.gaps.is_superseded(binders[0], execution):
+            return []
+        is_update = name in binders[0].statement.reads
+        return binders[:_MOST_OF_KIND] if is_update else binders[:1]
+
+    def _outer_binder(self, execution: Execution, name: str) -> Execution | None:
+        outer, before = execution.call.outer, execution.number
         while outer is not None:
             end = bisect_left(outer.executions, before, key=_number)
             for other in reversed(outer.executions[max(0, end - _FAR_BACK) : end]):
                 if _binds(other, name):
-                    return other
+                    return None if self.history.gaps.is_superseded(other, execution) else other
             outer = outer.outer
         return self.constant(name)
 
@@ -408,16 +430,31 @@ def _binds(execution: Execution, name: str) -> bool:
     return name in execution.statement.binds or any(part == name for part, _ in execution.values)
 
 
-def _writers(write: Write | None) -> Iterator[Edge]:
+def _writers(last: Write | None) -> Iterator[Edge]:
     """Return the executions behind the last writes of something, each statement once."""
     found: dict[tuple[Link, Statement], Edge] = {}
-    for _ in range(_LATE):
-        if write is None or len(found) > _MOST_OF_KIND:
+    for write in _recent_and_rare_writes(last):
+        if len(found) > _MOST_OF_KIND:
             break
         writer = write.execution
         link = Link.ATTRIBUTE if write.has_changed else Link.SAME_VALUE
         link = Link.FIRST_VALUE if writer.statement.function.name == "__init__" else link
         rank = sum(kind is Link.ATTRIBUTE for kind, _ in found)
         found.setdefault((link, writer.statement), Edge(writer, link, rank))
-        write = write.before
     return iter(found.values())
+
+
+def _recent_and_rare_writes(write: Write | None) -> Iterator[Write]:
+    """Yield the last writes of something, and then the last change by each other statement."""
+    for _ in range(_LATE):
+        if write is None:
+            return
+        yield write
+        write = write.before
+    if write is None or write.older is None:
+        return
+    older = sorted(write.older.by_statement.values(), key=lambda other: -other.execution.number)
+    for other in older:
+        is_setup = other.execution.statement.function.name == "__init__"
+        if other.execution.number <= write.execution.number and other.has_changed and not is_setup:
+            yield other

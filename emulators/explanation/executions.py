@@ -95,12 +95,20 @@ class Execution(msgspec.Struct, eq=False):
             execution = execution.call.caller
 
 
+class OlderWrites(msgspec.Struct, eq=False):
+    """An index of the writes to one attribute or collection, for those that lie far back."""
+
+    by_statement: dict[Statement, Write] = {}
+    by_key: dict[Any, Write] = {}
+
+
 class Write(msgspec.Struct, eq=False):
     """A write to an attribute or an item of an object; with the key None, to all of a collection.
 
     `target` is the part of the statement that names the object.
     `before` is the previous write to that attribute, or to that collection. `restart` is the number
     of the one in which a constructor has made this write, and so the `old` value was lost.
+    `older` is shared by all writes that `before` links, and has the last one of each kind.
     """
 
     execution: Execution
@@ -112,6 +120,11 @@ class Write(msgspec.Struct, eq=False):
     old: Any
     new: Any = OPAQUE
     restart: int = 0
+    older: OlderWrites | None = None
+
+    def current_value(self) -> Any:
+        """Return the snapshot of what is now in the place that it has written."""
+        return _value_at(self.owner, self.key, self.is_attribute)
 
     @property
     def has_changed(self) -> bool:
@@ -165,6 +178,10 @@ class Thread:
         self.in_hand: Cause | None = None
         self.scope: Scope | None = None
         """Where the message that was in hand last remains the cause."""
+        self.gaps = 0
+        """Grows whenever it runs while the tracer sleeps."""
+        self.is_lost = False
+        """Whether it may still be in a statement that began while the tracer slept."""
 
     def take_up(self, cause: Cause, scope: Scope) -> None:
         """Let a message be in hand, and be the cause of what happens within a scope."""
@@ -176,6 +193,18 @@ class Thread:
         self.cause = Cause(RESUME, self.cause.device, 0, 0, 0, 0)
         self.batch = []
         self.in_hand = self.scope = None
+
+    def lose_track(self) -> None:
+        """Assume nothing about the thread any more, because it has run while the tracer slept."""
+        call = self.top
+        while call is not None:
+            call.lose_track()
+            call = call.caller.call if call.caller else None
+        self.top = None
+        self.gaps += 1
+        self.is_lost = True
+        if self.cause.kind != OUTSIDE:
+            self.wait()
 
     @property
     def now(self) -> Execution | None:
@@ -193,8 +222,12 @@ class Tracing(Protocol):
     received: dict[int, Cause]
 
     is_awake: bool
+    last_gap: int
     at_limit: Callable[[], None]
     on_turn: Callable[[Cause | None, Execution | None], None] | None
+
+    def is_last_write(self, write: Write, reader: Execution, key: object) -> bool:
+        """Return whether a write from before the `last_gap` is what an execution reads now."""
 
     def resume(self, thread: Thread) -> Cause:
         """Give a thread that goes on after a wait its new cause."""
@@ -212,7 +245,7 @@ class Call:
 
     __slots__ = (
         *("_tracer", "_loops", "_statements", "_unsettled", "arguments", "caller", "depth"),
-        *("executions", "function", "key", "look", "now", "outer", "owner", "thread"),
+        *("executions", "function", "_gaps", "key", "look", "now", "outer", "owner", "thread"),
     )
 
     def __init__(
@@ -229,14 +262,15 @@ class Call:
         self.look: Callable[[Execution | None], None] | None = None
         self._unsettled: tuple[Write, ...] = ()
         self._loops: dict[Statement, Execution] | None = None
+        self._gaps = thread.gaps
 
     # -- statements
 
     def at(self, number: int) -> None:
         """Begin the execution of a statement."""
-        if self._unsettled or self.look:
-            self.settle()
         tracer, thread, statement = self._tracer, self.thread, self._statements[number]
+        if self._unsettled or self.look or self._gaps != thread.gaps:
+            self.settle()
         executions, cause = tracer.executions, thread.cause
         if not cause.number:
             cause = tracer.resume(thread)
@@ -256,11 +290,28 @@ class Call:
 
     def settle(self) -> None:
         """Note what the execution at hand has written."""
+        if not self._tracer.is_awake:
+            self.lose_track()
+            return
+        if self._gaps != self.thread.gaps:
+            self._gaps = self.thread.gaps
+            self.lose_track()
+            if self.look:
+                self.look(None)
+            return
         for write in self._unsettled:
-            write.new = _value_at(write.owner, write.key, write.is_attribute)
+            write.new = write.current_value()
         self._unsettled = ()
         if self.look and self.now is not None and self.now.statement.may_write:
             self.look(self.now)
+
+    def lose_track(self) -> None:
+        """Leave open what can no longer be known: the values written, and the turns of loops."""
+        self._unsettled = ()
+        for head, loop in (self._loops or {}).items():
+            if self.now is loop or self.now.statement.lines[0] in (head.loop or ()):
+                loop.outcome = None
+        self._loops = None
 
     def leave(self) -> None:
         """End the call. If it has waited, its caller goes on for another cause."""
@@ -354,7 +405,7 @@ class Call:
             self.handles(tracer.received[identity], is_use=False)
             return OPAQUE
         if identity in tracer.collections and len(self.now.reads) < MOST_NOTED:
-            self.now.reads.append(("", tracer.collections[identity]))
+            self._read("", tracer.collections[identity], None)
         return snapshot(value, 6, 1)
 
     def handles(self, cause: Cause, is_use: bool = True) -> None:
@@ -398,21 +449,32 @@ class Call:
         if identity in tracer.received:
             self.handles(tracer.received[identity])
         elif len(reads) < MOST_NOTED:
-            reads.append((name, tracer.attributes.get((identity, name))))
+            write = tracer.attributes.get((identity, name))
+            if write is None:  # the hot path
+                reads.append((name, None))
+            else:
+                self._read(name, write, name)
         return owner
+
+    def _read(self, name: str, write: Write | None, key: object) -> None:
+        """Note a read with its last write, unless a gap in the history may hide a later one."""
+        tracer = self._tracer
+        is_before_gap = write is not None and write.execution.number < tracer.last_gap
+        if write is not None and is_before_gap and not tracer.is_last_write(write, self.now, key):
+            write = None
+        self.now.reads.append((name, write))
 
     def item(self, owner: Any, key: Any) -> Any:
         """Note that an item is read, or with None any; the program takes its `key` from here."""
         self.key = key
         tracer, identity = self._tracer, id(owner)
         if (write := tracer.collections.get(identity)) is not None:
+            if len(self.now.reads) >= MOST_NOTED:
+                return owner
             if _is_key(owner, key):
-                for _ in range(MOST_NOTED):
-                    if write is None or write.key is None or write.key == key:
-                        break
-                    write = write.before
-            if len(self.now.reads) < MOST_NOTED:
-                self.now.reads.append(("", write))
+                self._read("", _last_write_of_item(write, key), key)
+            else:
+                self._read("", write, None)
         elif identity in tracer.received:
             self.handles(tracer.received[identity])
         return owner
@@ -454,10 +516,27 @@ class Call:
         return self.put_item(self.item(owner, key), key, target)
 
     def _note(self, write: Write) -> Write:
+        if (before := write.before) is not None:
+            older = write.older = before.older or OlderWrites()
+            older.by_statement[before.execution.statement] = before
+            older.by_key[before.key] = before
         if len(self.now.writes) < MOST_NOTED:
             self.now.writes += (write,)
             self._unsettled += (write,)
         return write
+
+
+def _last_write_of_item(last: Write, key: Any) -> Write | None:
+    """Return the last write to a dictionary that may have changed the item with some key."""
+    write: Write | None = last
+    for _ in range(MOST_NOTED):
+        if write is None or write.key is None or write.key == key:
+            return write
+        write = write.before
+    distant = last.older.by_key.get(key) if last.older else None
+    if distant is not None and distant.new == distant.current_value():
+        return distant
+    return write
 
 
 def add_inner(execution: Execution, inner: Call | Execution) -> None:

@@ -41,6 +41,17 @@ def _is_logical(node: ast.expr) -> bool:
     return isinstance(node, ast.BoolOp) or isinstance(getattr(node, "op", None), ast.Not)
 
 
+def _accesses_item(node: ast.AST) -> bool:
+    """Return whether a node is ``collection[key]`` or ``collection.get(key)``."""
+    if isinstance(node, ast.Subscript):
+        key = node.slice
+    elif isinstance(node, ast.Call) and getattr(node.func, "attr", "") == "get" and node.args:
+        key = node.args[0]
+    else:
+        return False
+    return not any(isinstance(part, (ast.Slice, ast.Starred)) for part in ast.walk(key))
+
+
 class ExpressionRewriter:
     """Adds hooks to expressions, and keeps the tables of functions and statements that they name.
 
@@ -48,7 +59,10 @@ class ExpressionRewriter:
     comprehension is a statement.
     """
 
-    def __init__(self, file: str, source: Sequence[str], tree: ast.Module) -> None:
+    def __init__(
+        self, file: str, source: Sequence[str], tree: ast.Module, counts_ticks: bool
+    ) -> None:
+        self._counts_ticks = counts_ticks
         self._function = Function("the file", file, source, tree, [])
         self.functions = [self._function]
         self._statement = Statement(Kind.PLAIN, self._function, (), range(0))
@@ -76,10 +90,11 @@ class ExpressionRewriter:
             return f"__call of {self._function.file}__"
         return hook_variable(self._depth)
 
-    def _is_traced(self, at: ast.AST) -> ast.expr:
+    def _is_traced(self, at: ast.AST, statement: int | None) -> ast.expr:
         """Return the test of whether the tracer is awake, which also provides the `Call`.
 
-        A function that was entered while the tracer slept gets its `Call` here.
+        A function that was entered while the tracer slept gets its `Call` here. `statement` is the
+        number of the one that begins with this test, if any.
         """
         call = name_node(self._call, at)
         if not self._function.is_body:  # in the body of a class, this would assign an attribute
@@ -88,7 +103,40 @@ class ExpressionRewriter:
             target = name_node(self._call, at, STORE)
             late = new_node(ast.NamedExpr, at, target=target, value=entered)
             call = new_node(ast.BoolOp, at, op=ast.Or(), values=[call, late])
-        return new_node(ast.BoolOp, at, op=ast.And(), values=[self._is_awake(at), call])
+        if self._counts_ticks and statement is not None:
+            is_awake = self._hook("begin", at, (self._function.file, statement), owner=TRACER)
+        else:
+            is_awake = self._is_awake(at)
+        return new_node(ast.BoolOp, at, op=ast.And(), values=[is_awake, call])
+
+    def _untraced(self, node: Any) -> Any:
+        """Return the form of some code that runs while the tracer sleeps.
+
+        That is the code as it was written, except that the survey of a long run wants to know the
+        keys of the items that it reads and writes.
+        """
+        if not self._counts_ticks:
+            return node
+        if isinstance(node, list):
+            return [self._untraced(part) for part in node]
+        if not isinstance(node, ast.AST) or not any(map(_accesses_item, ast.walk(node))):
+            return node
+        fields = {
+            name: self._untraced(value)
+            for name, value in ast.iter_fields(node)
+            if name != "annotation"
+        }
+        copied: Any = copy_node(node, **fields)
+        if isinstance(node, ast.Subscript) and _accesses_item(node):
+            is_write = not isinstance(node.ctx, ast.Load)
+            copied.slice = self._noted_key(node.value, copied.slice, is_write)
+        elif _accesses_item(node):
+            copied.args[0] = self._noted_key(copied.func.value, copied.args[0], is_write=False)
+        return copied
+
+    def _noted_key(self, collection: ast.expr, key: ast.expr, is_write: bool) -> ast.expr:
+        name = getattr(collection, "attr", None) or getattr(collection, "id", "")
+        return self._hook("note_key", key, next(self._numbers), name, is_write, key, owner=TRACER)
 
     def _is_awake(self, at: ast.AST) -> ast.expr:
         return self._member("is_awake", at, TRACER)

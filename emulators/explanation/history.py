@@ -10,6 +10,7 @@ from emulators.base.device_names import Names
 from emulators.events.event_text import EventDescriber
 from emulators.events.model import RawEvent
 from emulators.explanation.executions import Call, Cause, Execution, Write
+from emulators.explanation.gaps import Gaps
 from emulators.explanation.statements import Function, Statement
 from emulators.explanation.watched_values import WatchedValue
 from emulators.properties import subjects
@@ -59,6 +60,10 @@ class History:
         self.by_statement: dict[tuple[Statement, int | None], list[Execution]] = {}
         self.by_cause: dict[Cause, list[Execution]] = {}
         self.steps, self.moment, self.is_cut = 0, sys.maxsize, False
+        self.gaps = Gaps()
+        """The parts of a long run that were left out."""
+        self.last_gap = 0
+        """The number of the first execution after the last of them."""
         self._last_wait = 0
         self._sent: dict[Cause | None, list[int]] = {}
         self._originals: dict[Any, int] = {}
@@ -86,7 +91,7 @@ class History:
         for execution in self.executions:
             execution.call.executions = []
             for write in execution.writes:
-                write.before = None
+                write.before = write.older = None
             execution.inner, execution.writes = None, ()
             execution.cause.origin = execution.cause.taken_by = None
             execution.reads.clear()
@@ -105,6 +110,20 @@ class History:
     def is_stuck(self) -> bool:
         """Whether the run was cut in a task that has executed most statements without a wait."""
         return self.is_cut and self._last_wait < len(self.executions) // 2
+
+    @property
+    def is_in_endless_loop(self) -> bool:
+        """Whether it is stuck for good. Only a survey tells that from a long computation."""
+        return False
+
+    @property
+    def progress(self) -> int:
+        """How far the run has come, in statements."""
+        return len(self.executions)
+
+    def is_last_write(self, write: Write, reader: Execution, key: object) -> bool:
+        """Return whether a write from before the `last_gap` is what an execution reads now."""
+        return self.gaps.is_last_write(write, reader, key)
 
     def events(self, kind: str = "") -> Iterator[RawEvent]:
         """Return the events, or those of one kind."""

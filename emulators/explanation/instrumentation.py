@@ -57,10 +57,15 @@ class InstrumentedFile(NamedTuple):
 
 
 @lru_cache(maxsize=8)
-def instrumented(source: bytes, file: str, tree: ast.Module | None = None) -> InstrumentedFile:
-    """Return a file with hooks; a `tree` takes the place of its own. Raises SyntaxError."""
+def instrumented(
+    source: bytes, file: str, tree: ast.Module | None = None, counts_ticks: bool = False
+) -> InstrumentedFile:
+    """Return a file with hooks; a `tree` takes the place of its own. Raises SyntaxError.
+
+    Code that `counts_ticks` reports each statement even while the tracer sleeps.
+    """
     tree = tree or cached_syntax_tree(source)
-    rewriter = _Rewriter(file, decode_source_leniently(source).split("\n"), tree)
+    rewriter = _Rewriter(file, decode_source_leniently(source).split("\n"), tree, counts_ticks)
     with warnings.catch_warnings():  # the first run has shown them
         warnings.simplefilter("ignore")
         return InstrumentedFile(
@@ -83,7 +88,7 @@ def instrumented_like(
         return known
     with suppress(OSError, SyntaxError, ValueError):  # it has been deleted, or is being edited
         if compile_program_file(path, tree) == original:
-            _by_original[original] = instrumented(read_source(path), str(path), tree)
+            _by_original[original] = instrumented(read_source(path), str(path), tree, False)
             return _by_original[original]
     return None
 
@@ -103,20 +108,31 @@ class _Rewriter(ExpressionRewriter):
         return new_node(ast.Expr, at, value=self._hook(name, at, *arguments))
 
     def _if_traced(
-        self, at: ast.AST, hooked: list[ast.stmt], original: Sequence[ast.stmt] = ()
+        self,
+        at: ast.AST,
+        number: int | None,
+        hooked: list[ast.stmt],
+        original: Sequence[ast.stmt] = (),
     ) -> ast.stmt:
-        """Return a statement that runs `hooked` if the tracer is awake, and else `original`."""
-        return new_node(ast.If, at, test=self._is_traced(at), body=hooked, orelse=list(original))
+        """Return a statement that runs `hooked` if the tracer is awake, and else `original`.
 
-    def _head(self, hooked: ast.expr, original: ast.expr) -> ast.expr:
+        `number` is that of the statement which this begins, if any.
+        """
+        test = self._is_traced(at, number)
+        return new_node(ast.If, at, test=test, body=hooked, orelse=self._untraced(list(original)))
+
+    def _head(self, number: int, hooked: ast.expr, original: ast.expr) -> ast.expr:
         """Return the same choice for the expression at the head of a compound statement."""
-        test = self._is_traced(original)
-        return new_node(ast.IfExp, original, test=test, body=hooked, orelse=original)
+        test = self._is_traced(original, number)
+        return new_node(
+            ast.IfExp, original, test=test, body=hooked, orelse=self._untraced(original)
+        )
 
     def _begun_by(self, hook: str, number: int, original: ast.expr) -> ast.expr:
         """Return the head of a compound statement, with the `hook` that begins its execution."""
         values = [self._hook(hook, original, number), self._expression(original)]
-        return self._head(new_node(ast.BoolOp, original, op=ast.Or(), values=values), original)
+        hooked = new_node(ast.BoolOp, original, op=ast.Or(), values=values)
+        return self._head(number, hooked, original)
 
     # -- scopes
 
@@ -214,11 +230,9 @@ class _Rewriter(ExpressionRewriter):
         value = getattr(node, "value", None)
         returns = isinstance(node, ast.Return) or isinstance(value, (ast.Yield, ast.YieldFrom))
         nodes: list[Any] = [node.target, value] if isinstance(node, ast.AnnAssign) else [node]
-        start = self._do(
-            "at",
-            node,
-            self._begin(Kind.RETURN if returns else Kind.PLAIN, nodes, line_range(node), controls),
-        )
+        kind = Kind.RETURN if returns else Kind.PLAIN
+        number = self._begin(kind, nodes, line_range(node), controls)
+        start = self._do("at", node, number)
         fields = {
             name: self._field(getattr(node, name))
             for name in node._fields
@@ -235,7 +249,7 @@ class _Rewriter(ExpressionRewriter):
         bound = [self._do("bound", node, self._values_of(names, node))] if names else []
         ends_turn = [self._end_turn(node)] if isinstance(node, ast.Continue) else []
         hooked = [start, *ends_turn, copy_node(node, **fields), *bound]
-        return [self._if_traced(node, hooked, [node])]
+        return [self._if_traced(node, number, hooked, [node])]
 
     def _end_turn(self, at: ast.AST) -> ast.stmt:
         """Return the hook for the end of a turn of the innermost loop."""
@@ -246,7 +260,7 @@ class _Rewriter(ExpressionRewriter):
         self, node: ast.For | ast.AsyncFor | ast.While, control: Statement, later: list[ast.stmt]
     ) -> list[ast.stmt]:
         body = self._block(node.body, (control,), later)
-        return [*body, self._if_traced(node, [self._end_turn(node)])]
+        return [*body, self._if_traced(node, None, [self._end_turn(node)])]
 
     def _target(self, target: Any) -> Any:
         """Let the target of an augmented assignment, which has its hook, count as read too."""
@@ -261,7 +275,7 @@ class _Rewriter(ExpressionRewriter):
         number = self._begin(Kind.TEST, [node.test], line_range(node, node.test), controls)
         head, is_loop = self._statement, isinstance(node, ast.While)
         hooked = self._condition(node.test, self._hook("at", node, number), "decided")
-        test = self._head(hooked, node.test)
+        test = self._head(number, hooked, node.test)
         head.is_while = is_loop
         head.block = line_range(node)
         head.branches = {False: [*node.body], True: [*node.orelse]}
@@ -288,7 +302,8 @@ class _Rewriter(ExpressionRewriter):
         head.branches = {False: node.body, True: node.body}
         item = self._begin(Kind.ITEM, [], lines, (head,))
         turn = self._do("turn", node, item, self._values_of(names_bound_by(node.target), node))
-        body = [self._if_traced(node, [turn]), *self._loop_body(node, self._statement, later)]
+        start = self._if_traced(node, item, [turn])
+        body = [start, *self._loop_body(node, self._statement, later)]
         orelse = self._block(node.orelse, (head,), later)
         return [copy_node(node, iter=items, body=body, orelse=orelse)]
 
@@ -317,19 +332,18 @@ class _Rewriter(ExpressionRewriter):
         for case in node.cases:
             pattern, guard, above = case.pattern, case.guard, (head,)
             if guard is not None:
-                start = self._hook(
-                    "at", guard, self._begin(Kind.TEST, [guard], line_range(guard), above)
-                )
+                test = self._begin(Kind.TEST, [guard], line_range(guard), above)
+                start = self._hook("at", guard, test)
                 self._statement.branches = {False: case.body}
                 above = (self._statement,)
-                guard = self._head(self._condition(guard, start, "decided"), guard)
+                guard = self._head(test, self._condition(guard, start, "decided"), guard)
             item = self._begin(Kind.ITEM, [pattern], line_range(pattern), above)
             captured = (getattr(part, "name", None) for part in ast.walk(pattern))
             turn = self._do(
                 "turn", pattern, item, self._values_of([*filter(None, captured)], pattern)
             )
             body = self._block(case.body, (self._statement,), later)
-            start_of_case = self._if_traced(pattern, [turn])
+            start_of_case = self._if_traced(pattern, item, [turn])
             cases.append(copy_node(case, guard=guard, body=[start_of_case, *body]))
         return [copy_node(node, subject=subject, cases=cases)]
 
@@ -340,9 +354,10 @@ class _Rewriter(ExpressionRewriter):
         tried = tuple(inner for inner in statements[first:] if inner.function is self._function)
         for handler in node.handlers:
             line = range(handler.lineno, handler.lineno + 1)
-            start = self._do("at", handler, self._begin(Kind.PLAIN, [], line, tried or controls))
+            number = self._begin(Kind.PLAIN, [], line, tried or controls)
+            start = self._if_traced(handler, number, [self._do("at", handler, number)])
             handling = self._block(handler.body, (self._statement,), later)
-            handlers.append(copy_node(handler, body=[self._if_traced(handler, [start]), *handling]))
+            handlers.append(copy_node(handler, body=[start, *handling]))
         rest = {
             name: self._block(getattr(node, name), controls, later)
             for name in ("orelse", "finalbody")

@@ -59,8 +59,8 @@ class _Line:
         execution, statement = self._execution, self._statement
         node = statement.nodes[0] if statement.nodes else None
         if statement.kind is Kind.LOOP:
-            turns = execution.outcome or 0
-            if isinstance(node, ast.expr) and True in statement.branches:
+            turns = execution.outcome  # None if some turns were not traced
+            if turns is not None and isinstance(node, ast.expr) and True in statement.branches:
                 yield ("ran 0 times", "ran once", f"ran {turns} times")[min(turns, 2)]
         elif statement.kind in (Kind.TEST, Kind.FILTER) and isinstance(node, ast.expr):
             if execution.outcome is not None and not isinstance(node, ast.Constant):
@@ -158,7 +158,8 @@ class _Line:
             if pair[1] is not OPAQUE
         ]
         value = getattr(statement.nodes[0], "value", None) if statement.nodes else None
-        if not pairs or _is_literal(value):
+        is_update = bool(statement.nodes) and isinstance(statement.nodes[0], ast.AugAssign)
+        if not pairs or (_is_literal(value) and not is_update):
             return
         text = ", ".join(f"{name} = {format_value(taken)}" for name, taken in pairs)
         if (

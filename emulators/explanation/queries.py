@@ -1,11 +1,16 @@
-"""Queries about a run, which are answered by tracing a replay of it."""
+"""Queries about a run, which are answered by tracing a replay of it.
+
+A short run is traced as a whole. A long one is repeated twice more: a `survey` finds out where
+things have last happened, and a `sparse_tracer` then traces the stretches that `planning` chooses.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import cache, partial
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from msgspec import structs
 
@@ -14,24 +19,27 @@ from emulators.course.unchanged_code import UnchangedCode
 from emulators.explanation.answer import Why
 from emulators.explanation.chain import answer_to, chain
 from emulators.explanation.dependences import IsGiven
+from emulators.explanation.planning import plan_stretches
 from emulators.explanation.replay import (
+    CutShort,
     Repetition,
-    Untraceable,
     repetition_of,
-    too_long,
     trace,
     with_tracer,
 )
+from emulators.explanation.sparse_tracer import NamedEvents, SparseTracer
 from emulators.explanation.statements import Statement
-from emulators.explanation.tracer import Tracer
+from emulators.explanation.survey import Survey
+from emulators.explanation.tracer import MOST_EXECUTIONS, Tracer
 from emulators.explanation.violations import (
     OF_BEGINNING,
     completion,
     has_seen,
     is_endless,
-    shows_early,
+    is_flood,
+    subjects_in_beginning,
+    subjects_in_run,
     subjects_of,
-    within_reach,
 )
 from emulators.explanation.watched_values import ComputedValue
 from emulators.properties import subjects
@@ -39,6 +47,9 @@ from emulators.properties.subjects import Subject
 from emulators.properties.violation import Violation
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.stand_ins.loader import ProgramCode
+
+_LATE_MESSAGE = 5_000
+"""A run with so many messages is probably long, so nobody tries to trace it as a whole."""
 
 
 def explain(
@@ -48,28 +59,43 @@ def explain(
     recording: Path | None = None,
     program: ProgramCode | None = None,
     repeat: Repetition | None = None,
+    messages: int = 0,
+    has_flooded: bool = False,
 ) -> Why:
     """Return why the run of a configuration, or of a recording, has a violation. Never raises.
 
     `program` is the code of the first run. `repeat` does the run, where `prepared` cannot.
+    `messages` is the number that the run has sent, and `has_flooded` says that it has reached its
+    limit of messages. Both only save time.
     """
     about = subjects_of(violation)
 
-    def answer(tracer: Tracer) -> Why:
-        if shows_early(violation):
-            tracer.limit = min(tracer.limit, OF_BEGINNING)
+    def replay(tracer: Tracer) -> None:
         tracer.is_enough = completion(violation, tracer)
         tracer.may_stop = partial(has_seen, tracer, about)
+        if isinstance(tracer, Survey) and is_endless(violation):
+            tracer.max_ticks_without_wait = MOST_EXECUTIONS
         trace(tracer, repeat or repetition_of(config, recording, about), program, config)
-        why = chain(
-            tracer, within_reach(tracer, violation, about), _given_code(config), violation.about
-        )
-        if tracer.is_cut and not is_endless(violation):
-            cut = f"Only the first {tracer.steps:,} steps of this long run were traced."
-            return structs.replace(why, notes=(*why.notes, cut))
-        return why
 
-    return with_tracer(about, answer)
+    def answer(tracer: Tracer) -> Why:
+        reached = subjects_in_run(tracer, violation, about)
+        return chain(tracer, reached, _given_code(config), violation.about)
+
+    def answer_from_beginning(tracer: Tracer) -> Why:
+        tracer.limit = min(tracer.limit, OF_BEGINNING)
+        replay(tracer)
+        if not tracer.is_cut:
+            return answer(tracer)
+        reached = subjects_in_beginning(tracer, violation, about)
+        why = chain(tracer, reached, _given_code(config), violation.about)
+        note = f"Only the first {tracer.steps:,} steps were traced, as the run goes on and on."
+        return structs.replace(why, notes=(*why.notes, note))
+
+    if is_flood(violation, has_flooded):
+        return with_tracer(about, answer_from_beginning)
+    question = _Question(about, NamedEvents(about, violation.events), replay, answer)
+    is_late = messages > _LATE_MESSAGE or _names_late_message(about)
+    return with_tracer(about, partial(_answer, question, is_late=is_late))
 
 
 def ask(
@@ -86,18 +112,62 @@ def ask(
     `read` computes the text of a value that is no attribute, such as a mark, from its device.
     """
 
-    def answer(tracer: Tracer) -> Why:
+    def replay(tracer: Tracer) -> None:
         if read is not None:
             tracer.values[subject] = ComputedValue(subject, partial(tracer.untraced, read))
         if step is not None:
             tracer.is_enough = lambda happening: happening is None and tracer.steps >= step
         tracer.may_stop = lambda: subject.kind != subjects.IGNORED or has_seen(tracer, [subject])
         trace(tracer, repetition_of(config, recording, [subject]), program, config)
-        if tracer.is_cut and not tracer.is_stuck:
-            raise Untraceable(too_long(tracer))
+
+    def answer(tracer: Tracer) -> Why:
+        if tracer.is_cut and not tracer.is_in_endless_loop:
+            raise CutShort(tracer)
         return answer_to(tracer, subject, step)
 
-    return with_tracer([subject], answer)
+    question = _Question([subject], NamedEvents([subject]), replay, answer)
+    is_late = step is not None and step > 2 * _LATE_MESSAGE
+    return with_tracer([subject], partial(_answer, question, is_late=is_late))
+
+
+class _Question(NamedTuple):
+    """How to repeat a run with any tracer, and how to get the answer from its history."""
+
+    about: Sequence[Subject]
+    named: NamedEvents
+    replay: Callable[[Tracer], None]
+    answer: Callable[[Tracer], Why]
+
+
+def _answer(question: _Question, tracer: Tracer, is_late: bool) -> Why:
+    """Answer from the whole run if it is short, and otherwise from the stretches that matter."""
+    if not is_late:
+        question.replay(tracer)
+        with suppress(CutShort):
+            return question.answer(tracer)
+        tracer.forget()
+
+    survey = Survey(question.about, question.named)
+    question.replay(survey)
+    if survey.is_cut and not survey.is_stuck:
+        raise CutShort(survey)
+    plan = plan_stretches(survey, question.about)
+    survey.forget()
+
+    sparse_tracer = SparseTracer(question.about, question.named, plan)
+    try:
+        question.replay(sparse_tracer)
+        return question.answer(sparse_tracer)
+    except CutShort:
+        raise CutShort(survey) from None  # it has come further
+    finally:
+        sparse_tracer.forget()
+
+
+def _names_late_message(about: Sequence[Subject]) -> bool:
+    kinds = (subjects.MESSAGE, subjects.IGNORED)
+    serials = (subject.path[0] for subject in about if subject.kind in kinds)
+    return any(isinstance(serial, int) and serial > _LATE_MESSAGE for serial in serials)
 
 
 def _given_code(config: RunConfig) -> IsGiven:

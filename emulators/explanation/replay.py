@@ -37,9 +37,12 @@ class Untraceable(Exception):
     """Raised if a replay cannot answer a question; the text says why."""
 
 
-def too_long(tracer: Tracer) -> str:
-    """Return in words that a run was cut before it had the answer."""
-    return f"it executes more than {tracer.limit:,} statements before it gets there"
+class CutShort(Untraceable):
+    """Raised if a replay was cut before it had the answer."""
+
+    def __init__(self, tracer: Tracer) -> None:
+        statements = round(tracer.progress, -3) or tracer.progress
+        super().__init__(f"it executes more than {statements:,} statements before it gets there")
 
 
 def repetition_of(

@@ -30,6 +30,8 @@ _HALVING = 1.1
 """Distance at which a line counts half in the choice of functions."""
 _NOT_RUN = 2.0
 """Distance from a condition to the first line that it has skipped."""
+_LONG_AGO = 200
+"""Steps after which an execution is no longer a part of the same episode."""
 _CANDIDATES = 7
 _WIDEST_GAP = 3
 _WHOLE = 4
@@ -224,12 +226,34 @@ def _statements(
         skipped = statement.branches.get(False) if execution.outcome == 0 else None
         is_if = statement.kind is Kind.TEST and not statement.is_while
         if skipped and is_if and distance + _NOT_RUN <= FARTHEST:
-            yield [Shown(distance + _NOT_RUN, skipped[0].lineno, execution, has_run=False)]
+            yield [_skipped_line(distance + _NOT_RUN, skipped[0].lineno, execution, reached)]
+
+
+def _skipped_line(
+    distance: float, line: int, condition: Execution, reached: list[Reached]
+) -> Shown:
+    """Return a line that a condition has skipped. If it mattered long ago, show that instead."""
+    for _, other in reached:
+        statement = other.statement
+        is_line = statement.function is condition.statement.function and statement.lines[0] == line
+        if is_line and _is_long_before(other, condition):
+            return Shown(distance, line, other)
+    return Shown(distance, line, condition, has_run=False)
+
+
+def _is_long_before(execution: Execution, other: Execution) -> bool:
+    return other.step - execution.step > _LONG_AGO
 
 
 def _fitting(graph: Graph, entries: list[Reached], anchor: Execution) -> Execution:
     """Return the execution of a statement that goes with an anchor: of its call, and its turn."""
     statement = entries[0].execution.statement
+    for _, write in anchor.reads:
+        # Of the many items that a statement writes, the one that the anchor reads is of interest.
+        is_item = write is not None and write.key is not None and not write.is_attribute
+        writer = write.execution if write is not None and is_item else None
+        if writer and writer.statement is statement and _is_long_before(writer, anchor):
+            return writer
     done = (
         anchor.call.executions[-_MOST_VISITED:]
         if statement.loop

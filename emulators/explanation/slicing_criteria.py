@@ -81,9 +81,12 @@ class Leads:
         restarts = [change for change in changes[-2:] if change.is_restart]
         if restarts and (declared := graph.constant(STABLE, device)):
             yield Edge(declared, Link.DECIDES if changes[-1].is_restart else Link.LOST)
+        is_last_unknown = bool(changes) and changes[-1].is_untraced
         for rank, writer in enumerate(_distinct(writers)[:_MOST_CHANGES]):
-            is_constructor = writer.statement.function.name == "__init__"
-            yield Edge(writer, Link.FIRST_VALUE if is_constructor else Link.DECIDES, rank)
+            if writer.statement.function.name == "__init__":
+                yield Edge(writer, Link.FIRST_VALUE, rank)
+            else:
+                yield Edge(writer, Link.ATTRIBUTE if is_last_unknown else Link.DECIDES, rank)
         if changes and changes[-1].cause is not None and len(lead.subject.path) > 1:
             done = reversed(graph.done_for(changes[-1].cause))
             keyed = (other for other in done if _writes_key(other, lead.subject.path[-1]))
@@ -93,7 +96,7 @@ class Leads:
         effects, since = self._effects_on(lead.subject), changes[-1].clock if changes else -1
         conditions = graph.skipped(effects, device, since, self._clock)
         yield from _turning_away(conditions)
-        if conditions and (is_first or not writers):
+        if conditions and (is_first or not writers) and not is_last_unknown:
             lead.refusal = conditions[0]
         lately = graph.last_executions(device, self._clock)
         others = (other for other in lately if other not in writers and _writes_to(other, effects))

@@ -308,6 +308,8 @@ def _place(graph: Graph, lead: Lead) -> str:
         waiting = history.waiting[device]
         if waiting is None:
             has_begun = history.run is not None and history.run.ports[device].has_started
+            if has_begun and history.gaps:  # it may have begun to wait in one of them
+                return "is waiting"
             return "waits in given code" if has_begun else "has not started"
         is_busy = history.is_cut and waiting.call is history.executions[-1].call
         return f"{'is busy' if is_busy else 'waits'} in line {waiting.statement.lines[0]}"

@@ -66,6 +66,9 @@ class Tracer(History, Observer):
     soon as it `may_stop`. Between `sleep` and `wake`, the program runs without its hooks.
     """
 
+    counts_ticks = False
+    """Whether the program reports each statement to `begin`, even while the tracer sleeps."""
+
     def __init__(self, about: Iterable[Subject]) -> None:
         super().__init__(about)
         self.program = RewrittenProgram(self._compile, {TRACER: self, **SCOPE_FUNCTIONS})
@@ -94,7 +97,7 @@ class Tracer(History, Observer):
 
     def _compile(self, path: Path, tree: ast.Module | None) -> CodeType:
         if path not in self.original:
-            file = instrumented(read_source(path), str(path), tree)
+            file = instrumented(read_source(path), str(path), tree, self.counts_ticks)
         elif (same := instrumented_like(self.original[path], path, tree)) is not None:
             file = same
         else:
@@ -112,7 +115,7 @@ class Tracer(History, Observer):
         run.set_timer = partial(self._set_timer, run.set_timer)  # type: ignore[method-assign]
         run.scheduler.spawn = partial(self._spawn, run.scheduler.spawn)  # type: ignore[method-assign]
         progress = run.scheduler.progress  # hooks take time: an endless loop ends at the limit
-        run.scheduler.progress = lambda: progress() + len(self.executions)  # type: ignore[method-assign]
+        run.scheduler.progress = lambda: progress() + self.progress  # type: ignore[method-assign]
         run.scheduler.after_step.append(self._after_task)
         run.before_close.insert(0, self._close)
         for index in self._looks:
@@ -133,15 +136,19 @@ class Tracer(History, Observer):
     def _set_timer(
         self, set_timer: Callable[..., None], index: int, delay: float, callback: Any
     ) -> None:
-        if self.is_awake:
-            self._starters[id(getattr(callback, "__self__", None))] = self._thread().now
+        self._note_starter(getattr(callback, "__self__", None))
         set_timer(index, delay, callback)
 
     def _spawn(self, spawn: Callable[..., Task], *arguments: Any, **named: Any) -> Task:
         task = spawn(*arguments, **named)
-        if self.is_awake:
-            self._starters[id(task)] = self._thread().now
+        self._note_starter(task)
         return task
+
+    def _note_starter(self, timer_or_task: object) -> None:
+        if self.is_awake:
+            self._starters[id(timer_or_task)] = self._thread().now
+        else:
+            self._starters.pop(id(timer_or_task), None)  # that was an earlier start
 
     def untraced(self, function: Callable[[Any], Any], device: Any) -> Any:
         """Call a function with a device; the program's code that it runs leaves no history."""
@@ -162,12 +169,14 @@ class Tracer(History, Observer):
         self.is_awake = False
 
     def wake(self) -> None:
-        """Go on tracing, with no assumptions about what the threads have done in the meantime."""
-        if not self.is_awake:
-            self.is_awake = True
-            for thread in self._threads.values():
-                thread.top = None
-                thread.wait()
+        """Go on tracing, with no assumptions about the threads that have run in the meantime."""
+        if self.is_awake:
+            return
+        self.is_awake = True
+        running = self._running_task()
+        for task, thread in self._threads.items():
+            if task is running or not isinstance(task, Task):  # `_after_task` has seen to the rest
+                thread.lose_track()
 
     def discard_past(self) -> None:
         """Free the history so far, while the run goes on."""
@@ -242,6 +251,9 @@ class Tracer(History, Observer):
             self.resume(thread)
         return thread
 
+    def _running_task(self) -> Task | None:
+        return None if self.run is None else self.run.scheduler.current_task()
+
     def resume(self, thread: Thread) -> Cause:
         """Give a thread that goes on after a wait its new cause."""
         time = self.run.scheduler.now if self.run else 0
@@ -280,13 +292,29 @@ class Tracer(History, Observer):
         scheduler, thread = self.run.scheduler, self._threads.get(task) if task else None
         self._last_wait = self._last_wait if self.is_cut else len(self.executions)
         self._is_settled = not (scheduler.interrupted and task in scheduler.ready)  # or is stepped
-        if thread is not None and self._is_settled:
+        if not self.is_awake:
+            self._lose_track_of(task)
+        elif thread is not None and self._is_settled:
             device = thread.cause.device
             if device in self._looks:
                 self._look(device, thread.now, thread)
             if not (thread.batch and is_in_receive_all(task)):  # as when its device is paused
                 thread.wait()
+            thread.is_lost = False
         self._check(None)
+
+    def _lose_track_of(self, task: object) -> None:
+        """Note that a task has run while the tracer slept."""
+        if not isinstance(task, Task):
+            return
+        if task in self._threads:
+            self._threads[task].lose_track()
+            if not task.alive:
+                del self._threads[task]
+        elif task.alive and task.owner is not None:
+            # Without a thread, whatever it does first when traced would look like its start.
+            thread = self._threads[task] = Thread(Cause(RESUME, task.owner.index, 0, 0, 0, 0))
+            thread.is_lost = True
 
     # -- events
 
@@ -408,19 +436,25 @@ class Tracer(History, Observer):
         self, index: int | None, execution: Execution | None, thread: Thread | None = None
     ) -> None:
         """Note the changes in the values of a device; `execution` has made them."""
-        port = None if self.run is None or self.is_closed else self.run.ports.get(index)
-        if port is None or port.device is None or port.main_task is None:
+        device = self._device(index)
+        if device is None:
             return
         for watched in self.values.values():
             if watched.subject.device != index:
                 continue
-            if (new := watched.read(port.device)) != watched.value or watched.hides(execution):
+            if (new := watched.read(device)) != watched.value or watched.hides(execution):
                 cause = execution.cause if execution else (thread or self._thread()).cause
                 step = execution.step if execution else cause.step
-                watched.changes.append(
-                    Change(len(self.executions), watched.value, new, cause, step, execution)
-                )
+                change = Change(len(self.executions), watched.value, new, cause, step, execution)
+                if execution is None and (thread or self._thread()).is_lost:
+                    change = change._replace(is_untraced=True)
+                watched.changes.append(change)
                 watched.value = new
+
+    def _device(self, index: int | None) -> Device | None:
+        """Return a device, if it has started and the run is not over."""
+        port = None if self.run is None or self.is_closed else self.run.ports.get(index)
+        return None if port is None or port.main_task is None else port.device
 
     def _move_changes_to_this_send(self, cause: Cause) -> None:
         """Let what has changed between two sends belong to the second, as the picture has it."""

@@ -3,27 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import cache, partial
 
 from emulators.base.errors import Unresponsive
 from emulators.events.model import RawEvent
 from emulators.events.value_text import format_message
 from emulators.explanation.history import Happening
-from emulators.explanation.replay import ANOTHER_RUN, Untraceable, too_long
+from emulators.explanation.replay import ANOTHER_RUN, CutShort, Untraceable
 from emulators.explanation.tracer import STEPS, Tracer
 from emulators.properties import subjects
 from emulators.properties.property_interface import PropertyInterface
 from emulators.properties.subjects import Subject
+from emulators.properties.textbook.deadlock_and_termination import NEVER_ENDS_HINT
 from emulators.properties.violation import Violation
 from emulators.runs.recorded_violation import RecordedViolation, event_key
 
 _FAILS = "no_failure"
+_EFFORT = "effort"
 _OF_WAITING = ("deadlock", "termination")
 _MOST_EVENTS = 4
 _MOST_COMPARED = 200
 _OF_MESSAGES = (subjects.MESSAGE, subjects.IGNORED)
 OF_BEGINNING = 30_000
-"""Statements that are traced of a run that hangs or floods: it only repeats itself later."""
-_FLOOD = 2_000
+"""Statements that are traced of a flood, which only repeats itself later."""
 
 
 def subjects_of(violation: Violation) -> list[Subject]:
@@ -63,49 +65,70 @@ def completion(violation: Violation, tracer: Tracer) -> Callable[[Happening | No
         subject.kind in _OF_MESSAGES for subject in violation.about
     )
 
+    is_first_failure = violation.property == _FAILS and not (violation.events or violation.about)
+    judges = cache(partial(_judges, tracer, violation))
+
     def is_complete(happening: Happening | None) -> bool:
-        if happening is not None:
+        if is_first_failure:
+            return happening is not None and _is_failure_of_device(happening.event)
+        if awaited and happening is not None:
             awaited.discard(event_key(happening.event))
         if awaited:
             return False
-        if own := _judges(tracer, violation):
+        if tracer.run is not None and (own := judges()):
             return not violation.at_end and any(judge.violation for judge in own)
         if is_of_events and not violation.at_end:
             return True
-        is_long = is_of_messages and len(tracer.executions) > OF_BEGINNING
+        is_long = is_of_messages and tracer.progress > OF_BEGINNING
         return is_long and all(tracer.receipt_of(subject.path[0]) for subject in violation.about)
 
     return is_complete
 
 
-def within_reach(tracer: Tracer, violation: Violation, about: list[Subject]) -> list[Subject]:
+def _is_failure_of_device(event: RawEvent) -> bool:
+    kind, _, device, _ = event
+    return kind == "fail" and device is not None
+
+
+def subjects_in_run(tracer: Tracer, violation: Violation, about: list[Subject]) -> list[Subject]:
     """Return the subjects that a traced run shows; for a violation without any, the devices.
 
-    Raises `Untraceable` if it has not come to the violation. A flood shows in its beginning.
+    Raises `CutShort` if the run was cut, and `Untraceable` if it lacks the violation.
     """
     if tracer.is_stuck and is_endless(violation):
         return [subjects.device(tracer.executions[-1].cause.device or 0)]
-    if not tracer.is_cut and not _is_violated_alike(tracer, violation):
-        raise Untraceable(ANOTHER_RUN)
-    failures = [subjects.event(event) for event in tracer.events("fail") if event[2] is not None]
-    lacking = set(map(event_key, violation.events)).difference(map(event_key, tracer.events()))
-    lacks_failure = violation.property == _FAILS and not any(tracer.events("fail"))
-    is_early = not violation.at_end and not _is_violated_alike(tracer, violation)
-    if lacking or lacks_failure or tracer.is_stuck or is_early:
-        if not tracer.is_cut:
-            raise Untraceable(ANOTHER_RUN)
-        is_flood = bool(lacking) and all(key[0] in STEPS for key in lacking)
-        like = _send_like(tracer, violation.events[-1:])
-        if like is None or not (violation.at_end or is_flood):
-            raise Untraceable(too_long(tracer))
-        return _so_far(tracer, about, like)
-    if tracer.is_cut and (like := _send_like(tracer, ())):
+    if tracer.is_cut and not tracer.is_in_endless_loop:
+        raise CutShort(tracer)
+    if not _has_violation(tracer, violation) and not (tracer.is_cut and violation.at_end):
+        raise CutShort(tracer) if tracer.is_cut else Untraceable(ANOTHER_RUN)
+    return _with_devices(tracer, violation, about)
+
+
+def subjects_in_beginning(
+    tracer: Tracer, violation: Violation, about: list[Subject]
+) -> list[Subject]:
+    """Return the subjects of a flood of which only the beginning was traced."""
+    like = _send_like(tracer, violation.events[-1:])
+    if like is not None:
         about = _so_far(tracer, about, like)
-    waiting = [*map(subjects.device, tracer.waiting)]
+    return _with_devices(tracer, violation, about)
+
+
+def _has_violation(tracer: Tracer, violation: Violation) -> bool:
+    if violation.property == _FAILS and not any(tracer.events("fail")):
+        return False
+    has_events = set(map(event_key, violation.events)) <= set(map(event_key, tracer.events()))
+    return has_events and _is_violated_alike(tracer, violation)
+
+
+def _with_devices(tracer: Tracer, violation: Violation, about: list[Subject]) -> list[Subject]:
+    """Add the waiting devices to the subjects of a violation, if it is about them or has none."""
+    waiting = list(map(subjects.device, tracer.waiting))
     if violation.property in _OF_WAITING:
-        return [*dict.fromkeys([*about, *waiting])]
+        return list(dict.fromkeys([*about, *waiting]))
+    failures = [subjects.event(event) for event in tracer.events() if _is_failure_of_device(event)]
     changed = [] if violation.changed is None else [subjects.device(violation.changed)]
-    return about or failures[:1] or changed or waiting or [*map(subjects.device, tracer.devices)]
+    return about or failures[:1] or changed or waiting or list(map(subjects.device, tracer.devices))
 
 
 def _so_far(tracer: Tracer, about: list[Subject], like: RawEvent) -> list[Subject]:
@@ -126,16 +149,17 @@ def _so_far(tracer: Tracer, about: list[Subject], like: RawEvent) -> list[Subjec
     return [*dict.fromkeys(found)]
 
 
-def shows_early(violation: Violation) -> bool:
-    """Return whether the beginning of a long run will do: it hangs, or floods the network."""
-    about = subjects_of(violation)
-    if about and about[0].kind == subjects.VALUE:  # it may be written late
-        return False
-    messages = [subject.path[0] for subject in about if subject.kind in _OF_MESSAGES]
-    serials = [*messages, *(event[3][1] for event in violation.events if event[0] in STEPS)]
-    return violation.at_end or any(
-        isinstance(serial, int) and serial > _FLOOD for serial in serials
-    )
+def is_flood(violation: Violation, has_flooded: bool) -> bool:
+    """Return whether a violation is that a run goes on and on, which its beginning shows too.
+
+    If the run is known to have flooded the network, that goes for whatever its end lacks, except
+    for a value, which may have been written late.
+    """
+    is_of_value = bool(violation.about) and violation.about[0].kind == subjects.VALUE
+    if has_flooded and violation.at_end and not is_of_value:
+        return True
+    is_cut_off = violation.property == "termination" and NEVER_ENDS_HINT in violation.hint
+    return is_cut_off or violation.property == _EFFORT
 
 
 def is_endless(violation: Violation) -> bool:

@@ -17,7 +17,10 @@ _WIDTH, _DEPTH = 200, 5
 
 
 class Change(NamedTuple):
-    """A new value. `execution` has written it; None is given code. `clock` counts executions."""
+    """A new value. `execution` has written it; None is given code. `clock` counts executions.
+
+    A change that `is_untraced` sums up what has happened to the value in a gap of the history.
+    """
 
     clock: int
     old: Any
@@ -26,6 +29,7 @@ class Change(NamedTuple):
     step: int
     execution: Execution | None = None
     is_restart: bool = False
+    is_untraced: bool = False
 
 
 class WatchedValue:

@@ -150,7 +150,16 @@ def _checks(config: RunConfig) -> list[str]:
 
 def tracing(run: GradedRun, repair: Repair | None = None) -> Callable[[], Why]:
     """Return the function that traces a failed run. It keeps no more of it than it needs."""
-    return partial(_why, run.config, run.violations[0], run.judgements, repair, run.story)
+    return partial(
+        _why,
+        run.config,
+        run.violations[0],
+        run.judgements,
+        repair,
+        run.story,
+        messages=run.statistics.sent,
+        has_flooded=run.stopped_by == "messages",
+    )
 
 
 def _why(
@@ -159,6 +168,9 @@ def _why(
     judgements: Sequence[Judgement],
     repair: Repair | None,
     story: Sequence[str],
+    *,
+    messages: int,
+    has_flooded: bool,
 ) -> Why:
     """Trace a run. Functions judge it again only if the violation is about a call of theirs."""
     from emulators.explanation.queries import explain
@@ -173,6 +185,8 @@ def _why(
         config,
         violation,
         repeat=lambda tracer: graded_run(config, asked, repair=repair, tracer=tracer),
+        messages=messages,
+        has_flooded=has_flooded,
     )
     return structs.replace(why, notes=(*_story_so_far(story), *why.notes))
 

@@ -19,6 +19,7 @@ QUIET = 50
 """After this many rounds of 0.1 virtual seconds without an event, no further event is expected."""
 _LIMIT_NAMES = ("rounds", "time", "messages")
 """The values of `run.stopped_by` which mean that a limit has stopped the run."""
+NEVER_ENDS_HINT = "Does it need more time, or does it never end?"
 
 
 class Deadlock(Property):
@@ -207,7 +208,7 @@ class Termination(Property):
         location = run.standing[running[0]]
         # In a standstill, all devices wait forever, so more time would not help.
         if run.stopped_by in _LIMIT_NAMES and not run.standstill:
-            question = "Does it need more time, or does it never end?"
+            question = NEVER_ENDS_HINT
         else:
             question = "Which message was it waiting for?"
         self.violated(

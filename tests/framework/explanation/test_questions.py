@@ -404,10 +404,10 @@ def test_a_long_computation_is_not_taken_for_a_wait(tmp_path, monkeypatch):
     monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 500)
     config = receiver(tmp_path, "for _ in range(900):", "    self.x += 1")
     why = explain(config, Violation("p", "", "", at_end=False, about=(about.value(1, "x"),)))
-    assert "more than 500 statements" in why.problem
+    assert line_with(why, "self.x += 1").values.endswith("x = 900, was 899")
 
 
-def test_a_flood_is_explained_by_its_beginning_and_says_so(tmp_path, monkeypatch):
+def test_an_earlier_message_stands_for_one_that_is_late_in_a_flood(tmp_path, monkeypatch):
     monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 200)
     text = """
     class Node(Device):
@@ -416,7 +416,7 @@ def test_a_flood_is_explained_by_its_beginning_and_says_so(tmp_path, monkeypatch
                 self.medium.send(Note(self.index, 1 - self.index))
                 self.medium.wait_for_message()
     """
-    violation = Violation("p", "", "", about=(about.message(5000),))
+    violation = Violation("effort", "", "", about=(about.message(5000),))
     why = explain(config_of(tmp_path, text), violation)
     assert line_with(why, "medium.send").is_marked
-    assert why.notes[-1].endswith("steps of this long run were traced.")
+    assert why.notes[-1].endswith("steps were traced, as the run goes on and on.")

@@ -1,0 +1,218 @@
+"""A failure or a question late in a long run is explained from the stretches that matter."""
+
+import pytest
+
+from emulators.base.errors import Unresponsive
+from emulators.explanation import planning, queries, survey, tracer
+from emulators.explanation.queries import ask, explain
+from emulators.properties import subjects as about
+from emulators.properties.violation import Violation
+from emulators.runs.prepared_run import prepared
+from emulators.scenarios.faults import Crash
+from emulators.scenarios.network import Network
+from tests.framework.explanation.programs import config_of, explained, line_with
+
+TURNS = 600
+FAILURE = Violation("no_failure", "", "")
+DEADLOCK = Violation("deadlock", "", "")
+
+
+@pytest.fixture(autouse=True)
+def small_limits(monkeypatch):
+    """Let a run of a few hundred messages count as long."""
+    monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 500)
+    monkeypatch.setattr(queries, "MOST_EXECUTIONS", 2_000)
+    for name in ("_MAX_WHOLE", "_BEGINNING", "_LAST_STRETCH", "_END", "_AROUND_NAMED"):
+        monkeypatch.setattr(planning, name, getattr(planning, name) // 50)
+
+
+def ping_pong(folder, turn="pass", end="pass", **options):
+    """Two devices that exchange a message and then run `turn`, again and again, and then `end`."""
+    body = turn.replace("\n", "\n" + " " * 16)
+    rest = end.replace("\n", "\n" + " " * 12)
+    text = f"""
+    class Node(Device):
+        def __init__(self, index, number_of_devices, medium):
+            super().__init__(index, number_of_devices, medium)
+            self.x = 0
+            self.table = {{}}
+
+        def run(self):
+            local = 0
+            for turn in range({TURNS}):
+                self.medium.send(Note(self.index, 1 - self.index, turn))
+                note = self.medium.wait_for_message()
+                {body}
+            {rest}
+    """
+    return config_of(folder, text, **{"type": "async", "max_time": 1e6, **options})
+
+
+@pytest.mark.parametrize("when", [3, 300])
+@pytest.mark.parametrize("timing", ["async", "sync"])
+def test_an_old_write_is_found_from_a_late_assertion(tmp_path, when, timing):
+    turn = f"if turn == {when}:\n    self.x = turn"
+    why = explain(ping_pong(tmp_path, turn, "assert self.x == 0", type=timing), FAILURE)
+    assert line_with(why, "assert").is_marked
+    assert f"x = {when}, was 0" in line_with(why, "self.x = turn").values
+    assert not why.notes
+
+
+@pytest.mark.parametrize("name", ["self.x", "local"])
+def test_a_rare_update_is_found_behind_many_usual_ones(tmp_path, name):
+    turn = f"{name} += 1\nif turn == 200:\n    {name} -= 3"
+    why = explain(ping_pong(tmp_path, turn, f"assert {name} == {TURNS}"), FAILURE)
+    assert "= 198" in line_with(why, "-= 3").values
+
+
+def test_the_write_of_the_item_that_is_read_is_found(tmp_path):
+    turn = "self.table[turn] = turn - 250"
+    why = explain(ping_pong(tmp_path, turn, "assert self.table[250]"), FAILURE)
+    assert "table[250] = 0" in line_with(why, "turn - 250").values
+
+
+def test_a_statement_that_writes_after_it_has_waited_keeps_its_value(tmp_path):
+    turn = """if turn == 300:
+    self.medium.send(Note(self.index, 1 - self.index, -1))
+    self.x = self.medium.wait_for_message().number or 1"""
+    why = explain(ping_pong(tmp_path, turn, "assert not self.x", type="sync"), FAILURE)
+    assert "x = -1, was 0" in line_with(why, ".number or 1").values
+
+
+def test_a_failure_in_the_middle_of_a_run_is_traced_there(tmp_path):
+    turn = "self.x += 1\nassert turn < 400 or self.index"
+    why = explain(ping_pong(tmp_path, turn), FAILURE)
+    assert "turn = 400" in line_with(why, "assert").values
+
+
+@pytest.mark.parametrize("name", ["self.x", "local"])
+def test_a_write_is_not_shown_if_a_gap_has_replaced_it(tmp_path, monkeypatch, name):
+    monkeypatch.setattr(planning, "_BUDGET", 0)
+    turn = f"if turn == 0:\n    {name} = turn + 5\nif turn == 300:\n    {name} = 7"
+    why = explain(ping_pong(tmp_path, turn, f"assert {name} == 0"), FAILURE)
+    assert line_with(why, "assert").values.endswith("= 7")
+    assert not [line for line in why.lines if f"{name.removeprefix('self.')} = 5" in line.values]
+
+
+def test_the_turns_of_a_loop_are_not_counted_across_a_gap(tmp_path):
+    why = explain(ping_pong(tmp_path, end="assert turn == 0"), FAILURE)
+    assert not [line for line in why.lines if "ran " in line.values]
+    assert not [step for step in why.steps if "starts" in step.text and step.step > 2]
+
+
+def test_a_long_computation_is_followed_to_its_end(tmp_path):
+    end = "for number in range(5000):\n    self.x += 1\nassert self.x < 0"
+    why = explain(ping_pong(tmp_path, end=end), FAILURE)
+    assert "x = 5000, was 4999" in line_with(why, "self.x += 1").values
+
+
+def test_large_comprehensions_do_not_crowd_out_the_cause(tmp_path):
+    turn = "odd = [n for n in range(300) if n % 2]\nif turn == 300:\n    self.x = len(odd)"
+    why = explain(ping_pong(tmp_path, turn, "assert self.x == 0"), FAILURE)
+    assert "x = 150, was 0" in line_with(why, "len(odd)").values
+
+
+def test_the_message_that_a_violation_names_is_traced(tmp_path):
+    def violation(trace, result):
+        sends = [event for event in trace if event.kind == "send"]
+        return Violation("p", "", "", (sends[700], sends[-1]), about=(about.message(sends[700]),))
+
+    why = explained(ping_pong(tmp_path), violation)
+    assert "Note(number=350)" in line_with(why, "medium.send").values
+
+
+RELAY = """
+class Node(Device):
+    def run(self):
+        if self.index == 0:
+            self.medium.send(Note(0, 1))
+        while True:
+            note = self.medium.wait_for_message()
+            if note.number == 400:
+                self.medium.send(Note(self.index, 2, 5000))
+            if note.number < 900:
+                self.medium.send(Note(self.index, 1 - self.index, note.number + 1))
+"""
+
+
+def test_a_late_deadlock_says_where_each_device_waits(tmp_path):
+    why = explain(config_of(tmp_path, RELAY, devices=4, type="async"), DEADLOCK)
+    line = line_with(why, "wait_for_message").line
+    assert [f"waits in line {line}" in note for note in why.notes] == [True] * 4
+    assert "receives Note(number=900)" in " ".join(step.text for step in why.steps)
+
+
+def test_a_message_in_a_gap_is_neither_unsent_nor_unreceived(tmp_path, monkeypatch):
+    monkeypatch.setattr(planning, "_BUDGET", 0)
+    why = explain(config_of(tmp_path, RELAY, devices=3, type="async"), DEADLOCK)
+    assert why.notes[2] == (
+        "Device 2 is waiting. The last message sent to it, Note from device 1, was received."
+    )
+
+
+def test_a_late_endless_loop_is_shown_with_its_cause(tmp_path):
+    turn = "if turn == 300:\n    self.x = 1"
+    config = ping_pong(tmp_path, turn, "while self.x:\n    local += 1")
+    why = explain(config, Violation("no_failure", "", str(Unresponsive())))
+    assert "x = 1, was 0" in line_with(why, "self.x = 1").values
+    assert "is busy" in why.notes[0]
+
+
+def test_a_run_that_is_too_long_even_for_a_survey_says_so(tmp_path, monkeypatch):
+    monkeypatch.setattr(survey, "MAX_TICKS", 2_000)
+    why = explain(ping_pong(tmp_path, end="assert False"), FAILURE)
+    assert "statements before it gets there" in why.problem
+
+
+@pytest.mark.parametrize("step", [900, 2_000, None])
+@pytest.mark.parametrize(
+    "subject",
+    [
+        about.value(1, "x"),
+        about.value(0, "table", 3),
+        about.message(420),
+        about.ignored(421),
+        about.device(1),
+        about.missing(0, "sleep"),
+    ],
+    ids=lambda subject: subject.kind,
+)
+def test_a_late_question_has_the_same_answer_as_with_a_whole_trace(
+    tmp_path, monkeypatch, subject, step
+):
+    turn = "self.table[turn // 50] = turn\nif turn % 170 == 0:\n    self.x = note.number"
+    config = ping_pong(tmp_path, turn)
+    sparse = ask(config, subject, step)
+    monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 150_000)
+    whole = ask(config, subject, step)
+    assert not sparse.problem
+    assert (sparse.sentence, sparse.step, sparse.steps) == (whole.sentence, whole.step, whole.steps)
+
+
+def test_a_value_that_a_restart_in_the_middle_has_lost_is_traced_to_it(tmp_path):
+    text = """
+    import time
+
+    class Node(Device):
+        def __init__(self, index, number_of_devices, medium):
+            super().__init__(index, number_of_devices, medium)
+            self.x = 0
+
+        def run(self):
+            while True:
+                if 5 < time.monotonic() < 6:
+                    self.x = 1
+                time.sleep(0.05)
+    """
+    network = Network(crashes=(Crash(1, "300r", "310r"),))
+    config = config_of(tmp_path, text, type="async", network=network, max_time=80)
+    assert "lost in a restart" in ask(config, about.value(1, "x")).sentence
+
+
+def test_a_flood_is_explained_by_its_beginning_and_says_so(tmp_path):
+    config = ping_pong(tmp_path, max_messages=TURNS, checks=("termination",))
+    with prepared(config, quiet=True) as run:
+        [violation] = [checker.violation for checker in run.go().properties]
+    why = explain(config, violation)
+    assert line_with(why, "medium.send")
+    assert why.notes[-1].startswith("Only the first")
