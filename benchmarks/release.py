@@ -47,7 +47,9 @@ class Side:
     def __init__(self, root: Path, scratch: Path) -> None:
         self.root, self._scratch = root, scratch
 
-    def start(self, *arguments: object, output: int = subprocess.DEVNULL) -> subprocess.Popen[str]:
+    def start(
+        self, *arguments: object, output: int = subprocess.DEVNULL, errors: int | None = None
+    ) -> subprocess.Popen[str]:
         """Start Python in the folder."""
         own = {"PYTHONPATH": str(self.root), "PYTHONHASHSEED": "0", "PYTHONDONTWRITEBYTECODE": ""}
         return subprocess.Popen(
@@ -55,6 +57,7 @@ class Side:
             cwd=self.root,
             env={**os.environ, **own, "PYTHONPYCACHEPREFIX": str(self._scratch / "bytecode")},
             stdout=output,
+            stderr=errors,
             text=True,
         )
 

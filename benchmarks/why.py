@@ -3,6 +3,7 @@
     python3 benchmarks why
     python3 -m benchmarks.why 2 13 --only today --misses    # some lectures, one measure
     python3 -m benchmarks.why --solutions DIR               # exercise2.py, lecture2/*.toml, …
+    python3 -m benchmarks.why --only late                   # a failure late in a long run
 
 A mutant is tested by the first case of its `caught_by`, with its seed. The lines of today's report
 are those of ``why`` in its JSON. The lines of the release's report are all that its text names.
@@ -12,8 +13,11 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
 import random
 import re
+import subprocess
+import sys
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 from statistics import mean, median
@@ -23,13 +27,14 @@ from typing import Any, NamedTuple
 from benchmarks.changed_lines import chance, changed_lines, own_lines
 from benchmarks.measuring import ROOT, report
 from benchmarks.release import DATA, Side, unpack_release
+from benchmarks.release import RELEASE as LATEST_RELEASE
 from emulators.course.catalog import current_course
 from emulators.grading.mutants import Mutant, mutants
 from emulators.grading.suites import lectures
 
 RELEASE = "c191c3ae"
 OTHER_STYLES = DATA / "other_styles"
-MEASURES = ("today", "release", "time")
+MEASURES = ("today", "release", "time", "late")
 BAR = 1.25
 
 Case = Mapping[str, Any]
@@ -156,6 +161,38 @@ def report_time(today: Side, programs: Sequence[Wrong], turns: int, scratch: Pat
     report("Processor time of a failing grade", heads, rows)
 
 
+def report_late_failure(today: Side, turns: int, scratch: Path) -> None:
+    """Run a program that fails long after its mistake, today and with the release, and print."""
+    sides = {"today": today}
+    if unpack_release(scratch / LATEST_RELEASE):
+        sides[LATEST_RELEASE] = Side(scratch / LATEST_RELEASE, scratch)
+    rows = []
+    for name, side in sides.items():
+        _run_late_failure(side, 10)  # to have the bytecode
+        for messages in (20_000, 80_000):
+            runs = [_run_late_failure(side, messages) for _ in range(turns)]
+            seconds, megabytes, is_shown = map(median, zip(*runs, strict=True))
+            figures = [f"{seconds:.1f} s", f"{megabytes:.0f} MB", "yes" if is_shown else "no"]
+            rows.append([name, f"{messages:,}", *figures])
+    report("A late failure", ["", "messages", "CPU time", "memory", "cause shown"], rows)
+
+
+def _run_late_failure(side: Side, messages: int) -> tuple[float, float, bool]:
+    """Return the seconds and megabytes of the whole command, and whether it shows the cause."""
+    program = "--file", DATA / "late_failure.py", "--algorithm", "Counter", "--devices", 2
+    options = "--type", "async", "--seed", 1, "--max-time", 100_000, "--set", f"MESSAGES={messages}"
+    command = "exercise_runner.py", *program, *options, "--quiet"
+    process = side.start(*command, output=subprocess.PIPE, errors=subprocess.STDOUT)
+    assert process.stdout is not None
+    with process.stdout:
+        printed = process.stdout.read()
+    _, status, used = os.wait4(process.pid, 0)
+    process.returncode = os.waitstatus_to_exitcode(status)
+    megabytes = used.ru_maxrss / (2**20 if sys.platform == "darwin" else 2**10)
+    is_shown = re.search(r"self\.count -= 3\s+# .*count = ", printed) is not None
+    return used.ru_utime + used.ru_stime, megabytes, is_shown
+
+
 def main(
     numbers: Sequence[int] = (),
     folders: Sequence[Path | None] = (None, OTHER_STYLES),
@@ -170,6 +207,8 @@ def main(
         sides = {"today": today} if "today" in measures else {}
         if "release" in measures and unpack_release(scratch / RELEASE, RELEASE):
             sides[RELEASE] = Side(scratch / RELEASE, scratch)
+        if "late" in measures and not numbers:
+            report_late_failure(today, turns, scratch)
         for place, folder in enumerate(folders):
             programs = [
                 program
