@@ -5,10 +5,23 @@ Effects are named as in `statements.effects_of`. Calls are resolved by name alon
 
 from __future__ import annotations
 
+import ast
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
 from emulators.explanation.statements import Function, Statement
+from emulators.inspection.source import cached_source_lines, syntax_tree_or_empty
+
+
+def functions_in(file: str) -> list[Function]:
+    """Return the functions of a file that is not traced, without their statements."""
+    source = cached_source_lines(file)
+    nodes = ast.walk(syntax_tree_or_empty("".join(source)))
+    return [
+        Function(node.name, file, source, node, [])
+        for node in nodes
+        if isinstance(node, ast.FunctionDef)
+    ]
 
 
 class Effects:

@@ -11,11 +11,12 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-from emulators.events.outlines import Collection, Word
+from emulators.events.outlines import Collection, Record, Word
 from emulators.events.snapshots import OPAQUE
 from emulators.events.value_text import format_value
-from emulators.explanation.executions import Execution
+from emulators.explanation.executions import MOST_NOTED, Execution
 from emulators.inspection.attributes import IMMUTABLE_TYPES
+from emulators.inspection.syntax_trees import called_name
 
 SIGNS: dict[type, str] = {
     ast.Lt: "<",
@@ -33,6 +34,7 @@ OPPOSITES = {"==": "!=", "is": "is not", "in": "not in", "<": ">=", ">": "<="}
 OPPOSITES |= {opposite: sign for sign, opposite in OPPOSITES.items()}
 _EQUALITIES = ("==", "!=", "is", "is not")
 _ORDERINGS = ("<", "<=", ">", ">=")
+_INEQUALITIES = ("<", ">", "!=", "is not")
 _MAX_VALUE_LENGTH = 24
 _SELF = re.compile(r"(?<![\w.])self\.")
 
@@ -56,25 +58,27 @@ class Fact(NamedTuple):
 
 
 def deciding_parts(
-    test: ast.expr, outcome: bool, is_evaluated: Callable[[ast.expr], bool]
+    test: ast.expr, outcome: bool, is_evaluated: Callable[[ast.expr], bool] | None
 ) -> Iterator[tuple[ast.expr, bool]]:
     """Yield the operands of ``and``, ``or`` and ``not`` that decided a condition, with their truth.
 
-    Nothing is yielded for an operation that a literal among its operands may have decided.
+    Nothing is yielded for an operation that a literal among its operands may have decided. Without
+    `is_evaluated`, an operation that may have been short-circuited is yielded as a whole.
     """
     if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
         yield from deciding_parts(test.operand, not outcome, is_evaluated)
-    elif isinstance(test, ast.BoolOp):
-        operands = [operand for operand in test.values if is_evaluated(operand)]
-        is_short_circuited = isinstance(test.op, ast.And) != outcome
-        if is_short_circuited:
-            if any(isinstance(operand, ast.Constant) for operand in test.values):
-                return
-            operands = operands[-1:]
-        for operand in operands:
-            yield from deciding_parts(operand, outcome, is_evaluated)
-    else:
+    elif not isinstance(test, ast.BoolOp):
         yield test, outcome
+    elif isinstance(test.op, ast.And) == outcome:  # it took every operand
+        for operand in test.values:
+            if not isinstance(operand, ast.Constant):
+                yield from deciding_parts(operand, outcome, is_evaluated)
+    elif is_evaluated is None:
+        yield test, outcome
+    elif not any(isinstance(operand, ast.Constant) for operand in test.values):
+        evaluated = [operand for operand in test.values if is_evaluated(operand)]
+        if evaluated:
+            yield from deciding_parts(evaluated[-1], outcome, is_evaluated)
 
 
 def facts_of(execution: Execution) -> list[Fact]:
@@ -83,7 +87,10 @@ def facts_of(execution: Execution) -> list[Fact]:
     if execution.outcome is None or not isinstance(test, ast.expr):
         return []
     condition = _Condition(execution)
-    parts = deciding_parts(test, bool(execution.outcome), condition.is_evaluated)
+    # A long comprehension leaves no room for the values of the operands after it.
+    has_all_values = len(execution.values) < MOST_NOTED
+    is_evaluated = condition.is_evaluated if has_all_values else None
+    parts = deciding_parts(test, bool(execution.outcome), is_evaluated)
     facts = (condition.fact(part, is_true) for part, is_true in parts)
     return list({fact.claim: fact for fact in facts}.values())
 
@@ -102,15 +109,18 @@ class _Condition:
         return any(part in self._values for part in ast.walk(node))
 
     def fact(self, node: ast.expr, is_true: bool) -> Fact:
-        """Return what is known from the truth of an expression without logical operators."""
+        """Return what is known from the truth of one of the `deciding_parts`."""
         if isinstance(node, ast.Compare) and len(node.ops) == 1:
             return self._comparison(node, is_true)
         if isinstance(node, ast.Compare):
             return Fact(node, _source(node) if is_true else f"not ({_source(node)})")
-        value = self._value(node)
+        value = is_true if called_name(node) in ("all", "any") else self._value(node)
+        if is_true and node in self._values and (value is OPAQUE or isinstance(value, Record)):
+            # The tracer takes no snapshot of a message that it saw arrive, but of an older one.
+            return Fact(node, f"{_operand(node)} is not None", value, "is not", None)
         if value is OPAQUE:
-            value = is_true
-        return Fact(node, f"{_source(node)} is {_format(value)}", value)
+            return Fact(node, _operand(node) if is_true else f"not {_operand(node)}")
+        return Fact(node, f"{_operand(node)} is {_format(value)}", value)
 
     def _comparison(self, node: ast.Compare, is_true: bool) -> Fact:
         left_node, right_node = node.left, node.comparators[0]
@@ -128,6 +138,8 @@ class _Condition:
         values = f"{_format(left)} {sign} {_format(right)}"
         if not is_true and not has_opposite:
             claim, values = f"not {claim}", f"not {values}"
+        elif sign in _INEQUALITIES and _format(left) == _format(right):
+            values = ""  # they are rounded or shortened, and would read as ``1 > 1``
         if left is OPAQUE or right is OPAQUE or right is None or values == claim:
             values = ""
         return Fact(node, claim, left, sign, right, values)
@@ -166,8 +178,9 @@ def _operand(node: ast.expr) -> str:
 def _source(node: ast.expr) -> str:
     """Return the code of an expression, without ``self.``."""
     text = ast.unparse(node)
-    if isinstance(node, ast.Call) and not node.keywords:
-        match node.args:
-            case [ast.GeneratorExp() as generator]:  # `unparse` would double the brackets
-                text = ast.unparse(node.func) + ast.unparse(generator)
+    for part in ast.walk(node):
+        match part:
+            case ast.Call(args=[ast.GeneratorExp() as generator], keywords=[]):
+                argument = ast.unparse(generator)  # `unparse` doubles its brackets in a call
+                text = text.replace(f"({argument})", argument)
     return _SELF.sub("", text)

@@ -14,7 +14,9 @@ from emulators.base.time_units import seconds
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.course.declaration import Picture
 from emulators.course.layout import LectureLayout
+from emulators.events.envelopes import DESTINATION, SERIAL
 from emulators.events.model import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_step_event
+from emulators.explanation.executions import Execution
 from emulators.explanation.tracer import is_in_receive_all
 from emulators.inspection.source import refresh_line_cache
 from emulators.kernel.scheduler import Resumable, Task
@@ -47,9 +49,9 @@ from emulators.visualization.narration.step_tracer import StepTracer
 
 _MOST_HANDLED = 40
 """Steps of one device in a row after which their reasons are worked out, even if it goes on."""
-_LEFT_OUT = "Annotations, state and code are omitted this late in a run" + (
-    "" if IN_BROWSER else "; the window shows them"
-)
+_LEFT_OUT = "Annotations, state and code are omitted this late in a run"
+if not IN_BROWSER:
+    _LEFT_OUT += "; the window shows them"
 _MARKS_ONLY = "State and code are omitted this late in a run"
 _BEGINNING = (Part("Nothing has happened yet"),)
 
@@ -90,32 +92,43 @@ class Narrator(Observer, ProgramRewriter):
         self.wanted: Callable[[int], bool] = lambda number: True
         self.closely: Callable[[int], bool] = lambda number: True
         self.roughly: Callable[[int], bool] = lambda number: False
+        self.names_attributes = True
+        self._explains = explains
+        self._traces = traces
+        self._skipped = skipped
+        self._most = most
+
         self.steps: dict[int, Step] = {}
         self.count = 0
+        self.left_out = 0
         self.main_file = ""
-        self.names_attributes = True
-        self._calls, self._layout = student_calls or StudentCalls(), LectureLayout(Picture())
+        self._calls = student_calls or StudentCalls()
+        self._layout = LectureLayout(Picture())
         self.looks = Looks(self._layout, self._calls)
         self._rows = EventRows(self._layout, self.looks, self._calls)
         self.rows = self._rows.rows
-        self.sightings = Sightings(self.rows, lambda: self.count + (self._open is None))
-        self._explains, self._skipped, self._most = explains, skipped, most
-        self._traces = traces
+        self.sightings = Sightings(self.rows, self._current_step)
         self._tracer = StepTracer()
-        self.left_out = 0
-        self._drafts: dict[int, Draft] = {}
-        self._early: list[RawEvent] = []
         self._run: Simulation | None = None
+        self._rule: Sentence = ()
+        self._early: list[RawEvent] = []
+        """The events of the constructors, which come before `watch`."""
+        self._is_beginning = False
+
         self._open: _Open | None = None
         self._told = 0
+        """The number of rows that belong to closed steps."""
         self._paused: tuple[_Open, int] | None = None
         """The last step and its first row, if it was over before the run stopped at it."""
-        self._sends: list[EventRow] = []
-        self._last: dict[int, EventRow] = {}
-        self._reasons: ReasonFinder | None = None
         self._seen = -1
-        self._rule: Sentence = ()
-        self._is_beginning = False
+        """The last step in which the devices were looked at."""
+        self._sends: list[EventRow] = []
+        """The broadcast so far, or the single send that may begin one."""
+        self._last: dict[int, EventRow] = {}
+        """The last row of each device."""
+        self._reasons: ReasonFinder | None = None
+        self._drafts: dict[int, Draft] = {}
+        """The drafts of the steps to which `_reasons` may still add why nothing is sent."""
 
     def rewrite(self, original: ProgramCode | None) -> ProgramCode:
         """Return the program with the hooks of the tracer."""
@@ -125,9 +138,12 @@ class Narrator(Observer, ProgramRewriter):
     def watch(self, run: Simulation, picture: Picture) -> None:
         """Describe the beginning of a run whose devices are constructed."""
         self._layout.picture = picture
-        self._run, self.scene = run, Scene(run, self._layout, self.looks, self._calls)
-        self.main_file, rule = _file_of(run.devices), sentences.rule_of(run.devices)
+        self._run = run
+        self.scene = Scene(run, self._layout, self.looks, self._calls)
+        class_files = self._tracer.class_files = _class_files(run.devices)
+        self.main_file = class_files[0] if class_files else ""
         self.looks.main_folder = os.path.dirname(self.main_file)
+        rule = sentences.rule_of(run.devices)
         self._rule = (Part(rule),) if rule else ()
         refresh_line_cache()
         if self._traces:
@@ -139,7 +155,7 @@ class Narrator(Observer, ProgramRewriter):
         if not self._skipped:
             with run.watchdog:
                 self._describe(0, None)
-        self._tracer.begin_step(self._is_traced_after(0))
+        self._trace_after(0, is_receipt=False)
         for event in self._early:
             self.on_event(event)
 
@@ -196,7 +212,7 @@ class Narrator(Observer, ProgramRewriter):
         tracer = self._tracer
         begins_step = is_step_event(event)
         if begins_step:
-            tracer.begin_step(self._is_traced_after(self.count + 1))
+            self._trace_after(self.count + 1, is_receipt=event[0] == "receive")
         if not tracer.is_awake:
             self._hear(self._run, event, begins_step)
             return
@@ -228,40 +244,61 @@ class Narrator(Observer, ProgramRewriter):
             self.scene.note(kind, row.device)
             self._last[row.device] = row
 
-    def _is_traced_after(self, number: int) -> bool:
-        """Return whether to trace what follows a step, which includes what leads to the next."""
-        if not self._traces or self._skipped or len(self.rows) >= self._most:
-            return False
-        return any(self.wanted(step) and self.closely(step) for step in (number, number + 1))
+    def _trace_after(self, number: int, is_receipt: bool) -> None:
+        """Trace what follows a step if it is seen closely, or the next one, to which that leads."""
+        may_trace = self._traces and not self._skipped
+        if may_trace and (self._is_followed(number) or self._is_followed(number + 1)):
+            continues_work = self._reasons is not None or self._batches.present is not None
+            self._tracer.begin_step(is_receipt, continues_work)
+        else:
+            self._tracer.sleep()
+
+    def _is_followed(self, number: int) -> bool:
+        """Return whether the devices are looked at in a step."""
+        return self.wanted(number) and len(self.rows) < self._most and self.closely(number)
+
+    def _current_step(self) -> int:
+        """Return the step to which an event belongs now: the open one, or else the next."""
+        return self.count if self._open is not None else self.count + 1
 
     def _hear(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         kind, _, device, _ = event
         if begins_step:
-            self._close(
-                kind == "send" and self._open is not None and self._open.event.device == device
-            )
-            self.count += 1
-            if not (kind in STEPS and self._is_followed() and self._batches.goes_on(event)):
-                self._end_batch()
+            self._advance(event)
         self._controls.note(kind)
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
             self.scene.note(kind, device)
         if self._skipped:
             self._skipped -= 1
-            return
-        if len(self.rows) >= self._most:
-            self.left_out += kind != "round"
-            return
+        elif len(self.rows) < self._most:
+            self._add_row(run, event, begins_step)
+        elif kind != "round":
+            self.left_out += 1
+
+    def _advance(self, event: RawEvent) -> None:
+        """Close the step at hand, because an event begins the next."""
+        kind, _, device, subject = event
+        is_same_device = self._open is not None and self._open.event.device == device
+        self._close(sends_more=kind == "send" and is_same_device)
+        self.count += 1
+        if kind in ("send", "undeliverable") and self._reasons is not None:
+            # Even a send that is not shown is an answer to a message that is.
+            self._reasons.sends(device, self._sending(subject[SERIAL]), subject[DESTINATION])
+        if not (kind in STEPS and self._is_followed(self.count) and self._batches.goes_on(event)):
+            self._end_batch()
+
+    def _add_row(self, run: Simulation, event: RawEvent, begins_step: bool) -> None:
         if run.is_user_acting and self._open is None and self._paused and not begins_step:
             self._open, self._told = self._paused  # what a person does there belongs to it
-        number = self.count + (not (begins_step or self._is_beginning) and self._open is None)
+        number = self.count if begins_step or self._is_beginning else self._current_step()
         frames = of_program(stack(sys._getframe())) if self.wanted(number) else []
         lines = (frame.f_lineno for frame in frames if frame.f_code.co_filename == self.main_file)
         with beside_run(run.scheduler):
             self._rows.add(event, number, next(lines, 0), run.is_user_acting)
             row = self.rows[-1]
             if begins_step:
-                self._open = self._opened(row, frames)
+                self._open = self._open_step(row, frames)
+        kind = event[0]
         if row.device is not None and kind not in CHANNEL_FAULT_KINDS:
             self._last[row.device] = row
         if kind == "enter":
@@ -286,16 +323,17 @@ class Narrator(Observer, ProgramRewriter):
             self.wait()
         self._tracer.trim()
 
-    def _opened(self, event: EventRow, frames: list[FrameType]) -> _Open:
+    def _open_step(self, event: EventRow, frames: list[FrameType]) -> _Open:
         """Begin the step of a message, and follow what its device does with received ones."""
-        number, device, run = self.count, event.device, self._run
+        number = self.count
+        device = event.device
         before = self._last.get(NOBODY if device is None else device)
-        follows = before is not None and before.step == number - 1
+        is_same_device = before is not None and before.step == number - 1
         self._note_broadcast(event)
-        batches = self._batches
-        if batches.present is None and (not follows or len(self._drafts) >= _MOST_HANDLED):
+        is_overdue = len(self._drafts) >= _MOST_HANDLED
+        if self._batches.present is None and (is_overdue or not is_same_device):
             self._end_handling()
-        if run is None or device is None or not (self.wanted(number) and self.closely(number)):
+        if device is None or not (self.wanted(number) and self.closely(number)):
             return _Open(event)
         place = self.looks.place_of(frames)
         if event.kind not in STEPS:
@@ -320,26 +358,24 @@ class Narrator(Observer, ProgramRewriter):
                 self._reasons = ReasonFinder(
                     tracer, tracer.effects, self._layout, self.looks.is_shown
                 )
-            self._reasons.receives(event.step, cause)
+            self._reasons.receives(event.step, cause, frames)
 
     def _follow_send(self, event: EventRow, frames: list[FrameType], look: Look) -> str:
         """Note a send. Return its reason if it is the first for some message, and has one."""
-        happening = self._tracer.sends.get(event.message)
-        execution = None if happening is None else happening.execution
+        execution = self._sending(event.message)
         self._batches.sends(event, execution, frames, look)
         if self._reasons is None or event.device is None:
             return ""
-        self._reasons.sends(execution, event.destination)
         batch = self._batches.present
         follows_receipt = event.device in self._last and self._last[event.device].kind == "receive"
         if follows_receipt or (batch is not None and batch.begins_turn):
             return self._reasons.reason_for(execution)
         return ""
 
-    def _is_followed(self) -> bool:
-        """Return whether the devices are looked at in the step that begins."""
-        is_told = self.wanted(self.count) and len(self.rows) < self._most
-        return is_told and self.closely(self.count)
+    def _sending(self, serial: int) -> Execution | None:
+        """Return the execution that sends a message, or None if that is not traced."""
+        happening = self._tracer.sends.get(serial)
+        return None if happening is None else happening.execution
 
     def _note_broadcast(self, event: EventRow) -> None:
         if not self._sends or not continues_broadcast(self._sends, event):
@@ -478,8 +514,13 @@ class Narrator(Observer, ProgramRewriter):
                 self._retell(self.steps[number], drafts[number]._replace(silence=silence))
 
 
-def _file_of(devices: Iterable[object]) -> str:
-    """Return the file in which the class of the devices is written."""
-    kinds = (kind for device in devices for kind in type(device).__mro__)
-    codes = (getattr(part, "__code__", None) for kind in kinds for part in vars(kind).values())
-    return next((code.co_filename for code in codes if code is not None), "")
+def _class_files(devices: Iterable[object]) -> list[str]:
+    """Return the files in which the methods of the devices are written, from a subclass upward."""
+    files: dict[str, None] = {}
+    for device_class in dict.fromkeys(map(type, devices)):
+        for base in device_class.__mro__:
+            for member in vars(base).values():
+                code = getattr(member, "__code__", None)
+                if code is not None:
+                    files[code.co_filename] = None
+    return list(files)

@@ -8,22 +8,25 @@ from __future__ import annotations
 
 import ast
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from itertools import islice
+from types import FrameType
 from typing import Any
 
 from emulators.course.layout import LectureLayout
 from emulators.events.envelopes import SENDER
 from emulators.events.outlines import Collection
+from emulators.events.snapshots import ABSENT
 from emulators.explanation.effects import Effects
 from emulators.explanation.executions import Cause, Execution, Write
 from emulators.explanation.facts import Fact, facts_of
 from emulators.explanation.history import History
-from emulators.explanation.statements import Kind, Statement
+from emulators.explanation.statements import Function, Kind, Statement
 from emulators.inspection.syntax_trees import called_name
 from emulators.visualization.narration.reason_text import format_reason
 
 NO_ANSWER = "sends nothing"
-_SEND = "send()"
+_SENDS = frozenset({"send()", "broadcast()"})
 _MAX_QUEUE_ENTRIES = 256
 """How many entries at the end of a list are searched for a deferred message."""
 
@@ -46,25 +49,43 @@ class ReasonFinder:
         self._layout = layout
         self._is_shown = is_shown
         self._start = len(history.executions)
+        self._traced_since = self._start
+        """The first execution since the tracer last woke up. Between earlier ones are gaps."""
         self._receipts: dict[int, Cause] = {}
+        self._receiving_lines: set[tuple[str, int]] = set()
+        """The files and lines at which the program has received, including those of callers."""
         self._answered: set[Cause] = set()
         self._followed_by_send: set[Cause] = set()
+        self._followed_by_reply: set[Cause] = set()
+        """Messages to whose sender the device has sent something after its work on them."""
 
-    def receives(self, step: int, cause: Cause) -> None:
-        """Note that the device receives a message in a step."""
-        if not self._receipts and cause.taken_by is not None:
-            is_still_running = cause.taken_by.number == self._start - 1
-            self._start -= 1 if is_still_running else 0  # it may be a condition itself
+    def receives(self, step: int, cause: Cause, frames: Sequence[FrameType]) -> None:
+        """Note that the program's `frames` receive a message in a step."""
+        if cause.taken_by is None:
+            self._traced_since = len(self._history.executions)
+        elif not self._receipts and cause.taken_by in self._history.executions[-1:]:
+            # The statement that takes the message may be a condition itself.
+            self._start = self._traced_since = cause.taken_by.number
         self._receipts[step] = cause
+        self._receiving_lines.update((frame.f_code.co_filename, frame.f_lineno) for frame in frames)
 
-    def sends(self, execution: Execution | None, destination: int | None) -> None:
-        """Note that the device sends a message in an execution, which is None in untraced code."""
+    def sends(self, device: int, execution: Execution | None, destination: object) -> None:
+        """Note that a device sends a message in an execution, which is None in untraced code."""
         if execution is not None and execution.in_hand is not None:
             self._answered.add(execution.in_hand)
-        elif self._receipts:
-            last = next(reversed(self._receipts.values()))
-            is_answer = destination == _sender(last)
-            (self._answered if is_answer else self._followed_by_send).add(last)
+            return
+        causes = [cause for cause in self._receipts.values() if cause.device == device]
+        if not causes:
+            return
+        if execution is None:  # it may be for any of the messages
+            self._traced_since = len(self._history.executions)
+            self._followed_by_send.update(causes)
+        self._followed_by_reply.update(cause for cause in causes if _sender(cause) == destination)
+        last = causes[-1]
+        if _sender(last) == destination:
+            self._answered.add(last)
+        else:
+            self._followed_by_send.add(last)
 
     # -- why it sends
 
@@ -81,9 +102,9 @@ class ReasonFinder:
         return ""
 
     def _last_execution(self, statement: Statement, later: Execution) -> Execution | None:
-        """Return the last execution of a statement before another, since the first receipt."""
+        """Return the last execution of a statement before another, if none can be missing."""
         for execution in reversed(later.call.executions):
-            if execution.number < self._start:
+            if execution.number < self._traced_since:
                 break
             if execution.statement is statement and execution.number < later.number:
                 return execution
@@ -103,15 +124,16 @@ class ReasonFinder:
     def _silence(self, cause: Cause) -> str:
         executions = self._history.executions[self._start :]
         work = [execution for execution in executions if execution.in_hand is cause]
-        writes = (write for execution in work for write in execution.writes)
+        writes = [write for execution in work for write in execution.writes]
         is_queued = any(_has_queued(write, cause) for write in writes)
         test = self._refusal(cause, work)
         if test is None and cause is next(reversed(self._receipts.values())):
             # What follows the work on the last message counts only if it is tied to that message.
+            is_untouched = all(execution is cause.taken_by for execution in work)
             related = [
                 execution
                 for execution in _after_work_on(cause, executions)
-                if is_queued or not work or _writes_read_by(execution, cause)
+                if is_queued or is_untouched or _writes_read_by(execution, cause)
             ]
             test = self._refusal(cause, related)
         if test is None or not self._is_telling(test, cause):
@@ -119,13 +141,17 @@ class ReasonFinder:
         reason = self._format(test)
         if not reason:
             return ""
-        if _is_short_of_count(test, cause):
+        if self._waits_for_count(test, cause):
             return f"waits for more: {reason}"
         if is_queued:
             if _sender(cause) == cause.device:
                 return f"queues its own message: {reason}"
             return f"makes device {_sender(cause)} wait: {reason}"
-        return "" if cause in self._followed_by_send else f"{NO_ANSWER}: {reason}"
+        # If the work on a message has left nothing behind, a later send cannot be its answer.
+        may_be_answered = bool(writes) and cause in self._followed_by_reply
+        if may_be_answered or cause in self._followed_by_send:
+            return ""
+        return f"{NO_ANSWER}: {reason}"
 
     def _refusal(self, cause: Cause, executions: Sequence[Execution]) -> Execution | None:
         """Return the last condition that has skipped a send, in the innermost handler with one."""
@@ -135,7 +161,7 @@ class ReasonFinder:
             if _is_if(execution.statement)
             and execution.outcome is not None
             and not _chooses_destination(execution.statement)
-            and (self._skips_send(execution) or _is_short_of_count(execution, cause))
+            and (self._skips_send(execution) or self._waits_for_count(execution, cause))
         ]
         return max(
             refusals, key=lambda test: (_handler_depth(test, cause), test.number), default=None
@@ -143,13 +169,29 @@ class ReasonFinder:
 
     def _is_telling(self, test: Execution, cause: Cause) -> bool:
         """Return whether a refusal is the reason, and not a choice between two kinds of work."""
-        if _is_short_of_count(test, cause):
+        if self._waits_for_count(test, cause):
             return True
-        may_send_anyway = _SEND in self._effects.skipped_by(test.statement, not test.outcome)
+        may_send_anyway = not _SENDS.isdisjoint(self._effects_of_chosen_code(test))
         return not may_send_anyway and self._depends_on_state(test)
 
+    def _waits_for_count(self, test: Execution, cause: Cause) -> bool:
+        """Return whether a condition puts something off, because a count is still too low."""
+        if not _is_short_of_count(test, cause):
+            return False
+        if self._skips_send(test):
+            return True
+        # A clock that is behind that of a message is too low as well, but the device acts on that.
+        acts = any(map(_changes_attribute, self._effects_of_chosen_code(test)))
+        return bool(self._effects_of_skipped_code(test)) and not acts
+
     def _skips_send(self, test: Execution) -> bool:
-        return _SEND in self._effects.skipped_by(test.statement, bool(test.outcome))
+        return not _SENDS.isdisjoint(self._effects_of_skipped_code(test))
+
+    def _effects_of_skipped_code(self, test: Execution) -> frozenset[str]:
+        return self._effects.skipped_by(test.statement, bool(test.outcome))
+
+    def _effects_of_chosen_code(self, test: Execution) -> frozenset[str]:
+        return self._effects.skipped_by(test.statement, not test.outcome)
 
     def _depends_on_state(self, test: Execution) -> bool:
         """Return whether a condition reads the device, or a variable older than the messages."""
@@ -157,14 +199,21 @@ class ReasonFinder:
             return True
         function = test.statement.function
         variables = function.variables.intersection(test.statement.reads)
-        if test.messages and len(variables) == 1:  # that is the message itself
+        reads_message = any(cause in test.messages for cause in self._receipts.values())
+        if reads_message and len(variables) == 1:  # that is the message itself
             return False
-        recent = [*self._history.executions[self._start : test.number], test]
-        recent += [cause.taken_by for cause in self._receipts.values() if cause.taken_by]
-        for execution in recent:
-            if execution.call is test.call:
-                variables -= _bound_by(execution.statement)
+        executions = self._history.executions[self._start : test.number]
+        recent = {execution.statement for execution in executions if execution.call is test.call}
+        for statement in (*recent, *self._receiving_statements(function), test.statement):
+            variables -= _bound_by(statement)
         return not variables.issubset(function.parameters)
+
+    def _receiving_statements(self, function: Function) -> Iterator[Statement]:
+        """Yield the statements of a function that took the messages, traced or not."""
+        lines = {line for file, line in self._receiving_lines if file == function.file}
+        for statement in function.statements:
+            if statement.function is function and not lines.isdisjoint(statement.lines):
+                yield statement
 
     def _format(self, test: Execution) -> str:
         if test.cause.device is None or not self._is_shown(test.statement.function.file):
@@ -193,10 +242,14 @@ def _after_work_on(cause: Cause, executions: Sequence[Execution]) -> Iterator[Ex
     for execution in executions:
         if execution.in_hand is not None or execution.cause.device != cause.device:
             continue
-        if first is None or (
-            execution.number > first.number
-            and any(caller.call is first.call for caller in execution.with_callers())
-        ):
+        if first is None:
+            yield execution
+            continue
+        if first is cause.taken_by:  # its number may be from a history that is discarded
+            is_later = execution is not first and execution.cause.number >= cause.number
+        else:
+            is_later = execution.number > first.number
+        if is_later and any(caller.call is first.call for caller in execution.with_callers()):
             yield execution
 
 
@@ -215,7 +268,8 @@ def _handler_depth(execution: Execution, cause: Cause) -> int:
 
 
 def _is_if(statement: Statement) -> bool:
-    return statement.kind is Kind.TEST and bool(statement.block) and not statement.is_while
+    """Return whether a statement is the head of an ``if``, or the guard of a ``case``."""
+    return statement.kind is Kind.TEST and not statement.is_while
 
 
 def _enclosing_conditions(statement: Statement) -> Iterator[Statement]:
@@ -223,8 +277,15 @@ def _enclosing_conditions(statement: Statement) -> Iterator[Statement]:
     line = statement.lines[0]
     while statement.controls:
         statement = statement.controls[0]
-        if _is_if(statement) and line in statement.block:
+        if _is_if(statement) and line in _lines_governed_by(statement):
             yield statement
+
+
+def _lines_governed_by(condition: Statement) -> range:
+    if condition.block:
+        return condition.block
+    body = condition.branches[False]  # of a ``case``
+    return range(body[0].lineno, (body[-1].end_lineno or 0) + 1)
 
 
 def _is_null_check(statement: Statement) -> bool:
@@ -247,7 +308,8 @@ def _is_short_of_count(test: Execution, cause: Cause) -> bool:
     writes = _writes_read_by(test, cause)
     if not writes:
         return False
-    return any(_is_raised_count(fact, write) for fact in facts_of(test)[-1:] for write in writes)
+    facts = facts_of(test)
+    return bool(facts) and any(_is_raised_count(facts[-1], write) for write in writes)
 
 
 def _is_raised_count(fact: Fact, write: Write) -> bool:
@@ -257,26 +319,45 @@ def _is_raised_count(fact: Fact, write: Write) -> bool:
         return False
     assert isinstance(fact.node, ast.Compare)
     if called_name(fact.node.left) == "len":
-        return not write.is_attribute and write.has_changed
+        has_removed = write.new is ABSENT or _growth(write) < 0
+        return not write.is_attribute and write.has_changed and not has_removed
     is_increment = isinstance(write.execution.statement.nodes[0], ast.AugAssign)
     return is_increment and write.old == fact.left - 1 and write.new == fact.left
+
+
+def _growth(write: Write) -> int:
+    """Return by how many entries a write has lengthened a collection."""
+    if isinstance(write.old, Collection) and isinstance(write.new, Collection):
+        return write.new.length - write.old.length
+    return 0
+
+
+def _changes_attribute(effect: str) -> bool:
+    return effect.startswith(".")
 
 
 def _has_queued(write: Write, cause: Cause) -> bool:
     """Return whether a write has added a message, or its sender, to a list of the device."""
     if type(write.owner) not in (list, deque) or write.is_attribute:
         return False
-    is_collection = isinstance(write.old, Collection) and isinstance(write.new, Collection)
-    has_grown = is_collection and write.new.length > write.old.length
-    is_of_device = any(effect.startswith(".") for effect in write.execution.statement.effects)
-    if not has_grown or not is_of_device:
+    execution = write.execution
+    if _growth(write) <= 0 or not any(map(_changes_attribute, execution.statement.effects)):
         return False
-    entries = list(write.owner)[-_MAX_QUEUE_ENTRIES:]
-    return any(_stands_for(entry, cause) for entry in entries)
+    entries = list(islice(reversed(write.owner), _MAX_QUEUE_ENTRIES))
+    if any(_last_part(entry) is cause.message for entry in entries):
+        return True
+    # A list of numbers may contain the sender's by chance, so the statement has to use it too.
+    sender = _sender(cause)
+    used = (value for _, value in execution.values)
+    return _has_number(entries, sender) and _has_number(used, sender)
 
 
-def _stands_for(entry: Any, cause: Cause) -> bool:
-    """Return whether an entry is a message or its sender, perhaps at the end of a tuple."""
-    if type(entry) is tuple and entry:
-        entry = entry[-1]
-    return entry is cause.message or (type(entry) is int and entry == _sender(cause))
+def _has_number(entries: Iterable[Any], number: int) -> bool:
+    return any(type(part) is int and part == number for part in map(_last_part, entries))
+
+
+def _last_part(entry: Any) -> Any:
+    """Return what an entry of a queue stands for, as the sender does in ``(time, sender)``."""
+    if type(entry) is Collection and entry.kind is tuple:  # a snapshot
+        entry = tuple(entry.items)
+    return entry[-1] if type(entry) is tuple and entry else entry

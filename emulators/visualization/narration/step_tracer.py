@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from emulators.explanation.effects import Effects
+from emulators.explanation.effects import Effects, functions_in
 from emulators.explanation.tracer import Tracer
+from emulators.visualization.narration.guarded_calls import is_of_program
 
 _EXECUTIONS_PER_STEP = 1_000
 """Each step allows this many more, so that a long computation does not slow down the stepping."""
+_EXECUTIONS_PER_RECEIPT = 5_000
+"""A receipt allows more, because the reasons lie in what follows it."""
 _MAX_ALLOWANCE = 20_000
 """Steps in a row can save up to this many executions, since their work comes after the last one."""
 _MAX_HISTORY = 10_000
@@ -27,22 +30,35 @@ class StepTracer(Tracer):
         self.limit = _EXECUTIONS_PER_STEP
         self.max_depth = _MAX_CALL_DEPTH
         self._effects: tuple[int, Effects] | None = None
+        self.class_files: list[str] = []
+        """The files of the devices' classes and of their bases, from the subclass upward."""
         self.sleep()
 
     @property
     def effects(self) -> Effects:
         """What the code of the program may do. A function can import a further file at any time."""
         if self._effects is None or self._effects[0] != len(self.functions):
-            self._effects = len(self.functions), Effects(self.functions.values())
+            # A base class that a lecture provides is not traced, but its methods can send.
+            untraced = [
+                functions_in(file)
+                for file in self.class_files
+                if file not in self.functions and is_of_program(file)
+            ]
+            self._effects = len(self.functions), Effects([*self.functions.values(), *untraced])
         return self._effects[1]
 
-    def begin_step(self, is_wanted: bool) -> None:
-        """Trace the program until the next step if that `is_wanted`, and otherwise sleep."""
-        if not is_wanted:
-            self.sleep()
-            return
+    def begin_step(self, is_receipt: bool, continues_work: bool) -> None:
+        """Trace the program until the next step.
+
+        Only a step that `continues_work` on messages inherits what the steps before it left over.
+        Otherwise its caption would depend on how long the tracer has been awake.
+        """
+        if not continues_work and not is_receipt:  # a device may go on sending and never wait
+            self.trim()
         count = len(self.executions)
-        allowance = max(0, self.limit - count) + _EXECUTIONS_PER_STEP
+        allowance = _EXECUTIONS_PER_RECEIPT if is_receipt else _EXECUTIONS_PER_STEP
+        if continues_work:
+            allowance += max(0, self.limit - count)
         self.limit = count + min(allowance, _MAX_ALLOWANCE)
         self.wake()
 

@@ -301,8 +301,15 @@ def test_a_batch_that_is_longer_than_is_followed_pairs_no_message_with_another_e
 
 
 def test_work_that_is_too_long_to_trace_pairs_no_message_with_another_effect(program):
-    steps, _ = of_host(program(f"{LOOP}    for _ in range(3000):\n        pass"))
+    steps, _ = of_host(program(f"{LOOP}    for _ in range(30_000):\n        pass"))
     assert (news(steps), len(steps[-1].batch)) == ([(), (), (1, 2, 3)], 3)
+
+
+def test_a_message_that_is_answered_after_the_loop_is_not_said_to_get_nothing(program):
+    collects = LOOP + "    if self.closed:\n        self.answer(note)\n"
+    answers = "for sender in self.heard:\n    self.medium.send(Note(0, sender))"
+    steps, _ = of_host(program(collects + answers))
+    assert not any("sends nothing" in words(step.sentence) for step in steps)
 
 
 def test_a_device_that_crashes_within_its_loop_shows_only_what_it_has_handled(program):

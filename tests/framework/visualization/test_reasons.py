@@ -11,7 +11,7 @@ from emulators.export.repeated_run import run_again
 from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.visualization.lookahead import Lookahead
-from emulators.visualization.narration import step_tracer
+from emulators.visualization.narration import receive_batch, step_tracer
 from tests.framework.export.told_runs import words
 
 PROGRAM = """
@@ -44,7 +44,7 @@ class Server(Device):
                 self.medium.send(Ask(0, 1))
                 self.medium.wait_for_message(timeout=1)
                 continue
-            message = self.medium.wait_for_message()
+            message = self.last = self.medium.wait_for_message()
 {handler}
         self.medium.log(f"{{random.random()}} {{dict(self.votes)}}")
 """
@@ -64,9 +64,9 @@ def answers_if(condition):
     return f"if {condition}:\n    self.answer(message)"
 
 
-def captions(config, **reasons):
+def captions(config, most=100, **reasons):
     """Return the headline of the receipt, and the line above the step after it."""
-    recorder = RunRecorder(explains=True)
+    recorder = RunRecorder(most=most, explains=True)
     with prepared(config, observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator, Picture(reasons=reasons))
         steps = recorder.story(run.go()).steps
@@ -86,6 +86,12 @@ def captions(config, **reasons):
         ("message.source in self.known", "message.source not in known (0 not in {1, 2})"),
         ("self.known < {3}", "not known < {3} (not {1, 2} < {3})"),
         ("all(entry > 5 for entry in self.log)", "all(entry > 5 for entry in log) is False"),
+        ("self.term + 1e-9 <= self.term", "term + 1e-09 > term"),
+        ("not self.last", "last is not None"),
+        (
+            "all(n < 99 for n in range(60)) and self.seats",
+            "not (all(n < 99 for n in range(60)) and seats)",
+        ),
     ],
 )
 def test_a_device_that_sends_nothing_shows_the_fact_that_decided(program, condition, fact):
@@ -122,6 +128,66 @@ def test_an_answer_has_the_values_that_were_tested(program, condition, fact):
 )
 def test_a_condition_that_is_not_about_state_and_a_send_is_no_reason(program, handler):
     assert captions(program(handler))[0].startswith("Device 1 receives")
+
+
+@pytest.mark.parametrize(
+    "handler",
+    [
+        "if self.seats:\n    self.medium.broadcast(message)",
+        "match message:\n    case Ask() if self.seats:\n        self.answer(message)",
+        "for _ in range(1000):\n    self.term += 1\n" + answers_if("self.seats"),
+        "self.queue.append(len(self.queue))\n" + answers_if("self.seats"),
+    ],
+)
+def test_the_reason_is_found_in_other_styles_of_handler(program, handler):
+    assert captions(program(handler))[0] == "Device 1 sends nothing: seats is 0"
+
+
+def test_a_method_of_a_base_class_that_is_not_traced_can_send(program, tmp_path, monkeypatch):
+    library = tmp_path / "library"
+    library.mkdir()
+    (library / "replying_device.py").write_text(
+        "from emulators.api.students import Device\n"
+        "class Replying(Device):\n"
+        "    def reply(self, message):\n"
+        "        self.medium.send(message)\n"
+    )
+    monkeypatch.syspath_prepend(library)
+    config = program("if self.seats:\n    self.reply(message)")
+    file = tmp_path / "exercise1.py"
+    header = "from replying_device import Replying\nclass Server(Replying)"
+    file.write_text(file.read_text().replace("class Server(Device)", header))
+    assert captions(config)[0] == "Device 1 sends nothing: seats is 0"
+
+
+def test_a_clock_that_catches_up_or_a_list_that_shrinks_is_no_count(program):
+    clock = "self.term += 1\nif self.term < message.term:\n    self.term = message.term"
+    assert captions(program(clock))[0].startswith("Device 1 receives")
+    shrinks = "self.log.pop()\n" + answers_if("len(self.log) > 5")
+    assert captions(program(shrinks))[0] == "Device 1 sends nothing: len(log) <= 5 (1 <= 5)"
+
+
+def test_an_answer_counts_although_the_page_ends_before_it(program):
+    config = program(answers_if("self.seats") + "\nself.answer(message)")
+    assert captions(config, most=2)[0].startswith("Device 1 receives")
+
+
+def test_the_history_stays_short_while_a_device_sends_and_never_waits(program, monkeypatch):
+    monkeypatch.setattr(step_tracer, "_MAX_HISTORY", 50)
+    monkeypatch.setattr(receive_batch, "LONGEST", 5)
+    recorder, lengths = RunRecorder(), []
+    config = program("for _ in range(100):\n    self.answer(message)")
+    begin_step = step_tracer.StepTracer.begin_step
+
+    def measure(tracer, *arguments):
+        lengths.append(len(tracer.executions))
+        begin_step(tracer, *arguments)
+
+    monkeypatch.setattr(step_tracer.StepTracer, "begin_step", measure)
+    with prepared(config, observers=[recorder], quiet=True) as run:
+        recorder.watch(run.emulator)
+        run.go()
+    assert len(lengths) > 100 > max(lengths)
 
 
 def test_a_message_that_is_queued_waits(program):
