@@ -55,7 +55,7 @@ def choose_name(index: int, declared_name: str, role: str) -> str:
 
 
 def make_unique(names: Names) -> dict[int, str]:
-    """Leave out empty names, and add the index to those that are shared, as in "new node #2"."""
+    """Leave out empty names, and add the index to those that are shared, as in "worker #2"."""
     counts = Counter(names.values())
     return {
         index: name if counts[name] == 1 else f"{name} #{index}"

@@ -259,8 +259,9 @@ class Picture(NamedTuple):
     `{"knows": "{device} learns secret {value}"}`.
 
     A key is a role or the name of an annotation, in which `*` matches any text. In the sentence,
-    `{value}` is what is new in the annotation, and `{name}` is its name. The first matching
-    sentence is used. Some keys are special:
+    `{value}` is what is new in the annotation, and `{name}` is its name. If the value is one or
+    more indices, `{devices}` names them, as in "servers 1 and 2". The first matching sentence is
+    used. Some keys are special:
 
     - `"log:final"` describes cells of `log` that have become final, and `"log:replaced"` a cell
       that was overwritten.
@@ -313,7 +314,8 @@ class Picture(NamedTuple):
     `voted is True` or `grants != needed (1 != 2)`. A key is such a fact without its values in
     brackets. `*` matches any text, and leading underscores of names are ignored. The first matching
     sentence is used, in which `{left}` and `{right}` are the values of the two sides. An empty
-    sentence leaves the fact out.
+    sentence leaves the fact out. Note that `"* in seen"` also matches `x not in seen`, so declare
+    `"* not in seen"` before it. The sentence must be true of any code that matches its key.
 
     In place of a sentence, a function gets the index of the device and the two values, and returns
     a sentence or None. Numbers, strings and tuples are passed as they are, other values as text.

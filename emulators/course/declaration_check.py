@@ -125,7 +125,7 @@ def _has_valid_placeholders(key: str, sentence: str) -> bool:
     elif prefix == "send":
         allowed = "device|to|message"
     else:
-        allowed = "device|name|value"
+        allowed = "device|name|value|devices"
     remainder = re.sub("{(" + allowed + ")}", "", sentence)
     return "{" not in remainder and "}" not in remainder
 

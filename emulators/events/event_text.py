@@ -118,6 +118,9 @@ class EventDescriber:
             for placeholder, end in (("from", subject[SENDER]), ("to", subject[DESTINATION])):
                 is_itself = end == device and placeholder == OTHER_ENDS.get(kind)
                 parts[placeholder] = "itself" if is_itself else self._name(end)
+            is_for_sender = isinstance(subject[DESTINATION], int) and parts["to"] == parts["from"]
+            if is_for_sender and kind not in OTHER_ENDS:
+                parts["to"] = "itself"
         elif kind in ("partition", "heal"):
             parts["text"] = describe_groups(subject, self.names)
         else:

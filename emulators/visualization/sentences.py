@@ -6,6 +6,7 @@ The words come from `events.wording`, and the names of devices from `base.device
 from __future__ import annotations
 
 import inspect
+import re
 from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from string import Formatter
@@ -78,19 +79,27 @@ def filled(template: str, parts: Mapping[str, Part | Sentence]) -> Sentence:
             sentence += value
         else:
             sentence.append(value)
-    return _capitalize(sentence)
+    return capitalize(sentence)
 
 
-def _capitalize(parts: Iterable[Part]) -> Sentence:
+def capitalize(parts: Iterable[Part]) -> Sentence:
+    """Return parts as a sentence with a capital letter. A message keeps its spelling."""
     first, *rest = [part for part in parts if part.text] or [Part("")]
     if not first.is_message:
         first = Part(capitalize_first(first.text), first.device)
     return first, *rest
 
 
+def as_clause(sentence: Sentence, names: Names) -> Sentence:
+    """Return a sentence for use within another one, where its device has no capital letter."""
+    if not sentence or sentence[0].is_message or sentence[0].device == NOBODY:
+        return sentence
+    return named(sentence[0].device, names), *sentence[1:]
+
+
 def with_devices(text: str, names: Names) -> Sentence:
     """Return a text as a sentence, the devices in it with their names and colors."""
-    return _capitalize(
+    return capitalize(
         Part(piece.text, NOBODY if piece.device is None else piece.device)
         for piece in split_at_devices(text, names, labels=True)
     )
@@ -99,6 +108,8 @@ def with_devices(text: str, names: Names) -> Sentence:
 def sentence_of(event: EventRow, names: Names, template: str = "") -> Sentence:
     """Return an event as a sentence. `template` replaces its usual wording."""
     text = event.text
+    if event.kind == "idle":
+        return with_devices(text, names)
     if event.kind in ("partition", "heal"):
         text = describe_groups(groups_in(text), names)
     return _fill_event(
@@ -127,6 +138,8 @@ def _fill_event(
     other_end = OTHER_ENDS.get(kind)
     if other_end is not None and parts[other_end] == device:
         parts[other_end] = Part("itself", device.device)
+    elif other_end is None and sender == receiver and sender.device != NOBODY:
+        parts["to"] = Part("itself", sender.device)
     return filled(template, parts)
 
 
@@ -159,7 +172,7 @@ def broadcast(sends: Sequence[EventRow], devices: int, names: Names) -> Sentence
     first = sends[0]
     text = first.text
     if any(send.text != text for send in sends):
-        text = first.type.removesuffix("Message") or first.type
+        text = _kind_of_message(first)
 
     destinations = [send.destination for send in sends if send.destination is not None]
     receivers = dict.fromkeys(destinations)
@@ -172,6 +185,13 @@ def broadcast(sends: Sequence[EventRow], devices: int, names: Names) -> Sentence
     sender = named(first.device, names)
     message = Part(text, sender.device, is_message=True)
     return filled(WORDINGS["send"].sentence, {"device": sender, "message": message, "to": Part(to)})
+
+
+def _kind_of_message(send: EventRow) -> str:
+    """Return the word with which the text of a message begins, or else the name of its class."""
+    first_word = re.match(r"[^\W\d]\w*", send.text)
+    kind = first_word[0] if first_word else send.type
+    return kind.removesuffix("Message") or kind
 
 
 def rule_of(devices: Iterable[object]) -> str:

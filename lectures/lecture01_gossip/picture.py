@@ -43,10 +43,14 @@ PICTURE = Picture(
     marks=_marks,
     message_marks=_message_marks,
     sentences={
-        "knows": "{device} learns the secret of {value}",
+        "knows": "{device} learns the secret of {devices}",
         "secrets": "{device} knows {value} secrets",
     },
     labels={
         "GossipMessage": "secrets {secrets}",
+    },
+    reasons={
+        "len(secrets) > known": "it has learned something new",
+        "len(secrets) <= known": "it has learned nothing new",
     },
 )

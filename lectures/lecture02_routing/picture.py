@@ -38,7 +38,7 @@ def _label_table(message: Any) -> str:
     for destination in sorted(message.table):
         next_hop, distance = message.table[destination]
         rows.append(f"{destination} via {next_hop} ({distance})")
-    return ", ".join(rows) or "Empty table"
+    return "routes {" + ", ".join(rows) + "}"
 
 
 PICTURE = Picture(
@@ -51,11 +51,11 @@ PICTURE = Picture(
     },
     labels={
         "RipMessage": _label_table,
-        "RoutableMessage": "{content!r} from {first_node} for {last_node}",
+        "RoutableMessage": "packet {content!r} ({first_node} → {last_node})",
         "QuitMessage": "Quit",
     },
     reasons={
-        "* in routing_table": "it has a route to device {left}",
         "* not in routing_table": "it has no route to device {left}",
+        "* in routing_table": "it has a route to device {left}",
     },
 )

@@ -37,7 +37,10 @@ def _centralised(device: object) -> Marks:
     granted = peek.attribute(device, "granted")
     if peek.has(device, "waiting"):
         return {**_queue(device), "points": {"granted": peek.whole(granted)}}
-    return {"holds": ["grant"] if granted is True else []}
+    marks: Marks = {"holds": ["grant"] if granted is True else []}
+    if peek.is_a(device, "Requester"):  # whatever its subclass is called
+        marks["name"] = f"requester {peek.index(device)}"
+    return marks
 
 
 def _token_ring(device: object) -> Marks:
@@ -136,13 +139,27 @@ def order_of_requests(device: int, left: object, right: object) -> str | None:
 
 
 def _holder_of_grant(device: int, granted: object, _: object) -> str | None:
-    """Say to whom the coordinator has given its grant."""
+    """Say to whom the coordinator has given its grant, or whether a requester has it."""
+    if isinstance(granted, bool):
+        return "it has the grant" if granted else "it does not have the grant"
     if granted is None:
         return "no device has the grant"
     return f"device {granted} has the grant" if type(granted) is int else None
 
 
+def known_leader(device: int, leader: object, _: object) -> str | None:
+    """Say which leader a device knows."""
+    if leader is None:
+        return "it knows no leader"
+    if type(leader) is not int:
+        return None
+    return (
+        "it is the leader" if leader == device else f"it knows that device {leader} is the leader"
+    )
+
+
 ASKS_TO_ENTER = "{device} asks {to} to let it enter: {message}"
+_TOO_FEW_GRANTS = "it has only {left} of {right} grants"
 OF_ELECTIONS = {
     "leader": "{device} becomes the leader",
     "follows": "{device} learns that {value} is the leader",
@@ -154,7 +171,7 @@ OF_ELECTIONS = {
 
 def _label_token(token: Any) -> str:
     queue = f"queue {token.queue}" if token.queue else "empty queue"
-    return f"Token with {queue}, served {token.ln}"
+    return f"Token ({queue}, served {token.ln})"
 
 
 PICTURE = Picture(
@@ -170,7 +187,7 @@ PICTURE = Picture(
         "grants": "{device} has {value} grants",
         "votes": "{device} has {value} votes",
         "vote": "{device} has its vote back",
-        "queue": "{device} defers the request of {value}",
+        "queue": "{device} defers the request from {devices}",
         **OF_ELECTIONS,
     },
     labels={
@@ -181,10 +198,14 @@ PICTURE = Picture(
     },
     reasons={
         "state is HELD": "it is in the critical section",
-        "state is WANTED": "it also wants to enter",
-        "state is RELEASED": "it does not want to enter",
-        "grants != *": "it has only {left} of {right} grants",
-        "grants < *": "it has only {left} of {right} grants",
+        "state is WANTED": "it has asked to enter itself",
+        "state is RELEASED": "it has not asked to enter",
+        "mine < theirs": order_of_requests,
+        "mine >= theirs": order_of_requests,
+        "grants != number_of_devices - 1": _TOO_FEW_GRANTS,
+        "grants < number_of_devices - 1": _TOO_FEW_GRANTS,
+        "grants != len(voting_set)": _TOO_FEW_GRANTS,
+        "grants < len(voting_set)": _TOO_FEW_GRANTS,
         "granted is *": _holder_of_grant,
         "waiting is []": "no request is waiting",
         "waiting is [*": "",
@@ -192,13 +213,15 @@ PICTURE = Picture(
         "voted is False": "it has not voted",
         "token is None": "it has no token",
         "has_token is False": "it has no token",
-        "requested is True": "it needs the token itself",
-        "is_open(*) is True": "it does not need the token, and the request is open",
+        "has_token is True": "it has the token",
+        "requested is True": "it wants to enter itself",
+        "is_open(*) is True": "that request has not been served yet",
         "is_open(*) is False": "that request has already been served",
-        "participated is True": "it has already sent a larger candidate",
-        "*.vote() > index": "{left} is larger than its own number",
-        "leader == index": "the announcement has gone round the ring",
-        "leader != index": "the announcement has not yet gone round the ring",
-        "*": order_of_requests,
+        "participated is True": "it has already put forward a candidate",
+        "participated is False": "it has not put forward a candidate yet",
+        "message.vote() > index": "{left} is larger than its own number",
+        "leader == index": known_leader,
+        "leader != index": known_leader,
+        "leader is *": known_leader,
     },
 )

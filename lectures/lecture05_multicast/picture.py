@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
@@ -80,6 +81,50 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     return layout.column(devices) if len(devices) <= 12 else ()
 
 
+# -- labels
+
+
+def _format_id(message_id: Any) -> str:
+    """Return the id ``(2, 1)`` as ``2#1``, which is how the application names its contents."""
+    sender, number = message_id
+    if type(sender) is not int or type(number) is not int:
+        raise TypeError("not the id of a message")
+    return f"{sender}#{number}"
+
+
+def _format_content(content: Any) -> str:
+    """Return a content with what the provided multicasts wrap around it: an id, or a vector."""
+    with suppress(LookupError, TypeError):
+        if len(content) == 2 and isinstance(content[1], str):
+            message_id, text = _format_id(content[0]), content[1]
+            return text if text == message_id else f"{text} (id {message_id})"
+        if len(content) == 3 and str(content[2]).startswith(f"{content[0]}#"):
+            return f"{content[2]} with {content[1]}"
+    return str(content)
+
+
+def _label_multicast(message: Any) -> str | None:
+    if list(message) != ["content"]:  # the default shows the fields that a student has added
+        return None
+    if getattr(message.content, "class_name", "") == "Order":
+        return str(message.content)
+    return f"Multicast {_format_content(message.content)}"
+
+
+def _label_resend(resend: Any) -> str | None:
+    return f"Resend {_format_content(resend.message)}" if list(resend) == ["message"] else None
+
+
+def _label_order(order: Any) -> str | None:
+    if set(order) != {"message_id", "order"}:
+        return None
+    return f"Order ({_format_id(order.message_id)} is number {order.order})"
+
+
+def _label_vote(vote: Any) -> str:
+    return f"Vote ({_format_id(vote.message_id)} as number {vote.order[0]})"
+
+
 PICTURE = Picture(
     places=_places,
     marks=_marks,
@@ -88,15 +133,21 @@ PICTURE = Picture(
         "held back": "{device} holds back {value}",
     },
     labels={
-        "MulticastMessage": "Multicast {content}",
+        "MulticastMessage": _label_multicast,
         "NACK": "NACK for number {seq_number}",
-        "Resend": "Resend {message}",
-        "Order": "Order({message_id} is number {order})",
-        "Vote": lambda vote: f"Vote for {vote.message_id} as number {vote.order[0]}",
+        "Resend": _label_resend,
+        "Order": _label_order,
+        "Vote": _label_vote,
     },
     reasons={
-        "* in received": "it has received this message before",
-        "* not in agreed": "the number of the first message in its queue is not yet agreed",
-        "len(*) != number_of_devices": "it has only {left} of {right} answers",
+        "message_id in received": "it has received that message before",
+        "(sender, number) in received": "it has received that message before",
+        "smallest not in agreed": "the number of the first message in its queue is not yet agreed",
+        "len(votes) != number_of_devices": "it has only {left} of {right} votes",
+        "len(votes) == number_of_devices": "all devices have voted",
+        "missed[sender, number] % number_of_devices == 0": "it is missing a message",
+        "missed[sender, number] % number_of_devices != 0": (
+            "it has recently asked for the missing message"
+        ),
     },
 )

@@ -105,10 +105,18 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 
 
 def _label_promise(promise: Any) -> str:
-    accepted = "nothing"
-    if promise.prev_value is not None:
-        accepted = f"{promise.prev_value} (number {promise.prev_uid})"
-    return f"Promise number {promise.uid}, accepted so far: {accepted}"
+    if promise.prev_value is None:
+        return f"Promise #{promise.uid} (nothing accepted)"
+    return f"Promise #{promise.uid} (accepted {promise.prev_value} under #{promise.prev_uid})"
+
+
+def _compare_with_promise(_: int, number: object, promised: object) -> str:
+    """Say how a number compares with an acceptor's promise, given that it is not smaller."""
+    if promised == -1:
+        return "it has promised nothing yet"
+    if number == promised:
+        return f"#{number} is the number that it has promised"
+    return f"#{number} is larger than #{promised}, which it promised last"
 
 
 PICTURE = Picture(
@@ -125,16 +133,19 @@ PICTURE = Picture(
     labels={
         "VoteMessage": "Vote {value}",
         "Propose": "Propose {value}",
-        "PrepareMessage": "Prepare number {uid}",
+        "PrepareMessage": "Prepare #{uid}",
         "PromiseMessage": _label_promise,
-        "RequestAcceptMessage": "RequestAccept {value}, number {uid}",
-        "AcceptMessage": "Accept {value}, number {uid}",
+        "RequestAcceptMessage": "RequestAccept {value} (#{uid})",
+        "AcceptMessage": "Accept {value} (#{uid})",
     },
     reasons={
-        "*.uid > promised_id": "it has promised only lower numbers, if any",
-        "*.uid >= promised_id": "it has promised no higher number",
-        "*.uid <* promised_id": "it has already promised #{right}",
+        "*.uid > promised_id": _compare_with_promise,
+        "*.uid >= promised_id": _compare_with_promise,
+        "*.uid < promised_id": "it has already promised #{right}",
+        "*.uid <= promised_id": "it has already promised #{right}",
         "has_proposed is True": "it has already proposed",
-        "len(*) < *majority": "it has only {left} of the {right} answers that make a majority",
+        "len(*) < network.majority": (
+            "it has only {left} of the {right} answers that make a majority"
+        ),
     },
 )

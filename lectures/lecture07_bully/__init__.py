@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture, Limits, Picture, peek
-from lectures.lecture04_mutual_exclusion.picture import OF_ELECTIONS, election
+from lectures.lecture04_mutual_exclusion.picture import OF_ELECTIONS, election, known_leader
 
 if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
@@ -26,7 +26,7 @@ def _workload() -> Workload:
 
 def _label_vote(vote: Any) -> str:
     if vote.decided:
-        return f"Coordinator is {vote.vote}"
+        return f"Coordinator ({vote.vote} leads)"
     return "Election" if vote.source < vote.destination else "Answer"
 
 
@@ -39,9 +39,11 @@ def _marks(device: object) -> dict[str, Any]:
     )
 
 
-_REASONS = {
+_REASONS: dict[str, str | Callable[[int, Any, Any], str | None]] = {
     "*.vote() < index": "its own number is larger than {left}",
-    "*.vote() >* index": "its own number is not larger than {left}",
+    "*.vote() > index": "its own number is smaller than {left}",
+    "*.vote() >= index": "its own number is not larger than {left}",
+    "leader is *": known_leader,
 }
 
 LECTURE = Lecture(

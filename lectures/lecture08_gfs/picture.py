@@ -67,8 +67,8 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 
 
 def _label_lookup(request: Any) -> str:
-    verb = "Find or create" if request.createIfNotExists else "Find"
-    return f"{verb} chunk {request.chunkindex} of {request.filename}"
+    creation = ", create if missing" if request.createIfNotExists else ""
+    return f"Lookup (chunk {request.chunkindex} of {request.filename}{creation})"
 
 
 PICTURE = Picture(
@@ -78,24 +78,29 @@ PICTURE = Picture(
         "chunk": "{device} stores record {value}",
         "primary": "{device} becomes the primary of the chunk",
         "replica": "{device} becomes a replica of the chunk",
-        "chunk on": "{device} notes that the chunk is on {value}",
-        "stored": "{device} is told that {value} records are stored",
+        "chunk on": "{device} notes that the chunk is on {devices}",
+        "stored": "{device} has had {value} records confirmed",
     },
     labels={
         "File2ChunkReqMessage": _label_lookup,
-        "File2ChunkRspMessage": "Chunk {chunkhandle} is on {locations}",
-        "AllocateChunkReqMessage": "Allocate chunk {chunkhandle} on {chunkservers}",
-        "AllocateChunkRspMessage": "Allocation of chunk {chunkhandle}: {result}",
-        "RecordAppendReqMessage": "Append {data} to chunk {chunkhandle}",
-        "RecordAppendRspMessage": "Append result: {result}",
+        "File2ChunkRspMessage": "Locations {locations} of chunk {chunkhandle}",
+        "AllocateChunkReqMessage": "Allocate (chunk {chunkhandle} on {chunkservers})",
+        "AllocateChunkRspMessage": "Allocation result (chunk {chunkhandle}: {result})",
+        "RecordAppendReqMessage": "Append {data} (chunk {chunkhandle})",
+        "RecordAppendRspMessage": "Append result ({result})",
+        "ReplicateMessage": "Replicate {data} (chunk {chunkhandle}, number {serial})",
+        "ReplicatedMessage": "Replicated (chunk {chunkhandle}, number {serial})",
+        "StoredMessage": "Stored {data} ({result})",
         "HeartbeatMessage": "Heartbeat",
         "QuitMessage": "Quit",
     },
     reasons={
-        "len(clients_done) != *": "only {left} of {right} clients are done",
-        "len(clients_done) == *": "all clients are done",
+        "len(clients_done) != number_of_clients()": "only {left} of {right} clients are done",
+        "len(clients_done) == number_of_clients()": "all clients are done",
         "is_done() is False": "it has more records to append",
-        "*.missing is []": "every replica has the record",
-        "*.missing is [*": "not every replica has the record yet",
+        "is_ready(*) is True": "all of the chunk's servers have allocated it",
+        "is_ready(*) is False": "not all of the chunk's servers have allocated it yet",
+        "pending[*].missing is []": "every replica has the record",
+        "pending[*].missing is [*": "not every replica has the record yet",
     },
 )

@@ -60,12 +60,22 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 
 
 def _format_count(number: int, noun: str) -> str:
-    return f"1 {noun}" if number == 1 else f"{number} {noun}s"
+    return f"1 {noun}" if number == 1 else f"{number:,} {noun}s"
 
 
 def _format_size(task: Any) -> str:
     files = _format_count(len(task.filenames), "file")
     return f"{files}, {_format_count(task.number_partitions, 'partition')}"
+
+
+def _label_visit(visit: Any) -> str:
+    """Return a message to which students add the fields. Word counts are too long to show."""
+    if set(visit) == {"partition", "counts"}:
+        if visit.counts is None:
+            return f"Visit (partition {visit.partition})"
+        return f"Counts of {_format_count(len(visit.counts), 'word')} (partition {visit.partition})"
+    fields = ", ".join(f"{name}={visit[name]!r}" for name in visit)
+    return f"Visit({fields})" if fields else "Visit"
 
 
 PICTURE = Picture(
@@ -78,23 +88,31 @@ PICTURE = Picture(
         "fetched": "{device} has fetched its partition from {value} mappers",
     },
     labels={
-        "ClientJobStartMessage": lambda job: f"Job with {_format_size(job)}",
-        "MapTaskMessage": lambda task: f"Map {_format_size(task)}",
-        "MappingDoneMessage": "Mapper {mapper} is done",
+        "ClientJobStartMessage": lambda job: f"Job ({_format_size(job)})",
+        "MapTaskMessage": lambda task: f"Map task ({_format_size(task)})",
+        "MappingDoneMessage": "MappingDone (mapper {mapper})",
         "ReduceTaskMessage": (
-            "Reduce partition {my_partition} of {number_partitions}, {number_mappers} mappers"
+            "Reduce task (partition {my_partition} of {number_partitions}, "
+            "{number_mappers} mappers)"
         ),
-        "ReducerVisitMapperMessage": "Visit",
-        "ReducingDoneMessage": "Reduced into {result_filename}",
+        "ReducerVisitMapperMessage": _label_visit,
+        "ReducingDoneMessage": "Result file {result_filename}",
         "ClientJobCompletedMessage": lambda job: (
-            f"Job done, {_format_count(len(job.result_files), 'file')}"
+            f"Job result ({_format_count(len(job.result_files), 'file')})"
         ),
         "QuitMessage": "Quit",
     },
     reasons={
         "role is REDUCER": "it is a reducer",
         "role is MAPPER": "it is a mapper",
-        "number_finished_reducers != *": "only {left} of {right} reducers have finished",
-        "number_finished_reducers == *": "all reducers have finished",
+        "M_files_to_process is []": "it has no file left to map",
+        "M_finished is False": "",
+        "R_finished is False": "",
+        "len(*) == R_number_mappers": "it has heard from all mappers",
+        "len(*) != R_number_mappers": "it has heard from {left} of {right} mappers",
+        "number_finished_reducers != number_partitions": (
+            "only {left} of {right} reducers have finished"
+        ),
+        "number_finished_reducers == number_partitions": "all reducers have finished",
     },
 )

@@ -56,7 +56,7 @@ def _label_chain(message: Any) -> str:
     # A label cannot call `Block.hash`. The last link shows whether that is still the template's.
     with suppress(AttributeError, LookupError, TypeError):
         if _template_hash(chain[-2]) == chain[-1].previous_hash:
-            text += f", the last is {_template_hash(chain[-1])[:6]}"
+            text += f" ending in {_template_hash(chain[-1])[:_DIGITS]}"
     return text
 
 
@@ -84,7 +84,14 @@ PICTURE = Picture(
     labels={
         "BlockchainMessage": _label_chain,
         "BlockchainRequestMessage": "BlockchainRequest",
-        "TransactionMessage": "Transaction {transaction}",
+        "TransactionMessage": "Transaction {transaction!r}",
         "QuitMessage": "Quit",
+    },
+    reasons={
+        "len(sent) < TRANSACTIONS_PER_CLIENT": "it has sent only {left} of {right} transactions",
+        "len(sent) >= TRANSACTIONS_PER_CLIENT": "it has sent all its transactions",
+        "random.random() *": "",
+        "rounds % REQUEST_INTERVAL == 0": "it is time to ask its miner again",
+        "rounds % REQUEST_INTERVAL != 0": "",
     },
 )

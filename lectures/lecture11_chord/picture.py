@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
@@ -48,6 +49,28 @@ def _keys(saved: object) -> dict[str, Any]:
     return {"cells": {"keys": sorted(guids)}} if guids else {}
 
 
+# -- labels
+
+_NODE_FIELDS = ("newcomer", "successor", "prev")
+
+
+def _format_field(name: str, value: Any) -> str:
+    """Return a field. A node, which is `RoutingData` or (index, chord id), is shown by its id."""
+    if name in _NODE_FIELDS:
+        if hasattr(value, "chord_id"):
+            return f"{name} {value.chord_id}"
+        if pair := re.fullmatch(r"\(\d+, (\d+)\)", str(value)):
+            return f"{name} {pair[1]}"
+    return f"{name}={value!r}"
+
+
+def _label_with_nodes(message: Any) -> str:
+    """Return a message of the join protocol, to which students add the fields."""
+    kind = str(message.class_name).removesuffix("Message")
+    fields = ", ".join(_format_field(name, message[name]) for name in message)
+    return f"{kind} ({fields})" if fields else kind
+
+
 PICTURE = Picture(
     partners=_fingers,
     address=_address,
@@ -59,20 +82,20 @@ PICTURE = Picture(
         "found": "{device} has found {value} keys",
     },
     labels={
-        "PutMessage": "Put {data!r} under {guid}",
-        "GetReqMessage": lambda request: f"Get {request.guid}",
-        "GetRspMessage": "{guid} holds {data!r}",
+        "PutMessage": "Put {data!r} (key {guid})",
+        "GetReqMessage": lambda request: f"Get (key {request.guid})",
+        "GetRspMessage": "Reply {data!r} (key {guid})",
         "StartJoinMessage": "StartJoin",
-        "JoinReqMessage": "JoinReq",
-        "JoinRspMessage": "JoinRsp",
+        "JoinReqMessage": _label_with_nodes,
+        "JoinRspMessage": _label_with_nodes,
         "JoinDoneMessage": "JoinDone",
-        "NotifyMessage": "Notify",
-        "StabilizeMessage": "Stabilize",
+        "NotifyMessage": _label_with_nodes,
+        "StabilizeMessage": _label_with_nodes,
         "RoutingData": lambda node: f"node {node.chord_id}",
         "QuitMessage": "Quit",
     },
     reasons={
-        "is_request_for_me(*) is True": "it is responsible for that key",
-        "is_request_for_me(*) is False": "it is not responsible for that key",
+        "is_request_for_me(*) is True": "it owns that address",
+        "is_request_for_me(*) is False": "it does not own that address",
     },
 )

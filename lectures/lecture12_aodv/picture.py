@@ -91,6 +91,22 @@ def _message_marks(message: object) -> dict[str, Any]:
     return {"holds": ["data"]} if is_data else {}
 
 
+# -- labels
+
+_FIELD_WORDS = {"broadcast_id": "id", "sequence_number": "sequence number", "hops": "hops"}
+"""For the fields of AODV that students add. Any other field is shown as ``name=value``."""
+
+
+def _format_route(message: Any) -> str:
+    texts = [f"{message.first} → {message.last}"]
+    for name in message:
+        if name in _FIELD_WORDS:
+            texts.append(f"{_FIELD_WORDS[name]} {message[name]!r}")
+        elif name not in ("first", "last"):
+            texts.append(f"{name}={message[name]!r}")
+    return ", ".join(texts)
+
+
 PICTURE = Picture(
     places=_places,
     marks=_marks,
@@ -101,14 +117,14 @@ PICTURE = Picture(
         "data received": "{device} receives data addressed to it",
     },
     labels={
-        "AodvRreqMessage": "RREQ ({first} → {last})",
-        "AodvRrepMessage": "RREP ({first} → {last})",
-        "DataMessage": "DATA {data!r} for {last}",
+        "AodvRreqMessage": lambda request: f"RREQ ({_format_route(request)})",
+        "AodvRrepMessage": lambda reply: f"RREP ({_format_route(reply)})",
+        "DataMessage": "DATA {data!r} (for {last})",
         "QuitMessage": "Quit",
     },
     reasons={
-        "* in bcast_ids": "it has seen this request before",
         "* not in bcast_ids": "it has not seen this request before",
+        "* in bcast_ids": "it has seen this request before",
         "data_arrived(*) is True": "the last data have arrived",
     },
 )

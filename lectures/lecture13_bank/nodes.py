@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from numbers import Number
+from types import MappingProxyType
 from typing import Any
 
 from emulators.api.lectures import draw, mix
@@ -301,7 +303,7 @@ class Node(Device):
 
     def appearance(self) -> dict[str, str]:
         """Return the name of the node, which has its number in the script."""
-        return {"name": f"node {self.number}" if self._is_created else "new node"}
+        return {"name": f"node {self.number}" if self._is_created else f"device {self.index}"}
 
     def print_result(self) -> None:
         """Print the balance, if the node was created."""
@@ -313,6 +315,8 @@ class Observer(CommandingDevice):
     """Device that starts snapshots and collects their records, when the master says so."""
 
     _records: tuple[Reply, ...] = ()  # those that nodes have sent in a live run
+    totals: Mapping[int, tuple[Any, Any]] = MappingProxyType({})
+    """By complete snapshot of a live run: the money in the nodes, and that in the channels."""
 
     def run(self) -> None:
         """Carry out commands until the bank is closed."""
@@ -344,6 +348,7 @@ class Observer(CommandingDevice):
         are_amounts = all(isinstance(amount, Number) for amount in (*balances, *amounts))
         if len(found) == self.index and are_amounts:
             kept, on_its_way = sum(balances), sum(amounts)
+            self.totals = {**self.totals, snapshot: (kept, on_its_way)}
             self.medium.log(
                 f"snapshot {snapshot} has {kept} in nodes and {on_its_way} in channels, "
                 f"together {kept + on_its_way}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
@@ -22,9 +22,19 @@ def _channels(device: object) -> list[int]:
     return peek.attribute(device, "others", list) or []
 
 
-def _marks(device: object) -> dict[str, Any]:
-    from lectures.lecture13_bank.nodes import Node, Record
+def _totals(totals: Mapping[int, tuple[Any, Any]]) -> dict[str, str]:
+    """Return the money in the nodes and in the channels, for the latest snapshots."""
+    return {
+        f"total of snapshot {snapshot}": f"{in_nodes} + {in_channels} = {in_nodes + in_channels}"
+        for snapshot, (in_nodes, in_channels) in list(totals.items())[-_MOST_RECORDS:]
+    }
 
+
+def _marks(device: object) -> dict[str, Any]:
+    from lectures.lecture13_bank.nodes import Node, Observer, Record
+
+    if isinstance(device, Observer):
+        return {"values": _totals(device.totals)}
     if not isinstance(device, Node) or not peek.attribute(device, "is_created"):
         return {}
     found = peek.attribute(device, "records", dict) or {}
@@ -45,13 +55,13 @@ def _message_marks(message: object) -> dict[str, Any]:
 # -- labels
 
 _COMMANDS = {
-    "Create": "Create node {0} with balance {1}",
-    "Connect": "Connect to device {0}",
-    "Send": "Send {1} to device {0}",
-    "Receive": "Receive from device {0}",
-    "Start": "Start snapshot {0} at device {1}",
-    "Begin": "Begin snapshot {0}",
-    "Collect": "Collect snapshot {0}",
+    "Create": "Create (node {0}, balance {1})",
+    "Connect": "Connect (device {0})",
+    "Send": "Send ({1} for device {0})",
+    "Receive": "Receive (device {0})",
+    "Start": "Start (snapshot {0} at device {1})",
+    "Begin": "Begin (snapshot {0})",
+    "Collect": "Collect (snapshot {0})",
     "Go": "Go",
     "Kill": "Kill",
 }
@@ -77,7 +87,7 @@ def _label_reply(reply: Any) -> str:
         return _CONFIRMATIONS[reply.name]
     if reply.name == "Send":
         is_sent, balance = values
-        return f"Sent, {balance} left" if is_sent else f"Not sent, only {balance} left"
+        return f"Sent ({balance} left)" if is_sent else f"Not sent (only {balance} left)"
     if values and isinstance(values[0], int):
         return _format_record(*values)
     return "Records of all nodes"  # the observer's reply to Collect
@@ -90,7 +100,7 @@ def _format_record(
         return f"No record of snapshot {snapshot}"
     in_channels = sum(sum(amounts) for _source, *amounts in channels)
     kind = "Unfinished record" if still_open else "Record"
-    return f"{kind} of snapshot {snapshot}: balance {balance}, {in_channels} in channels"
+    return f"{kind} of snapshot {snapshot} (balance {balance}, {in_channels} in channels)"
 
 
 PICTURE = Picture(
@@ -99,6 +109,7 @@ PICTURE = Picture(
     marks=_marks,
     message_marks=_message_marks,
     sentences={
+        "total of *": "the {name} is {value}",
         "snapshot *": "{device} has recorded {value} for {name}",
         "complete": "{device} has stopped recording its channels",
     },

@@ -40,7 +40,7 @@ def _message_marks(message: object) -> dict[str, Any]:
 
 def _label_token(token: Any) -> str:
     queue = f"queue {token.queue}" if token.queue else "empty queue"
-    return f"Token with {queue}, served {token.ln}, {len(token.state)} bytes of state"
+    return f"Token ({queue}, served {token.ln}, {len(token.state)} bytes of state)"
 
 
 PICTURE = Picture(
@@ -54,5 +54,7 @@ PICTURE = Picture(
     reasons={
         "token is None": "it has no token",
         "wanted is True": "it needs the token itself",
+        "is_open(*) is True": "that request has not been served yet",
+        "is_open(*) is False": "that request has already been served",
     },
 )

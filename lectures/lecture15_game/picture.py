@@ -81,9 +81,9 @@ def _label_without_numbers(message: Any) -> str:
     """Return a message without the two numbers that pair a request with its answer."""
     name = str(message.class_name).removesuffix("Message")
     fields = [
-        f"{field}={message[field]!r}" for field in message if field not in ("number", "answers")
+        f"{field} {message[field]!r}" for field in message if field not in ("number", "answers")
     ]
-    return f"{name}({', '.join(fields)})" if fields else name
+    return f"{name} ({', '.join(fields)})" if fields else name
 
 
 PICTURE = Picture(

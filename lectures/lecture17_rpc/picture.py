@@ -82,11 +82,11 @@ PICTURE = Picture(
     labels={
         "Operation": lambda operation: f"{operation.name} {operation.key} {operation.word or ''}",
         "View": _label_view,
-        "Request": "Request #{number} {operation}",
+        "Request": "Request #{number} ({operation})",
         "Reply": "Reply #{number} {result!r}",
         "Done": "Done #{number}",
-        "ViewIs": lambda message: str(message.view).capitalize(),
-        "Call": lambda call: f"Call {call.operation}",
+        "ViewIs": "ViewIs ({view})",
+        "Call": lambda call: f"Call ({call.operation})",
         "Answer": lambda answer: f"Answer {answer.result!r}",
     },
 )

@@ -53,8 +53,8 @@ def _label_append_reply(reply: Any) -> str:
 
 def _label_reply(reply: Any) -> str:
     if not reply.ok:
-        return "Reply: not the leader"
-    return "Reply: accepted" if reply.result is None else f"Reply {reply.result!r}"
+        return "Reply (not the leader)"
+    return "Reply (accepted)" if reply.result is None else f"Reply {reply.result!r}"
 
 
 PICTURE = Picture(
@@ -90,8 +90,12 @@ PICTURE = Picture(
         "Reply": _label_reply,
     },
     reasons={
-        "role is 'leader'": "it is already the leader",
+        "role is 'leader'": "it is the leader",
         "role is 'follower'": "it is only a follower",
+        "role is 'candidate'": "it is a candidate",
+        "*.term < term": "term {left} is older than term {right}",
+        "vote.granted is False": "the vote is a no",
+        "submit(*) is False": "it is not the leader",
         "is_majority(*) is True": "it has a majority",
         "is_majority(*) is False": "it has no majority yet",
     },

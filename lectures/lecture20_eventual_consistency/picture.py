@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence, Sized
 from typing import Any
 
@@ -46,8 +47,31 @@ def _label_state(message: Any) -> str:
         fields = {name: value for name, value in fields.items() if value and type(value) is not int}
     if not fields:
         return f"Empty {message.class_name.lower()}"
-    contents = ", ".join(f"{name}={value!r}" for name, value in fields.items())
-    return f"{message.class_name}({contents})"
+    contents = "; ".join(f"{name} {_format_contents(value)}" for name, value in fields.items())
+    return f"{message.class_name} ({contents})"
+
+
+def _format_contents(value: Any) -> str:
+    """Return pairs of an element and a tag as ``milk, 2 × tea``, and anything else as it is."""
+    try:
+        elements = [element for element, _tag in _items_of(value)]
+    except (LookupError, TypeError, ValueError):
+        return repr(value)
+    if not elements or not all(isinstance(element, str) for element in elements):
+        return repr(value)
+    counts = Counter(element or '""' for element in elements)
+    return ", ".join(
+        element if count == 1 else f"{count} × {element}"
+        for element, count in sorted(counts.items())
+    )
+
+
+def _items_of(collection: Any) -> list[Any]:
+    """Return the items of a collection, unless they are strings, which unpack into letters."""
+    items = list(collection)
+    if any(isinstance(item, str) for item in items):
+        raise TypeError("not a collection of pairs")
+    return items
 
 
 def _label_elements(elements: Any) -> str:

@@ -1,127 +1,182 @@
-"""Headline of a step and the line above it: what happens, what it achieves, and why."""
+"""The headline of a step, and the line above it.
+
+The headline says what the step has achieved, or else what happens to its message. The line above
+it has the other events of the step. It ends with the reason, which leads into the headline.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
-from emulators.base.device_names import Names
+from emulators.base.device_names import Names, list_devices
 from emulators.base.phrases import listed
-from emulators.visualization.description import (
-    DeviceView,
-    EventRow,
-    Mark,
-    Part,
-    Sentence,
-    is_step_row,
-)
-from emulators.visualization.marks import NO_VALUE
+from emulators.visualization.description import DeviceView, EventRow, Part, Sentence, is_step_row
+from emulators.visualization.narration.mark_sentences import describe_changed_mark
 from emulators.visualization.narration.reasons import NO_ANSWER
-from emulators.visualization.sentences import filled, named, sentence_of, with_devices
+from emulators.visualization.sentences import (
+    as_clause,
+    capitalize,
+    named,
+    sentence_of,
+    with_devices,
+)
 
-_MOST_TOLD = 3
 BETWEEN = Part("   ·   ")
-_SEND_PREFIX = "send:"
-_HANDLES = "while it handles {message} from {from}"
-_RESUMES = "it takes {message} from {from} out of its queue"
+"""Separates the notes in the line above a headline."""
 _FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
 OUTCOMES = (*_FAULTS, "switch", "enter", "respond", "cut", "todo", "swap")
-"""Events that make the headline of a step, if they follow its message."""
-_OF_NETWORK = ("partition", "heal")
-_CUTS_OFF = ("crash", "restart", "partition")
+"""The kinds of events that make the headline of a step if they follow its message."""
+
+_NETWORK_CHANGES = ("partition", "heal")
+_DISCONNECTIONS = ("crash", "restart", "partition")
+_MAX_LISTED = 3
+_SEND_PREFIX = "send:"
+_WHILE_HANDLING = "while it handles {message} from {from}"
+_TAKES_FROM_QUEUE = "it takes {message} from {from} out of its queue"
 
 
 class Draft(NamedTuple):
-    """What is known of a step: its events, its acting device, and what a lecture says of marks.
-
-    `reason` is why the device sends, `silence` what it does instead of answering. `batch` has the
-    messages that are shown as one, also those of later steps. A send is made while its `cause` is
-    handled. `resumed` are earlier messages that leave a queue. What the device does `beforehand`
-    and `afterwards` is not the work on this step's message; the latter `names_attributes` or only
-    marks. `network` says what the step's partitions and
-    healings come to. `declared` are the lecture's sentences, and `templates` the same if a mark has
-    changed.
-    """
+    """All that is known about a step, from which its sentences are made."""
 
     events: Sequence[EventRow]
     names: Names
     actor: DeviceView | None = None
     templates: Mapping[str, str] | None = None
+    """The lecture's `Picture.sentences` if the step has changed a mark."""
     reason: str = ""
+    """Why the device sends."""
     silence: str = ""
+    """What the device does instead of answering."""
     batch: Sequence[EventRow] = ()
+    """The messages that are shown as one, including those of later steps."""
     cause: EventRow | None = None
+    """The message that the device is handling when it sends."""
     resumed: Sequence[EventRow] = ()
+    """Earlier messages that the device takes out of a queue."""
     beforehand: Draft | None = None
+    """What the device does before its work on the step's message."""
     afterwards: Draft | None = None
+    """What the device does after that work."""
     names_attributes: bool = True
+    """Whether the attributes that change afterwards may be named."""
     network: str = ""
+    """The state of the network after the step's partitions and healings."""
     declared: Mapping[str, str] = {}
+    """The lecture's `Picture.sentences`."""
 
 
 def headline(draft: Draft) -> tuple[Sentence, Sentence]:
-    """Return the headline of a step and the line above it.
-
-    The headline tells its message, or else what that has led to; the message is then above it.
-    """
-    events = [event for event in draft.events if event.kind not in ("round", "pick")]
-    asked = {("invoke", event.device) for event in events if event.kind == "request"}
-    events = [
-        event for event in events if not event.is_quiet and (event.kind, event.device) not in asked
-    ]
+    """Return the headline of a step and the line above it."""
+    events = _events_worth_describing(draft)
     if not events:
         return (), ()
-    changes = [event for event in events if event.kind in _OF_NETWORK and draft.network]
-    lost = _lost_by_person(events)
-    events = [event for event in events if event not in changes[:-1] and event not in lost]
+    lost = _lost_through_user(events)
+    events = [event for event in events if event not in lost]
     main = max(events, key=lambda event: (is_step_row(event) or event.kind in OUTCOMES, event.row))
-    names, batch = draft.names, draft.batch
-    if main.kind == "respond":  # it names its operation
-        events = [
-            event for event in events if (event.kind, event.device) != ("invoke", main.device)
-        ]
-    outcome = outcome_of(draft) if is_step_row(main) and main.kind != "invoke" else ()
-    if main.kind == "lose" and not main.by_person and (outcome := outcome_of(draft)):
-        events = [event for event in events if event.kind != "send"]  # its loss names the message
-    others = [event for event in events if (outcome or event is not main) and event not in batch]
-    others = sorted(others, key=lambda event: is_step_row(event) or event.kind in _FAULTS)[
-        -_MOST_TOLD:
-    ]
-    above = [_told(event, draft) for event in sorted(others, key=lambda event: event.row)]
-    sentence = outcome or _told(main, draft)
-    if main in batch[:-1]:
-        above.append(
-            (Part(f"Message {batch.index(main) + 1} of {len(batch)} that it receives together"),)
-        )
-    elif main in batch and not outcome:
-        sentence, above = _batch(batch, names), [*above, _senders("From", batch, names)]
-    elif batch:
-        above = [*above[-1:], (*_batch(batch, names), *_senders(", from", batch, names))]
+    outcome = outcome_of(draft) if _may_have_outcome(main) else ()
+    sentence = outcome or _describe_event(main, draft)
+    others = _other_events(events, main, draft.batch, has_outcome=bool(outcome))
+    notes = [_describe_event(event, draft) for event in others]
+
+    reason: Sentence = ()
+    if main in draft.batch[:-1]:
+        position = draft.batch.index(main) + 1
+        notes.append((Part(f"Message {position} of {len(draft.batch)} that it receives together"),))
+    elif main in draft.batch and not outcome:
+        sentence = _describe_batch(draft.batch, draft.names)
+    elif draft.batch:
+        notes = [*notes[-1:], _describe_batch(draft.batch, draft.names)]
     elif draft.reason and not outcome and main.kind == "send":
-        above = [*above[-1:], with_devices(f"because {draft.reason}:", names)]
+        notes = notes[-1:]
+        reason = with_devices(f"because {draft.reason}:", draft.names)
+
     if draft.cause is not None:
-        above.insert(0, sentence_of(draft.cause, names, _HANDLES))
-    notes = (
-        _beforehand(draft.beforehand),
-        *above,
-        (Part(f"{len(lost)} messages are lost"),) if lost[1:] else lost and _told(lost[0], draft),
-        _resumed(draft.resumed, names),
-        _afterwards(draft),
-    )
-    return sentence, tuple(part for told in notes if told for part in (BETWEEN, *told))[1:]
+        notes.insert(0, sentence_of(draft.cause, draft.names, _WHILE_HANDLING))
+    above = [
+        _describe_beforehand(draft.beforehand),
+        *notes,
+        _describe_losses(lost, draft),
+        _describe_resumed(draft.resumed, draft.names),
+        reason or _describe_afterwards(draft),  # nothing comes between a reason and its headline
+    ]
+    return sentence, _join(above, BETWEEN)
 
 
-def _lost_by_person(events: Sequence[EventRow]) -> list[EventRow]:
-    """Return the messages that are lost at once to a crash or a partition of a person."""
-    deeds = (at for at, event in enumerate(events) if event.by_person and event.kind in _CUTS_OFF)
-    after = events[next(deeds, len(events)) :]
-    return [event for event in after if event.kind == "lose" and not event.by_person]
+def outcome_of(draft: Draft) -> Sentence:
+    """Return what a message has led to: the sentence for a changed mark, or a device's silence."""
+    actor = draft.actor
+    if actor is None:
+        return ()
+    # That a device makes somebody wait, or waits for more, says more than any mark.
+    prefers_silence = bool(draft.silence) and not draft.silence.startswith(NO_ANSWER)
+    if draft.templates and not prefers_silence:
+        sentence = describe_changed_mark(actor, draft.templates, draft.names)
+        if sentence:
+            return sentence
+    if not draft.silence:
+        return ()
+    return with_devices(f"device {actor.index} {draft.silence}", draft.names)
 
 
-def _told(event: EventRow, draft: Draft) -> Sentence:
-    if draft.network and event.kind in _OF_NETWORK:
-        return filled("{all}", {"all": Part(draft.network)})
+# -- selecting events
+
+
+def _events_worth_describing(draft: Draft) -> list[EventRow]:
+    """Return the events of a step without the quiet ones, and those that another one covers."""
+    asked_devices = {event.device for event in draft.events if event.kind == "request"}
+    events = []
+    for event in draft.events:
+        repeats_request = event.kind == "invoke" and event.device in asked_devices
+        if not (event.kind in ("round", "pick") or event.is_quiet or repeats_request):
+            events.append(event)
+    if not draft.network:
+        return events
+    # The last change of the network is described by what all of them come to.
+    changes = [event for event in events if event.kind in _NETWORK_CHANGES]
+    return [event for event in events if event not in changes[:-1]]
+
+
+def _lost_through_user(events: Sequence[EventRow]) -> list[EventRow]:
+    """Return the messages that are lost at once to a crash or a partition that the user causes."""
+    for position, event in enumerate(events):
+        if event.by_person and event.kind in _DISCONNECTIONS:
+            return [row for row in events[position:] if row.kind == "lose" and not row.by_person]
+    return []
+
+
+def _may_have_outcome(event: EventRow) -> bool:
+    """Return whether what the device has achieved may take the headline from an event."""
+    if event.kind == "lose" and not event.by_person:
+        return True
+    return is_step_row(event) and event.kind != "invoke"
+
+
+def _other_events(
+    events: Sequence[EventRow], main: EventRow, batch: Sequence[EventRow], has_outcome: bool
+) -> list[EventRow]:
+    """Return the few events for the line above the headline. Messages and faults are preferred."""
+    others = [event for event in events if event not in batch]
+    if not has_outcome:
+        others = [event for event in others if event is not main]
+    if main.kind == "respond":  # the response names its operation
+        others = [
+            event for event in others if (event.kind, event.device) != ("invoke", main.device)
+        ]
+    if main.kind == "lose" and not main.by_person and has_outcome:  # the loss names the message
+        others = [event for event in others if event.kind != "send"]
+    others.sort(key=lambda event: is_step_row(event) or event.kind in _FAULTS)
+    return sorted(others[-_MAX_LISTED:], key=lambda event: event.row)
+
+
+# -- describing events
+
+
+def _describe_event(event: EventRow, draft: Draft) -> Sentence:
+    if draft.network and event.kind in _NETWORK_CHANGES:
+        return capitalize([Part(draft.network)])
     return sentence_of(event, draft.names, _declared_template(event, draft))
 
 
@@ -135,108 +190,100 @@ def _declared_template(event: EventRow, draft: Draft) -> str:
     return ""
 
 
-def _batch(events: Sequence[EventRow], names: Names) -> Sentence:
-    """Return messages that a device has taken at once: a change may come from any of them."""
-    parts = [named(events[0].device, names), Part(f" receives {len(events)} messages together: ")]
-    distinct = {event.text: event for event in events}
-    for event in [*distinct.values()][:_MOST_TOLD]:
-        count = sum(other.text == event.text for other in events)
-        parts += [Part(f"{count} × " * (count > 1)), Part(event.text, event.source or 0, True)]
-        parts.append(Part(", "))
-    rest = [Part(" …")] if len(distinct) > _MOST_TOLD else []
-    return filled("{all}", {"all": (*parts[:-1], *rest)})
+def _describe_batch(receipts: Sequence[EventRow], names: Names) -> Sentence:
+    """Describe messages that a device has taken at once. A change may come from any of them."""
+    senders = sorted({receipt.source or 0 for receipt in receipts})
+    senders_text = f"{len(senders)} devices"
+    if len(senders) <= _MAX_LISTED:
+        senders_text = list_devices(senders, names)
+
+    counts = Counter(receipt.text for receipt in receipts)
+    sender_by_text = {receipt.text: receipt.source or 0 for receipt in receipts}
+    items: list[Sentence] = []
+    for text, count in list(counts.items())[:_MAX_LISTED]:
+        message = Part(text, sender_by_text[text], is_message=True)
+        items.append((message,) if count == 1 else (Part(f"{count} × "), message))
+
+    parts = [
+        named(receipts[0].device, names),
+        Part(f" receives {len(receipts)} messages together from {senders_text}: "),
+        *_join(items, Part("; ")),  # a message may have commas of its own
+    ]
+    if len(counts) > _MAX_LISTED:
+        parts.append(Part(" …"))
+    return capitalize(parts)
 
 
-def _senders(word: str, events: Sequence[EventRow], names: Names) -> Sentence:
-    """Return a word and the devices that have sent some messages."""
-    sources = [*dict.fromkeys(event.source for event in events)]
-    if len(sources) > _MOST_TOLD:
-        return (Part(f"{word} {len(sources)} devices"),)
-    links = [f"{word} ", *[", "] * (len(sources) - 2), " and "]
-    pairs = zip(links, sources, strict=False)
-    return tuple(part for link, source in pairs for part in (Part(link), named(source, names)))
+def _describe_losses(losses: Sequence[EventRow], draft: Draft) -> Sentence:
+    if len(losses) > 1:
+        return (Part(f"{len(losses)} messages are lost"),)
+    return _describe_event(losses[0], draft) if losses else ()
 
 
-def _resumed(events: Sequence[EventRow], names: Names) -> Sentence:
-    if len(events) > 1:
-        return (Part(f"It takes {len(events)} earlier messages out of its queue"),)
-    return sentence_of(events[0], names, _RESUMES) if events else ()
+def _describe_resumed(messages: Sequence[EventRow], names: Names) -> Sentence:
+    if len(messages) > 1:
+        return (Part(f"It takes {len(messages)} earlier messages out of its queue"),)
+    return sentence_of(messages[0], names, _TAKES_FROM_QUEUE) if messages else ()
 
 
-def _beforehand(draft: Draft | None) -> Sentence:
-    """Return what the network shows of a device's changes before it has received its messages."""
-    if draft is None or draft.actor is None:
+# -- describing what is not the work on the step's message
+
+
+def _describe_beforehand(earlier: Draft | None) -> Sentence:
+    """Describe the visible changes that a device makes before it receives its messages."""
+    if earlier is None or earlier.actor is None:
         return ()
-    told = outcome_of(draft) or _changes(draft.actor, bool(draft.actor.changes))
-    return (Part("Before that: "), *told) if told else ()
+    clause = as_clause(outcome_of(earlier), earlier.names)
+    if not clause:
+        with_attributes = bool(earlier.actor.changes) and not earlier.templates
+        clause = _describe_changes(earlier.actor, with_attributes)
+    return (Part("Before that: "), *clause) if clause else ()
 
 
-def _afterwards(draft: Draft) -> Sentence:
-    """Return what a device does after its messages: its last event, and what it changes."""
-    rest = draft.afterwards
-    if rest is None or rest.actor is None:
+def _describe_afterwards(draft: Draft) -> Sentence:
+    """Describe what a device does after its messages: its last event, and what it changes."""
+    later = draft.afterwards
+    if later is None or later.actor is None:
         return ()
-    told = [_told(event, rest) for event in rest.events[-1:]]
-    told.append(_changes(rest.actor, draft.names_attributes))
-    parts = [part for sentence in told if sentence for part in (Part("; "), *sentence)]
-    return (Part("Afterwards: "), *parts[1:]) if parts else ()
+    clauses = []
+    if later.events:
+        clauses.append(as_clause(_describe_event(later.events[-1], later), later.names))
+    # A lecture with sentences has marks for what matters. The rest is mostly loop counters.
+    with_attributes = draft.names_attributes and not draft.declared
+    clauses.append(_describe_changes(later.actor, with_attributes))
+    parts = _join(clauses, Part("; "))
+    return (Part("Afterwards: "), *parts) if parts else ()
 
 
-def _changes(view: DeviceView, or_attributes: bool) -> Sentence:
-    """Return which marks of a device have changed, `or_attributes` if none has."""
-    names = [mark.name or mark.kind for mark in view.marks if mark.changed]
-    names = names or (_attributes_changed(view) if or_attributes else [])
-    return (Part(f"it changes {listed(names[:_MOST_TOLD])}"),) if names else ()
+def _describe_changes(view: DeviceView, with_attributes: bool) -> Sentence:
+    """Say which marks of a device have changed, or else, `with_attributes`, which attributes."""
+    changes = []
+    for mark in view.marks:
+        if mark.changed:
+            name = mark.name or f"its {mark.kind}"
+            has_value = mark.kind in ("values", "role") and bool(mark.text)
+            changes.append(f"{name} to {mark.text}" if has_value else name)
+    if not changes and with_attributes:
+        changes = _changed_attributes(view)
+    return (Part(f"it changes {listed(changes[:_MAX_LISTED])}"),) if changes else ()
 
 
-def _attributes_changed(view: DeviceView) -> list[str]:
+def _changed_attributes(view: DeviceView) -> list[str]:
     """Return the names of the attributes in which a step has changed something."""
-    heads = (
-        next(line for line in view.state[change.line :: -1] if not line.depth)
-        for change in view.changed
-    )
-    return [*dict.fromkeys(head.name for head in heads if not head.is_function)]
+    names = []
+    for change in view.changed:
+        lines_upward = reversed(view.state[: change.line + 1])
+        attribute = next(line for line in lines_upward if line.depth == 0)
+        if not attribute.is_function and attribute.name not in names:
+            names.append(attribute.name)
+    return names
 
 
-def outcome_of(draft: Draft) -> Sentence:
-    """Return what a message has led to: the sentence for a changed mark, or a device's silence."""
-    if (actor := draft.actor) is None:
-        return ()
-    says_more = draft.silence and not draft.silence.startswith(NO_ANSWER)  # than any mark
-    for pattern, template in () if says_more else (draft.templates or {}).items():
-        for mark in actor.marks:
-            if mark.changed and (value := _value_for(pattern, mark, draft.names)):
-                device = named(actor.index, draft.names)
-                return filled(template, {"device": device, "name": Part(mark.name), "value": value})
-    if not draft.silence:
-        return ()
-    return with_devices(f"device {actor.index} {draft.silence}", draft.names)
-
-
-def _value_for(pattern: str, mark: Mark, names: Names) -> Sentence:
-    """Return what a pattern tells of a changed mark; nothing if it is about something else."""
-    name, _, aspect = pattern.rpartition(":")
-    if mark.kind != "cells" or aspect not in ("final", "replaced"):
-        return _gained(mark, names) if _is_meant(mark, pattern) else ()
-    end = max(0, sum(mark.numbers) - mark.skipped)
-    final = (cell.text for cell in mark.cells[max(0, end - mark.newly_final) : end] if cell.text)
-    text = listed(final) if aspect == "final" else mark.replaced
-    return (Part(text),) if text and _is_meant(mark, name) else ()
-
-
-def _is_meant(mark: Mark, pattern: str) -> bool:
-    """Return whether a pattern names a mark; a role is named by its text, too."""
-    return fnmatchcase(mark.name, pattern) or (mark.kind == "role" and mark.text == pattern)
-
-
-def _gained(mark: Mark, names: Names) -> Sentence:
-    """Return in words what is new in a mark; nothing if it has only lost something."""
-    if mark.kind == "points":
-        return tuple(named(index, names) for index in mark.new[:1])
-    if mark.kind == "pips":
-        text = "{} of {}".format(*mark.numbers) if mark.numbers[0] else ""
-    elif mark.kind in ("dots", "cells"):
-        text = listed(mark.cells[place].text if mark.cells else place for place in mark.new)
-    else:
-        text = mark.name if mark.kind == "holds" else mark.text
-    return (Part(text),) if text not in ("", NO_VALUE) else ()
+def _join(sentences: Iterable[Sentence], separator: Part) -> Sentence:
+    """Join the sentences that are not empty."""
+    parts: list[Part] = []
+    for sentence in sentences:
+        if parts and sentence:
+            parts.append(separator)
+        parts += sentence
+    return tuple(parts)

@@ -147,7 +147,9 @@ def test_messages_whose_effects_cannot_be_told_apart_are_shown_as_one(program, r
         (3, False),
     ]
     assert words(steps[0].above) == "Message 1 of 3 that it receives together"
-    assert words(steps[2].sentence).startswith("Device 0 receives 3 messages together: Note")
+    assert words(steps[2].sentence).startswith(
+        "Device 0 receives 3 messages together from devices 1, 2 and 3: Note"
+    )
 
 
 @pytest.mark.parametrize(
@@ -231,13 +233,13 @@ def test_what_follows_the_loop_belongs_to_the_next_send(program):
 def test_what_follows_the_loop_without_a_send_is_told_as_that(program, end):
     steps, _ = of_host(program(f"{LOOP}{end}self.closed = True\nself.medium.wait_for_message(1)"))
     assert [mark(step, "closed").changed for step in steps] == [False, False, True]
-    assert words(steps[-1].above) == "Afterwards: it changes closed"
+    assert words(steps[-1].above) == "Afterwards: it changes closed to True"
 
 
 def test_what_changes_before_the_messages_is_not_marked_as_the_effect_of_the_first(program):
     steps, _ = of_host(program(f"self.closed = True\n{LOOP}"))
     assert (mark(steps[0], "closed").text, mark(steps[0], "closed").changed) == ("True", False)
-    assert words(steps[0].above) == "Before that: it changes closed"
+    assert words(steps[0].above) == "Before that: it changes closed to True"
 
 
 def test_a_line_of_the_log_is_told_with_its_message(program):

@@ -321,7 +321,7 @@ def told(walk):
 def test_an_answer_is_told_with_its_reason(told):
     found = told("RicartAgrawala", 9, seed=2)
     assert found[7] == "both requests are equally old, and 0 comes before 1"
-    assert found[9] == "it does not want to enter"
+    assert found[9] == "it has not asked to enter"
     assert not any(found[step] for step in range(1, 5))  # nobody has got anything yet
 
 
