@@ -135,6 +135,10 @@ class EmulatorStub:
         """Log a line of text for device `index`. `name` selects a log file other than its own."""
         raise NotImplementedError
 
+    def log_value(self, index: int, value: object, name: str = "") -> None:
+        """Log a value that is not a string."""
+        self.log(index, str(value), name)
+
     # -- for `WorkerDevice` and the modules `operations` and `todo`
 
     def draw(self, count: int) -> int:

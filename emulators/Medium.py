@@ -224,7 +224,10 @@ class Medium:
         With `--log DIR`, the line is also written to a file in that folder: the log file of this
         device, or the file called `name`, which several devices can share.
         """
-        self._emulator.log(self._id, str(text), name)
+        if isinstance(text, str):
+            self._emulator.log(self._id, str(text), name)
+        else:
+            self._emulator.log_value(self._id, text, name)
 
 
 class CallMedium(Medium):

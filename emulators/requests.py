@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 from emulators.base.blame import calls_program
-from emulators.base.errors import StudentError
+from emulators.base.errors import StudentError, UnexpectedValue
 from emulators.base.phrases import describe_type
 from emulators.Device import Device
 from emulators.Medium import Medium
@@ -138,8 +138,9 @@ def _check_message(function_name: str, message: object) -> None:
 def _handle_other_message(message: MessageStub, others: Callable[[Any], object] | None) -> None:
     """Pass a message that is not a reply to the handler `others`, or fail if there is none."""
     if others is None:
-        raise StudentError(
-            f"while waiting for a reply, the device received {message}, which is not a reply",
+        raise UnexpectedValue(
+            "while waiting for a reply, the device received {}, which is not a reply",
+            message,
             "answer with reply(self, message, answer); for other messages, give request a "
             "function, as in others=self.handle",
         )

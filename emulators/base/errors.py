@@ -50,6 +50,18 @@ class StudentError(RuntimeError):
         self.place = place
 
 
+class UnexpectedValue(StudentError):
+    """A `StudentError` about a value of the program, for which `template` has a pair of braces.
+
+    A report formats the value as it does any other, while a recording stores its `str`.
+    """
+
+    def __init__(self, template: str, value: object, hint: str) -> None:
+        super().__init__(template.format(value), hint)
+        self.template = template
+        self.value = value
+
+
 class Refusal(StudentError):
     """Raised by a Python function that is not allowed in a run. It counts even if it is caught."""
 

@@ -54,3 +54,14 @@ def replace_unprintable(text: str) -> str:
     if text.isprintable():
         return text
     return re.sub(_UNPRINTABLE, "\N{REPLACEMENT CHARACTER}", text)
+
+
+def remove_addresses(text: str) -> str:
+    """Replace each default `repr` in a text, such as ``<node.Entry object at 0x7f>``, by its name.
+
+    This is for a text that Python or the program has composed, so that the objects are gone.
+    """
+    if " at 0x" not in text:
+        return text
+    text = re.sub(r"<(?:\w+\.|<locals>\.)*(\w+) object at 0x[0-9a-fA-F]+>", r"\1", text)
+    return re.sub(r" at 0x[0-9a-fA-F]+(?=>)", "", text)

@@ -39,6 +39,7 @@ from emulators.simulation.memory import load_psutil
 _LAZY = (
     "emulators.grading.schedules",
     "emulators.explanation.queries",
+    "emulators.events.differences",
     "emulators.events.value_layout",
     "emulators.inspection.lineage",
     "emulators.todo",

@@ -136,7 +136,7 @@ class Checklist:
     def all_pass(self, asked: Sequence[Case]) -> Verdict:
         """Return the verdict on some cases that have all passed."""
         submission, known = self._judging.submission, self._judging.known
-        text = f"All {len(asked)} checks pass." if len(asked) > 1 else "The check passes."
+        text = f"All {len(asked)} cases pass." if len(asked) > 1 else "The case passes."
         verdicts = (known[case.name] for case in asked if case.name in known)
         tested = [verdict.case for verdict in verdicts if verdict.outcome is graded.Outcome.PASSED]
         own = {case.algorithm: submission.name_of(case.algorithm) for case in tested}

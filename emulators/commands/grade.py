@@ -32,7 +32,7 @@ from emulators.grading.verdict import Verdict
 from emulators.runs.signal_handlers import handle_signals, suspend_process
 from emulators.runs.stuck_code import on_stuck_code, print_stuck_code
 
-_TONES = {Outcome.PASSED: GOOD, Outcome.FAILED: BAD, Outcome.COULD_NOT_RUN: BAD}
+_FAULTS_OF_SUBMISSION = (Outcome.FAILED, Outcome.COULD_NOT_RUN)
 
 
 class GradeResult(CommandResult):
@@ -60,7 +60,9 @@ class GradeResult(CommandResult):
         )
         self._lines = [*(text_and_json.line(verdict, io.StringIO()) for verdict in graded.verdicts)]
         self._lines += [note] * bool(note) + [*text_and_json.rest(graded, io.StringIO())]
-        failed = (verdict for verdict in graded.verdicts if _TONES.get(verdict.outcome) == BAD)
+        failed = (
+            verdict for verdict in graded.verdicts if verdict.outcome in _FAULTS_OF_SUBMISSION
+        )
         if first := next(failed, None):
             self.hint, self.place = first.hint, first.place
             self.recorded = _recorded(first, program)
@@ -236,4 +238,4 @@ def _row(verdict: Verdict, program: Path) -> Row:
         points,
         verdict.name_devices_in(verdict.gist or verdict.happened),
     )
-    return Row(cells, _TONES.get(verdict.outcome, OPEN), request)
+    return Row(cells, verdict.outcome.tone, request)

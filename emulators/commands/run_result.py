@@ -103,7 +103,7 @@ class RunResult(CommandResult):
             "Properties": self.property_lines(),
         }
         lines = (line for title, lines in parts.items() if lines for line in (title, *lines))
-        departure = [f"Replay: {self.run.departure}"] * bool(self.run.departure)
+        departure = [f"Replay: {self.run.departure}"] if self.run.departure else []
         reports = [*format_grouped_failures(self.run.emulator.warnings), *self.failure_reports()]
         causes = (line for cause in reversed(self.causes) for line in ("", *cause.lines(self.run)))
         without_end = [*self.why_without_end(), *self.limit_lines()]

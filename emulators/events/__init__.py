@@ -7,6 +7,8 @@ envelopes         messages in transit
 copies            fast deep copies of messages
 value_text        the text of a value or a message, within a length limit
 value_layout      fits a collection or an object into a line
+differences       texts for two values that keep them apart
+error_text        the text of an exception, with the values in it
 outlines          reads one level of any value, without running the program's code
 snapshots         a value as it is at one time
 labels            applies a lecture's labels for its classes

@@ -18,8 +18,9 @@ from emulators.base.device_names import (
 from emulators.base.errors import Failure, safe_str
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import DESTINATION, SENDER, DuplicateEnvelope, ForgedEnvelope
+from emulators.events.log_files import format_log_line
 from emulators.events.model import CALL, MESSAGE_KINDS, RawEvent
-from emulators.events.value_text import format_message, format_value
+from emulators.events.value_text import format_message, format_unquoted, format_value
 from emulators.events.wording import WORDINGS, sentence_template
 
 MAX_TEXT_LENGTH = 300
@@ -154,7 +155,9 @@ def subject_text(kind: str, subject: Any) -> str:
         return safe_str(text)
     if kind == CALL:
         method, value = subject
-        return f"{method}({format_value(value, MAX_TEXT_LENGTH)})"
+        return f"{method}({format_value(value, MAX_TEXT_LENGTH, exact=True)})"
+    if kind == "log":
+        return safe_str(format_log_line(subject))
     if kind == "invoke":
         return _format_operation(subject)
     if kind == "respond":
@@ -169,8 +172,7 @@ def _format_operation(operation: Operation) -> str:
 
 
 def _format_plainly(value: object) -> str:
-    """Return a value as text, and a string without its quotes."""
-    return safe_str(value) if type(value) is str else format_value(value, MAX_TEXT_LENGTH)
+    return format_unquoted(value, MAX_TEXT_LENGTH)
 
 
 def describe_groups(groups: Iterable[Sequence[int]], names: Names) -> str:

@@ -13,7 +13,6 @@ from typing import Any
 from msgspec.structs import replace
 
 from emulators.events.outlines import Collection, Record, Word, outline
-from emulators.events.value_text import format_float
 
 _Format = Callable[[Any], str]
 """A function that returns the text of a part."""
@@ -117,15 +116,22 @@ class View:
         if isinstance(top, Word):
             return _Name(top.text)
         if isinstance(top, float):
-            return _Float(top)
+            return _Float(top, self.__format_part(top))
         return top
 
 
 class _Float(float):
-    """A number that is rounded in a label as it is elsewhere, unless the label gives a format."""
+    """A number that reads in a label as it does elsewhere, unless the label gives a format."""
+
+    _text: str
+
+    def __new__(cls, number: float, text: str) -> _Float:  # noqa: PYI034
+        instance = super().__new__(cls, number)
+        instance._text = text
+        return instance
 
     def __repr__(self) -> str:
-        return format_float(self)
+        return self._text
 
 
 class _Name(str):

@@ -4,25 +4,48 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from emulators.base.phrases import remove_addresses
 from emulators.base.time_units import seconds
 from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
+from emulators.events.value_text import format_value
+
+_MAX_VALUE_LENGTH = 300
 
 
 class LogLine(str):
-    """A line that a device logs to the log file called `name`, rather than to its own."""
+    """A logged line about which there is more to know than the text that files store."""
 
-    __slots__ = ("name",)
+    __slots__ = ("name", "shown")
     name: str
+    """The log file to write to, or an empty string for the device's own."""
+    shown: str
+    """The text for users. It differs if the device has logged a value rather than a string."""
 
 
-def make_log_line(text: str, name: str) -> str:
-    """Return `text` as a line for the log file called `name`, or unchanged if `name` is empty."""
-    if not name:
+def make_log_line(text: str, name: str, shown: str = "") -> str:
+    """Return `text` as a line for the log file called `name`, which users see as `shown`.
+
+    Memory addresses are removed, because with them no replay would match its recording.
+    """
+    text = remove_addresses(text)
+    shown = shown or text
+    if not name and shown == text:
         return text
     line = LogLine(text)
     line.name = name
+    line.shown = shown
     return line
+
+
+def make_value_line(value: object, name: str) -> str:
+    """Return the line for a logged value that is not a string."""
+    return make_log_line(str(value), name, format_value(value, _MAX_VALUE_LENGTH, exact=True))
+
+
+def format_log_line(line: str) -> str:
+    """Return a logged line as users see it."""
+    return line.shown if isinstance(line, LogLine) else line
 
 
 class LogFileWriter(Observer):

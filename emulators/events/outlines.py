@@ -29,6 +29,7 @@ from emulators.inspection.attributes import (
     LABEL_BY_CLASS,
     LIBRARY_AUTHOR,
     Label,
+    ValueWrapper,
     author_of,
     class_attribute,
     is_written_in_python,
@@ -134,6 +135,8 @@ def reader_of(kind: Any) -> _Reader:
     """Return the function that reads the outlines of a class's instances."""
     if issubclass(kind, (Word, Collection, Record)):
         return lambda value, width: value
+    if issubclass(kind, ValueWrapper):
+        return lambda wrapper, width: outline(wrapper._value, width)
     if issubclass(kind, _NOT_DATA):
         return _read_name
     reader = _scalar_reader(kind) or _collection_reader(kind) or _object_reader(kind)

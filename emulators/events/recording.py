@@ -131,7 +131,7 @@ def event_to_line(event: RawEvent) -> RecordingLine:
         reason = getattr(subject, "reason", None)  # only an envelope hit by a fault has one
         return RecordingLine(kind, time, device, serial, subject[CLASS].__name__, fields, reason)
     if isinstance(subject, LogLine):
-        return RecordingLine(kind, time, device, type=subject.name, s=str(subject))
+        return RecordingLine(kind, time, device, type=subject.name or None, s=str(subject))
     if isinstance(subject, Failure):
         return RecordingLine(kind, time, device, s=subject.recorded_problem or subject.problem)
     if kind == "todo":  # a part of the exercise that is not implemented yet

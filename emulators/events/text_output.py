@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, TextIO
 from emulators.base.errors import safe_str
 from emulators.base.outcomes import format_not_implemented
 from emulators.events.envelopes import SENDER, RawEnvelope, open_envelope
+from emulators.events.log_files import format_log_line
 from emulators.events.model import Observer, RawEvent
 from emulators.events.wording import WORDINGS
 
@@ -159,7 +160,7 @@ class ConsolePrinter(Observer):
         log_name = getattr(line, "name", "")  # only a `LogLine` has one
         if log_name:
             prefix += f" [{log_name}]"
-        _print_in_device_color(device, f"{prefix}: {line}")
+        _print_in_device_color(device, f"{prefix}: {format_log_line(line)}")
 
     def print_action(self, device: int, action: str) -> None:
         """Print what a device does apart from any event, such as "becomes leader"."""

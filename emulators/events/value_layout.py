@@ -50,10 +50,10 @@ _MAX_DEPTH = 16
 _READS_PER_CHARACTER = 50
 
 
-def fit_in_line(value: Any, most: int) -> str:
-    """Return at most `most` characters about any value."""
+def fit_in_line(value: Any, most: int, exact: bool) -> str:
+    """Return at most `most` characters about any value. If `exact`, floats are not rounded."""
     try:
-        text = _Formatter(most).fit(value, most, ())
+        text = _Formatter(most, exact).fit(value, most, ())
     except Exception:  # a class can still sabotage its inspection, for example by its metaclass
         text = cut_text(class_name(type(value)), most)
     return replace_unprintable(text).replace("\n", " ")
@@ -89,7 +89,8 @@ _Parents = tuple[int, ...]
 class _Formatter:
     """Formats one value. Its work is bounded by the length of the text, not the value's size."""
 
-    def __init__(self, most: int) -> None:
+    def __init__(self, most: int, exact: bool) -> None:
+        self._exact = exact
         self._width = max(most // _MIN_ITEM_LENGTH + 1, _MIN_WIDTH)
         # Labels may format their parts more than once, which multiplies if they are nested.
         self._reads_left = _READS_PER_CHARACTER * max(most, DEFAULT_LENGTH)
@@ -97,7 +98,7 @@ class _Formatter:
     def fit(self, value: Any, most: int, parents: _Parents) -> str:
         """Return the text of a value, shortened if it has more than `most` characters."""
         if type(value) in IMMUTABLE_TYPES:
-            return format_scalar(value, most)
+            return format_scalar(value, most, self._exact)
         text = self._whole(value, most, parents)
         if text is None:
             return self._shortened(value, most, parents)
@@ -119,7 +120,7 @@ class _Formatter:
         """Return the text of a value, or None if it has more than `most` characters."""
         top = value if type(value) in IMMUTABLE_TYPES else self._read(value, parents)
         if type(top) in IMMUTABLE_TYPES:
-            return whole_scalar(top, most)
+            return whole_scalar(top, most, self._exact)
         parents = (*parents, id(value))
         if text := self._fixed_text(top, most, parents):
             return text if len(text) <= most else None
@@ -188,7 +189,7 @@ class _Formatter:
         """Return at most `most` characters about a value whose whole text is longer."""
         top = self._read(value, parents)
         if type(top) in IMMUTABLE_TYPES:
-            return format_scalar(top, most)
+            return format_scalar(top, most, self._exact)
         parents = (*parents, id(value))
         if text := self._shortened_fixed_text(top, most, parents):
             return text

@@ -7,6 +7,9 @@ cannot fail, hang or change the run.
 
 A value is shown whole if it fits. Otherwise a collection shows its first few items and its length,
 as in ``[0, 1, 2, 3, 4, 5, … 100 in all]``, and an object shortens its longest fields.
+
+Floats are rounded, except where the exact value may be the very problem: violations, errors and
+operations pass `exact`, and `differences.format_pair` keeps two values apart.
 """
 
 from __future__ import annotations
@@ -22,15 +25,25 @@ _MAX_DECIMAL_BITS = 2000
 """Python may refuse to convert a larger integer to text."""
 
 
-def format_value(value: Any, most: int = DEFAULT_LENGTH) -> str:
-    """Return a value, or a snapshot of one, as one line of at most `most` characters."""
+def format_value(value: Any, most: int = DEFAULT_LENGTH, *, exact: bool = False) -> str:
+    """Return a value, or a snapshot of one, as one line of at most `most` characters.
+
+    Floats are rounded to six places. Pass `exact=True` if a smaller difference may matter.
+    """
     kind = type(value)
     if type(kind) is type and kind in IMMUTABLE_TYPES:  # a metaclass may make a class unhashable
-        return format_scalar(value, most)
+        return format_scalar(value, most, exact)
     # Imported here, because every run loads properties that may never have a value to show.
     from emulators.events.value_layout import fit_in_line
 
-    return fit_in_line(value, most)
+    return fit_in_line(value, most, exact)
+
+
+def format_unquoted(value: Any, most: int = DEFAULT_LENGTH) -> str:
+    """Return an exact value for a phrase such as ``write x 5``, where a string needs no quotes."""
+    if type(value) is str:
+        return cut_text(value.replace("\n", " "), most)
+    return format_value(value, most, exact=True)
 
 
 def format_message(envelope: RawEnvelope, most: int = DEFAULT_LENGTH) -> str:
@@ -56,9 +69,9 @@ def cut_text(text: str, most: int) -> str:
     return start + ELLIPSIS
 
 
-def format_scalar(value: Any, most: int) -> str:
+def format_scalar(value: Any, most: int, exact: bool) -> str:
     """Return a number, a string, bytes or None in at most `most` characters."""
-    text = whole_scalar(value, most)
+    text = whole_scalar(value, most, exact)
     if text is not None:
         return text
     if isinstance(value, int) and value.bit_length() > 64:
@@ -73,7 +86,7 @@ def format_scalar(value: Any, most: int) -> str:
     return ELLIPSIS if most > 0 else ""  # a part of a number would be another number
 
 
-def whole_scalar(value: Any, most: int) -> str | None:
+def whole_scalar(value: Any, most: int, exact: bool) -> str | None:
     """Return the text of a scalar, or None if it has more than `most` characters."""
     kind = type(value)
     if kind is int:
@@ -81,12 +94,17 @@ def whole_scalar(value: Any, most: int) -> str | None:
             return None
     elif kind in (str, bytes) and len(value) > most:
         return None
-    text = format_float(value) if kind is float else repr(value)
+    text = format_float(value, exact) if kind is float else repr(value)
     return text if len(text) <= most else None
 
 
-def format_float(number: float) -> str:
-    """Return a number with six decimal places at most, or six significant digits if it is small."""
+def format_float(number: float, exact: bool = False) -> str:
+    """Return a number with six decimal places at most, or six significant digits if it is small.
+
+    An `exact` text has as many digits as it takes to identify the number.
+    """
+    if exact:
+        return repr(float(number)).removesuffix(".0")
     if abs(number) >= 1:
         return repr(round(number, 6)).removesuffix(".0")
     return f"{number:.6g}"

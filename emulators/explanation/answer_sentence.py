@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from emulators.base.device_names import capitalize_first
+from emulators.events.differences import format_pair
 from emulators.events.envelopes import RawEnvelope
 from emulators.events.snapshots import ABSENT
-from emulators.events.value_text import format_message, format_value
+from emulators.events.value_text import format_message
 from emulators.explanation.dependences import Graph
 from emulators.explanation.line_text import values_of
 from emulators.explanation.slicing_criteria import Lead
@@ -57,7 +58,7 @@ def _of_value(graph: Graph, lead: Lead) -> str:
     if not lead.changes:
         return f"Nothing has set {name}."
     change = lead.changes[-1]
-    old, new = format_value(change.old), format_value(change.new)
+    old, new = format_pair(change.old, change.new)
     if change.is_restart:
         return f"{name} was lost in a restart: it was {old}, and is now {new}."
     if change.is_untraced:

@@ -11,6 +11,7 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
+from emulators.events.differences import format_pair
 from emulators.events.outlines import Collection, Record, Word
 from emulators.events.snapshots import OPAQUE
 from emulators.events.value_text import format_value
@@ -135,11 +136,12 @@ class _Condition:
         if not is_true and has_opposite:
             sign = OPPOSITES[sign]
         claim = f"{_operand(left_node)} {sign} {_operand(right_node)}"
-        values = f"{_format(left)} {sign} {_format(right)}"
+        left_text, right_text = format_pair(left, right, _MAX_VALUE_LENGTH)
+        values = f"{left_text} {sign} {right_text}"
         if not is_true and not has_opposite:
             claim, values = f"not {claim}", f"not {values}"
-        elif sign in _INEQUALITIES and _format(left) == _format(right):
-            values = ""  # they are rounded or shortened, and would read as ``1 > 1``
+        elif sign in _INEQUALITIES and left_text == right_text:
+            values = ""  # they differ in a part that the snapshots lack
         if left is OPAQUE or right is OPAQUE or right is None or values == claim:
             values = ""
         return Fact(node, claim, left, sign, right, values)

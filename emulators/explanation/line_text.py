@@ -231,7 +231,7 @@ class _Line:
         if statement.kind is Kind.FILTER:
             bound = zip(statement.binds, self._execution.bound, strict=False)
             yield from (
-                f"{name} = {format_value(value, 30)}"
+                f"{name} = {format_value(value, 30, exact=True)}"
                 for name, value in bound
                 if name in statement.reads and value is not OPAQUE
             )
@@ -251,7 +251,7 @@ class _Line:
                 and isinstance(node, _VALUES)
                 and _is_informative(node, value)
             ):
-                yield f"{_short(node)} = {format_value(value, 30)}"
+                yield f"{_short(node)} = {format_value(value, 30, exact=True)}"
 
 
 _VALUES = (ast.Name, ast.Attribute, ast.Subscript)

@@ -36,6 +36,7 @@ from emulators.course.course_errors import (
 )
 from emulators.course.declaration import Lecture
 from emulators.Device import Device
+from emulators.events.error_text import format_error
 from emulators.grading.outcome import Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
@@ -68,7 +69,7 @@ def verdict_of_error(
     cause = _cause_of(error)
     place = location_of_error(cause)
     if place is not None and is_theirs(submission, cause):
-        gist = describe(cause)
+        gist = format_error(cause)
         words = f"{gist}, at {place}"
         return Verdict(case, Outcome.FAILED, words, case.sentence, gist=gist, place=place)
     if missing := _missing_attribute(submission, cause):

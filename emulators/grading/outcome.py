@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.outcomes import BAD, GOOD, NOTHING_TO_JUDGE, OPEN, outcome_name
-from emulators.base.phrases import replace_unprintable
+from emulators.base.phrases import remove_addresses, replace_unprintable
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 
@@ -22,6 +22,7 @@ _MOST = 1_500
 
 def shown_text(text: str) -> str:
     """Return a text as a report can show it: legible, and not too long."""
+    text = remove_addresses(text)
     more = len(text) - _MOST
     return replace_unprintable(
         text if more <= 0 else f"{text[:_MOST]} … and {more:,} characters more"
@@ -54,9 +55,9 @@ class Outcome(Enum):
         """`GOOD`, `BAD` or `OPEN`, which decides the color in which the outcome is shown."""
         if self is Outcome.PASSED:
             return GOOD
-        if self in (Outcome.FAILED, Outcome.FRAMEWORK_ERROR, Outcome.SUITE_ERROR):
-            return BAD
-        return OPEN
+        if self in (Outcome.NOT_ASKED, Outcome.NOT_YET_IMPLEMENTED):
+            return OPEN
+        return BAD
 
 
 @dataclass(frozen=True)

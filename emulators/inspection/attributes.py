@@ -40,6 +40,13 @@ A label goes with its class, so it applies wherever a value turns up, and lectur
 class name do not interfere. It is not stored in the class, where the program would see it.
 """
 
+
+class ValueWrapper:
+    """The base of the framework's objects that stand for a value, and are shown as that value."""
+
+    __slots__ = ("_value",)
+
+
 # Bits of `type.__flags__`. A `class` statement always creates a mutable heap type.
 _HEAP_TYPE_FLAG = 1 << 9
 _IMMUTABLE_TYPE_FLAG = 1 << 8

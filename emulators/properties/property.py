@@ -10,6 +10,7 @@ from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
+from emulators.base.phrases import remove_addresses
 from emulators.base.time_units import seconds
 from emulators.events.copies import all_immutable
 from emulators.events.model import CHANGE, QUIET, AnyEvent, RawEvent, as_event
@@ -219,13 +220,14 @@ class Property(PropertyInterface):
             return
         # A trace has no `change` or `quiet` events, so a diagram could not show them.
         shown = [index for index, (kind, *_) in enumerate(events) if kind not in (CHANGE, QUIET)]
+        shown_notes = [str(notes[index]) for index in shown if index < len(notes)]
         self.violation = Violation(
             self.name,
             self.sentence,
-            str(reason),
+            remove_addresses(str(reason)),
             tuple(as_event(events[index]) for index in shown),
             str(hint),
-            notes=tuple(str(notes[index]) for index in shown if index < len(notes)),
+            notes=tuple(remove_addresses(note) for note in shown_notes),
             about=as_subjects(about),
         )
 

@@ -7,7 +7,6 @@ from pathlib import Path
 
 from emulators.base.errors import (
     UsageError,
-    describe,
     explain_missing_package,
     find_file_shadowing_stdlib,
     location_of_error,
@@ -17,6 +16,7 @@ from emulators.base.usage_error import closest_match
 from emulators.course.catalog import current_course
 from emulators.course.declaration import Lecture
 from emulators.course.roles import roles_in
+from emulators.events.error_text import format_error
 from emulators.inspection.device_classes import find_algorithms
 from emulators.runs.config import RunConfig, exercise_file
 
@@ -91,7 +91,7 @@ def execution_error(path: Path, error: BaseException) -> UnloadableFile:
         return UnloadableFile(f"{location.file}, line {location.line}: {missing_package}", location)
 
     where = str(location) if location else _shorten_path(path)
-    problem = describe(error)
+    problem = format_error(error)
     if hint := _import_hint(error):
         problem += f"; {hint}"
     if location and "input(" in location.source:

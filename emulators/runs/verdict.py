@@ -60,8 +60,8 @@ class RunVerdict:
     """The verdict of a run. `str(verdict)` joins the headline and the notes into one sentence."""
 
     tone: str
-    """`GOOD`, `BAD` or `OPEN`. `GOOD` means that the run has properties, and that all of those
-    that had something to check hold.
+    """`GOOD`, `BAD` or `OPEN`. `GOOD` means that the run has properties, and that each of them
+    holds or had nothing to check.
     """
     headline: str
     notes: Sequence[str] = ()

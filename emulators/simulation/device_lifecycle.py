@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from emulators.base.blame import calls_program
 from emulators.base.errors import (
     StudentError,
+    UnexpectedValue,
     Unresponsive,
     describe,
     location_of_error,
@@ -152,8 +153,9 @@ class DeviceLifecycle:
         """Raise an error unless the factory has returned an initialized `Device`."""
         if not isinstance(device, Device):
             factory_name = getattr(self._factory, "__name__", "it")
-            raise StudentError(
-                f"{factory_name} made {device!r}, which is not a Device",
+            raise UnexpectedValue(
+                f"{factory_name} made {{}}, which is not a Device",
+                device,
                 "make the class extend Device, or make its __new__ return a Device",
             )
         # Reading the index raises an error if the constructor has not called `Device.__init__`.

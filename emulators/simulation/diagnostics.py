@@ -24,6 +24,7 @@ from emulators.base.source_locations import (
 from emulators.base.time_units import ticks
 from emulators.Device import explain_missing_init
 from emulators.events.envelopes import SENDER, open_envelope
+from emulators.events.error_text import format_error
 from emulators.events.model import INTERNAL_ERROR
 from emulators.events.value_text import format_message
 from emulators.kernel.scheduler import Scheduler
@@ -145,7 +146,8 @@ class Diagnostics:
         return Failure(
             device=None if port is None else port.index,
             when=when,
-            problem=describe(error),
+            problem=format_error(error),
+            recorded_problem=describe(error),
             place=student_line or location_of_function(method) or default_location,
             raised_in="" if raising_line is None else raising_line.function,
             details=details,

@@ -14,7 +14,7 @@ from emulators.base.time_units import Limits, ticks
 from emulators.Device import Device
 from emulators.EmulatorStub import EmulatorStub
 from emulators.events.envelopes import Envelope, RawEnvelope, as_envelope
-from emulators.events.log_files import make_log_line
+from emulators.events.log_files import make_log_line, make_value_line
 from emulators.events.model import CALL
 from emulators.events.statistics import Statistics
 from emulators.events.text_output import ConsolePrinter
@@ -646,12 +646,21 @@ class Simulation(EmulatorStub):
     def log(self, index: int, text: str, name: str = "") -> None:
         """Write a line to the trace of the run, and to the log file `name` if there is one."""
         self.check_thread()
+        self._check_log_name(name)
+        self.observers.emit("log", index, make_log_line(text, name))
+
+    def log_value(self, index: int, value: object, name: str = "") -> None:
+        """Log a value that is not a string."""
+        self.check_thread()
+        self._check_log_name(name)
+        self.observers.emit("log", index, make_value_line(value, name))
+
+    def _check_log_name(self, name: str) -> None:
         if name and not name.replace("-", "").replace("_", "").isalnum():
             raise StudentError(
                 f"the name of a log file is {name!r}",
                 "use letters, digits, - and _: it becomes the name of the file",
             )
-        self.observers.emit("log", index, make_log_line(text, name))
 
     def note(self, index: int, kind: str, subject: Any) -> None:
         """Record an event of device `index`: an operation that begins or ends, or a snapshot.

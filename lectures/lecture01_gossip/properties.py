@@ -150,9 +150,9 @@ class NothingInvented(Property):
             self.own[device] = device if device in unheard else min(unheard, key=repr)
         invented = unheard - {self.own.get(device)}
         if invented:
+            listed = words.listed(sorted(map(words.format_value, invented)))
             self.violated(
-                f"device {device} passes on {words.listed(sorted(map(repr, invented)))}, "
-                "which it has never received",
+                f"device {device} passes on {listed}, which it has never received",
                 event,
                 hint="a message may carry only what its sender knows at that moment",
                 about=about.message(event, "secrets"),

@@ -8,7 +8,7 @@ from __future__ import annotations
 from functools import lru_cache
 from typing import Any
 
-from emulators.api.lectures import Envelope, Event, about
+from emulators.api.lectures import Envelope, Event, about, words
 from lectures.lecture17_rpc.given import (
     Done,
     Operation,
@@ -166,8 +166,8 @@ class ClientRules(NumberedCalls):
     def _report_result(self, client: int, event: Event) -> None:
         received = [*filter(None, [self._received.get(client)])]
         self.violated(
-            f"device {client} returns {event.subject!r:.40} for call {self.numbers[client]}, but "
-            "no Reply with this number has that result\n"
+            f"device {client} returns {words.format_value(event.subject, 40)} "
+            f"for call {self.numbers[client]}, but no Reply with this number has that result\n"
             f"  {_OWN_REPLY}",
             self._requests[client],
             *received,
@@ -278,10 +278,11 @@ class ServerRules(NumberedCalls):
                 self._report(f"which is not its result\n  {rule}", client, event)
             self._replies.setdefault(client, event)
 
-    def _report(self, words: str, client: int, event: Event) -> None:
+    def _report(self, problem: str, client: int, event: Event) -> None:
+        result = words.format_value(event.envelope.field("result"), 40)
         self.violated(
-            f"device {event.device} replies {event.envelope.field('result')!r:.40} to "
-            f"{self.open[client]} of device {client}, {words}",
+            f"device {event.device} replies {result} to "
+            f"{self.open[client]} of device {client}, {problem}",
             *filter(None, [self._replies.get(client), self._requests.get(client)]),
             event,
             about=about.message(event, "result"),

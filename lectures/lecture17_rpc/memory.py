@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from emulators.api.lectures import Event, Property, about, peek
+from emulators.api.lectures import Event, Property, about, peek, words
 from emulators.api.students import Device, Medium
 from lectures.lecture17_rpc.given import KEYS, SERVER, StoreServer
 
@@ -204,8 +204,9 @@ class AnswersForgotten(Property):
         client, kept = answer.device, about.value(SERVER, name)
         is_last, said = answer is self._last[client], self._said.get(client)
         farewell = about.ignored(said) if said else about.call(client, "close")
+        result = words.format_value(answer.subject, 30)
         self.violated(
-            f"self.{name} of device {SERVER} still holds the answer {answer.subject!r:.30}\n"
+            f"self.{name} of device {SERVER} still holds the answer {result}\n"
             f"  device {client} has received it and has terminated\n"
             "  rule 7: the server forgets the answers that have arrived",
             answer,

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from emulators.api.lectures import Event, Property, about, seconds
+from emulators.api.lectures import Event, Property, about, seconds, words
 from lectures.lecture17_rpc.given import Operation, execution
 
 if TYPE_CHECKING:
@@ -79,7 +79,8 @@ class OwnAnswers(Calls):
         if operation and execution(operation, result) not in self.lines[client]:
             received = [self._received[client]] if client in self._received else []
             self.violated(
-                f"device {client} returns {result!r:.40} for {operation}, which is not its result\n"
+                f"device {client} returns {words.format_value(result, 40)} for {operation}, "
+                "which is not its result\n"
                 "  no server has executed it with this result since the call began",
                 self._invoked[client],
                 *received,

@@ -11,7 +11,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from emulators.api.lectures import Event, about
+from emulators.api.lectures import Event, about, words
 from lectures.lecture17_rpc.call_rules import NumberedCalls, kind_with_replicas
 from lectures.lecture17_rpc.given import (
     FIRST_VIEW,
@@ -166,7 +166,7 @@ class ReplicaRules(NumberedCalls):
         result = event.envelope.field("result")
         line = execution(operation, result)
         first = {one.device: one for one in reversed(call.executions) if one.subject == line}
-        answers = f"answers {operation} with {result!r:.30}"
+        answers = f"answers {operation} with {words.format_value(result, 30)}"
         if primary not in first:
             deed = f"{answers}, but has not executed it with this result"
             self._report(deed, _BACKUP_FIRST, event, "result", call.request)

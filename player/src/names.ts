@@ -9,5 +9,5 @@ export const OUTCOMES = { "nothing to judge": "nothing to check", "not judged": 
 
 export const COMMANDS = {
   "run": "Run", "step": "Step", "live": "Live", "explore": "Explore", "stress": "Stress", "watch": "Watch",
-  "check": "Check", "check_all": "Check all", "output": "Output"
+  "grade": "Grade", "grade_all": "Grade all", "output": "Output"
 };

@@ -230,7 +230,7 @@ describe("a student of lecture 1", () => {
   test("is told whose verdict it is after going to another task during a check", async () => {
     await page.evaluate(() => { for (const button of ["#main", "#tasks [data-task='2']"]) document.querySelector<HTMLElement>(button)!.click(); });
     await student.waitForEnd();
-    assert.match(await student.text("#verdict"), /^Task 1b: All 2 checks pass/);
+    assert.match(await student.text("#verdict"), /^Task 1b: All 2 cases pass/);
     assert.equal(await page.isVisible("#next-task"), false);
   });
 

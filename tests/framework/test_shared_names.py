@@ -39,7 +39,7 @@ def test_the_start_window_has_a_button_with_the_name_of_each_command():
 @pytest.mark.parametrize(
     ("button", "command"),
     [
-        ("main", "check"),
+        ("main", "grade"),
         ("go", "run"),
         ("go-live", "live"),
         ("explore", "explore"),
@@ -58,3 +58,12 @@ def test_an_unfinished_case_is_named_like_an_unfinished_run_and_keeps_its_value(
     outcome = Outcome.NOT_YET_IMPLEMENTED
     assert outcomes.format_not_implemented("run").lower() == f"{outcome.label}: run"
     assert (outcome.value, str(outcome)) == ("not yet implemented", "not yet implemented")
+
+
+def test_a_case_that_could_not_run_is_red_everywhere():
+    assert Outcome.COULD_NOT_RUN.tone == outcomes.BAD
+    assert '"could not run": BAD' in source_of("emulators/window/start/task_page.py")
+    assert '"could not run": SIGNS.bad' in source_of("site/src/screen/task_card.ts")
+    assert re.search(
+        r"could-not-run[^{]*\{[^}]*--error", source_of("emulators/grading/reports/page.css")
+    )

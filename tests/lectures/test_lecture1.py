@@ -160,7 +160,7 @@ def never_received(run, index, missing, secret):
     for event, message in run.messages("undeliverable"):
         why = f"device {event.device} sends to a device that does not exist:"
         return run.wrong(
-            f"{reason}; {why} {message.destination!r}",
+            f"{reason}; {why} {words.format_value(message.destination)}",
             event,
             at_end=True,
             about=about.message(event, "destination"),

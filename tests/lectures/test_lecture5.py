@@ -9,7 +9,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import combinations
 
-from emulators.api.lectures import ROUND, Property, about, frozen, multicast, textbook
+from emulators.api.lectures import ROUND, Property, about, frozen, multicast, textbook, words
 from emulators.api.suites import CouldNotRun, Failed, NotYetImplemented, case
 from lectures.lecture05_multicast.groups import AgreementInGroups, InGroups, provided_groups
 
@@ -54,7 +54,8 @@ class NothingHeldBack(multicast.Multicast):
         if self.on_way == 0 and self.waiting and now - self.latest >= self.QUIET:
             content, sent = next(iter(self.waiting.items()))
             self.violated(
-                f"device {sent.device} has sent {content!r}, no message is in transit anymore, "
+                f"device {sent.device} has sent {words.format_value(content)}, "
+                "no message is in transit anymore, "
                 f"and device {sent.device} has not delivered it",
                 sent,
                 event,
@@ -163,7 +164,8 @@ class NothingSkipped(multicast.Multicast):
                 return
             if sender == self.senders[content] and device not in self.given.get(earlier, ()):
                 self.violated(
-                    f"device {device} delivers {content!r}, but has skipped {earlier!r}",
+                    f"device {device} delivers {words.format_value(content)}, "
+                    f"but has skipped {words.format_value(earlier)}",
                     self.sending(earlier),
                     event,
                     hint="a content that arrives too early has to wait for the ones before it",
@@ -196,7 +198,7 @@ class OrderOfArrival(Property):
         if kind == "send":
             self.sent.add(content)
         elif device == 0 and content in self.arrived and self.arrived.pop(0) != content:
-            reason = f"{content!r} waited for another content or overtook one"
+            reason = f"{words.format_value(content)} waited for another content or overtook one"
             self.violated(reason, event, about=about.event(event))
 
 
@@ -273,8 +275,8 @@ class AllHaveAVote(multicast.Multicast):
         for voter, contents in enumerate(self.votes[device]):
             if self.times[content] == 1 and content not in contents:
                 self.violated(
-                    f"device {device} delivers {content!r} before it can know that "
-                    f"device {voter} has received it",
+                    f"device {device} delivers {words.format_value(content)} before it can "
+                    f"know that device {voter} has received it",
                     self.sending(content),
                     event,
                     hint="ISIS has no sequencer: a number is agreed when all devices have voted",

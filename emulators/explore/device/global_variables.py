@@ -30,6 +30,7 @@ from types import (
 )
 from typing import Any, NamedTuple
 
+from emulators.events.value_text import format_value
 from emulators.explore.device.code_analysis import NotComparable
 from emulators.explore.device.fingerprint import Fingerprint, fingerprint, is_logging_class
 from emulators.explore.transition import SearchInconclusive
@@ -205,7 +206,7 @@ def _comparison_key(variable: _Variable, value: Any, initial_value: Any) -> Hash
     if value is initial_value:
         return None
     name = f"{variable.owner.__name__}.{variable.name}"
-    raise UnsupportedSharing(f"{name}, which holds {value!r:.60}")
+    raise UnsupportedSharing(f"{name}, which holds {format_value(value, 60)}")
 
 
 def _is_immutable(value: Any) -> bool:

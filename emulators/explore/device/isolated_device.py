@@ -30,15 +30,17 @@ from emulators.base.blame import (
     framework_failure,
     is_framework_fault,
 )
-from emulators.base.errors import StudentError, describe
+from emulators.base.errors import StudentError
 from emulators.base.source_locations import SourceLocation, location_of_frames
 from emulators.base.time_units import ROUND, seconds, ticks
 from emulators.Device import Device, explain_missing_init
 from emulators.EmulatorStub import EmulatorStub, set_active_emulator
 from emulators.events.copies import copy_message_fields
 from emulators.events.envelopes import Envelope, open_envelope
-from emulators.events.log_files import make_log_line
+from emulators.events.error_text import format_error
+from emulators.events.log_files import make_log_line, make_value_line
 from emulators.events.model import CALL
+from emulators.events.value_text import format_value
 from emulators.explore.device.code_analysis import analysis_of
 from emulators.explore.device.fingerprint import (
     Fingerprint,
@@ -288,7 +290,7 @@ class IsolatedDevice(EmulatorStub):
         if not isinstance(self.device, Device):
             name = getattr(program.device_factory, "__name__", "it")
             raise StudentError(
-                f"{name} made {self.device!r}, which is not a Device",
+                f"{name} made {format_value(self.device)}, which is not a Device",
                 "make the class extend Device, or make its __new__ return a Device",
             )
         self.device.index  # raises if Device.__init__ was not called  # noqa: B018
@@ -377,7 +379,7 @@ class IsolatedDevice(EmulatorStub):
     def _record_failure(self, error: BaseException) -> None:
         """Record a ``fail`` output for an error in the student's code, with its hint if any."""
         hint = getattr(error, "hint", "")
-        failure = FailureOutput(describe(error), errors.location_of_error(error), hint)
+        failure = FailureOutput(format_error(error), errors.location_of_error(error), hint)
         self.record_output("fail", failure)
 
     def record_output(self, kind: str, subject: Any = None) -> None:
@@ -542,6 +544,10 @@ class IsolatedDevice(EmulatorStub):
     def log(self, index: int, text: str, name: str = "") -> None:
         """Record a line that the device prints."""
         self.record_output("log", make_log_line(text, name))
+
+    def log_value(self, index: int, value: object, name: str = "") -> None:
+        """Record a value that the device prints."""
+        self.record_output("log", make_value_line(value, name))
 
     def ask(self, index: int) -> None:
         """Record that the device has work to do in the critical section."""

@@ -188,7 +188,8 @@ def _existing_attributes(device: Device, names: Iterable[str]) -> dict[str, Any]
 def _format_attributes(values: Mapping[str, Any]) -> str:
     """Return a phrase such as ``leader 2, term 1``, in which long values are cut off."""
     return ", ".join(
-        f"{name} {format_value(value, _MAX_VALUE_LENGTH)}" for name, value in values.items()
+        f"{name} {format_value(value, _MAX_VALUE_LENGTH, exact=True)}"
+        for name, value in values.items()
     )
 
 

@@ -60,6 +60,7 @@ _JUDGING_MODULES = (
     *(
         "emulators.events.recorder",
         "emulators.events.recording_reader",
+        "emulators.events.differences",
         "emulators.events.value_layout",
         "emulators.simulation.faults.attack_injector",
     ),

@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Hashable, Iterable, Sequence
 
 from emulators.base.time_units import ROUND, seconds
+from emulators.events.value_text import format_unquoted
 from emulators.operations import Invocation
 from emulators.properties.linearizability.history import Operation, initial_write, value_key
 from emulators.properties.linearizability.search import is_read_write_register
@@ -83,9 +84,9 @@ def _describe_wrong_read(read: Operation, conflict: Sequence[Operation], initial
     """
     operations_by_value = _group_by_value([initial_write(initial), *conflict])
     same_value = operations_by_value.pop(value_key(read.result))
-    text = f"device {read.client} reads {read.result}"
+    text = f"device {read.client} reads {format_unquoted(read.result)}"
     if read.key is not None:
-        text += f" for {read.key}"
+        text += f" for {format_unquoted(read.key)}"
     write_count = _count_writes(same_value)
     if write_count == 0:
         return f"{text}, which was never written"
@@ -96,8 +97,8 @@ def _describe_wrong_read(read: Operation, conflict: Sequence[Operation], initial
         return ""
     who = "it" if newer.client == read.client else f"device {newer.client}"
     if newer.name == "write":
-        return f"{text} after {who} wrote the newer {newer.argument}"
-    return f"{text} after {who} read the newer {newer.result}"
+        return f"{text} after {who} wrote the newer {format_unquoted(newer.argument)}"
+    return f"{text} after {who} read the newer {format_unquoted(newer.result)}"
 
 
 def _group_by_value(operations: Iterable[Operation]) -> dict[Hashable, list[Operation]]:

@@ -10,6 +10,8 @@ from collections.abc import Hashable
 from typing import Any, NamedTuple
 
 from emulators.events.model import AnyEvent, Observer
+from emulators.events.value_text import format_unquoted
+from emulators.inspection.attributes import ValueWrapper
 
 
 class Operation(NamedTuple):
@@ -41,13 +43,15 @@ class Operation(NamedTuple):
     def __str__(self) -> str:
         """Return a text such as ``write 5``, ``read -> 5``, or ``read -> ?`` if it is pending."""
         call = " ".join(
-            str(part) for part in (self.name, self.key, self.argument) if part is not None
+            format_unquoted(part)
+            for part in (self.name, self.key, self.argument)
+            if part is not None
         )
         if self.end is None:
             return f"{call} -> ?"
         if self.result is None and self.argument is not None:
             return call
-        return f"{call} -> {self.result}"
+        return f"{call} -> {format_unquoted(self.result)}"
 
 
 def initial_write(value: Hashable) -> Operation:
@@ -158,10 +162,10 @@ class History(Observer):
         return self._last_position
 
 
-class HashableWrapper:
+class HashableWrapper(ValueWrapper):
     """Makes an unhashable value, such as a dictionary, usable in sets and as a key."""
 
-    __slots__ = ("_text", "_value")
+    __slots__ = ("_text",)
 
     def __init__(self, value: Any) -> None:
         self._text = repr(value)

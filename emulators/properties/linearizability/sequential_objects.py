@@ -12,6 +12,7 @@ from typing import Any
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.events.model import is_framework_class
+from emulators.events.value_text import format_value
 from emulators.properties.linearizability.history import (
     HashableWrapper,
     Operation,
@@ -228,7 +229,7 @@ class _CheckedSpecification(SequentialSpecification):
         with errors_as_mistakes(self._wrapped.apply, type(self._wrapped)):
             answer: object = self._wrapped.apply(state, name, argument)
         if not isinstance(answer, tuple) or len(answer) != 2:
-            problem = f"apply returns {answer!r:.40} for {name!r}, not (state, result)"
+            problem = f"apply returns {format_value(answer, 40)} for {name!r}, not (state, result)"
             raise self._make_mistake(problem)
         next_state, result = answer
         if name in self.reads and next_state != state:

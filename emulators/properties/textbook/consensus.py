@@ -26,7 +26,14 @@ _MAX_BYZANTINE_SENDS_SHOWN = 8
 
 def format_decision(value: object) -> str:
     """Return a decided or proposed value as text. Floats are exact, as decisions have to be."""
-    return repr(value) if type(value) is float else format_value(value)
+    return format_value(value, exact=True)
+
+
+def format_decisions(first: object, second: object) -> tuple[str, str]:
+    """Return texts that show how two decided or proposed values differ."""
+    from emulators.events.differences import format_pair  # only a violation needs it
+
+    return format_pair(first, second, exact=True)
 
 
 class Consensus(Property):
@@ -212,6 +219,17 @@ class Consensus(Property):
         ends = [event for device, event in self._end_events.items() if device in deciders]
         return byzantine_sends[-_MAX_BYZANTINE_SENDS_SHOWN:] + calls + ends
 
+    def _as_decided(self, device: int, value: Hashable) -> object:
+        """Return a decision as the device passed it. Its frozen form has tuples for lists."""
+        event = self._decision_events.get((device, value))
+        if event is None:
+            return value
+        kind, _, _, subject = event
+        if kind != CALL:
+            return value
+        _method_name, original = subject
+        return original if frozen(original) == value else value  # it may have changed since
+
     def deciding(self, *deciders: int) -> list[Subject]:
         """Return the `consensus_reached` calls of these devices, as the subjects of a violation."""
         callers = {device for device, _ in self._decision_events}
@@ -284,7 +302,7 @@ def _describe_decision(event: RawEvent) -> str:
     method_name, value = subject
     if method_name != "consensus_reached":
         return ""
-    return f"decides {format_decision(frozen(value))}"
+    return f"decides {format_decision(value)}"
 
 
 def _hint_if_not_a_value(decision: object) -> str:
@@ -313,9 +331,11 @@ class Agreement(Consensus):
         """Report a device that changes its decision, or two devices that decide differently."""
         for device, (original, *later_values) in self.decisions.items():
             for value in later_values:  # Of several violations, only the first one counts.
+                later, earlier = format_decisions(
+                    self._as_decided(device, value), self._as_decided(device, original)
+                )
                 self.violated(
-                    f"device {device} decides {format_decision(value)}, "
-                    f"but it already decided {format_decision(original)}",
+                    f"device {device} decides {later}, but it already decided {earlier}",
                     *self.told((device, original), (device, value)),
                     hint="a decision is final",
                     about=self.deciding(device),
@@ -323,9 +343,12 @@ class Agreement(Consensus):
         first_device, first_value = decided[0]
         for device, value in decided:
             if value != first_value:
+                later, earlier = format_decisions(
+                    self._as_decided(device, value), self._as_decided(first_device, first_value)
+                )
                 self.violated(
-                    f"device {device} decides {format_decision(value)}, "
-                    f"but device {first_device} has decided {format_decision(first_value)}",
+                    f"device {device} decides {later}, "
+                    f"but device {first_device} has decided {earlier}",
                     *self.told((first_device, first_value), (device, value)),
                     about=self.deciding(device, first_device),
                 )
@@ -385,7 +408,7 @@ class Validity(Consensus):
             if value not in proposed:
                 self.violated(
                     f"device {device} decides {format_decision(value)}; the proposed values were "
-                    f"{listed(sorted(map(repr, proposed)))}",
+                    f"{listed(sorted(map(format_decision, proposed)))}",
                     *self.told((device, value)),
                     about=self.deciding(device),
                 )
@@ -440,9 +463,10 @@ class ByzantineIntegrity(Consensus):
         (proposal,) = proposed
         for device, value in decided:
             if value not in proposed:
+                decision_text, proposal_text = format_decisions(value, proposal)
                 self.violated(
-                    f"device {device} decides {format_decision(value)}, "
-                    f"although {devices(proposers)} proposed {format_decision(proposal)}",
+                    f"device {device} decides {decision_text}, "
+                    f"although {devices(proposers)} proposed {proposal_text}",
                     *self.told((device, value)),
                     about=self.deciding(device),
                 )
@@ -480,9 +504,10 @@ class ByzantineIntegrity(Consensus):
         for device, values in self.decisions.items():
             value = values[0]
             if value != proposal:
+                decision_text, proposal_text = format_decisions(value, proposal)
                 self.violated(
-                    f"device {device} decides {format_decision(value)}, "
-                    f"although {devices(readers)} proposed {format_decision(proposal)} "
+                    f"device {device} decides {decision_text}, "
+                    f"although {devices(readers)} proposed {proposal_text} "
                     "and no other proposal was read",
                     *self.told((device, value)),
                     about=self.deciding(device),

@@ -112,7 +112,9 @@ def _describe_reads(reads: AttributeReads) -> str:
 def _describe_device(index: int, attributes: dict[str, Any], max_attributes: int) -> str:
     """Return a phrase such as "device 2 has state HELD, clock 7"."""
     shown = list(attributes.items())[:max_attributes]
-    values = ", ".join(f"{name} {format_value(value, _MAX_VALUE_LENGTH)}" for name, value in shown)
+    values = ", ".join(
+        f"{name} {format_value(value, _MAX_VALUE_LENGTH, exact=True)}" for name, value in shown
+    )
     return f"device {index} has {values}"
 
 

@@ -136,7 +136,7 @@ class Contents:
 
     def show(self, content: Hashable) -> str:
         """Return the content as text."""
-        return format_value(content)
+        return format_value(content, exact=True)
 
 
 MESSAGES = MessageView()

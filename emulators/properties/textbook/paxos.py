@@ -10,7 +10,7 @@ from emulators.inspection.tolerant_readers import class_names
 from emulators.properties import subjects as about
 from emulators.properties.describe_violations import devices
 from emulators.properties.property import Property, frozen
-from emulators.properties.textbook.consensus import format_decision
+from emulators.properties.textbook.consensus import format_decision, format_decisions
 
 
 class OneChosen(Property):
@@ -65,10 +65,11 @@ class OneChosen(Property):
         for old_number, old_value in self.chosen:
             if old_value != value:
                 accept_events = self._accept_events[number, value]
+                new_text, old_text = format_decisions(value, old_value)
                 self.violated(
-                    f"{format_decision(value)} is chosen under number {number} by "
+                    f"{new_text} is chosen under number {number} by "
                     f"{devices(self.accepted[number, value])}, "
-                    f"after {format_decision(old_value)} was chosen under number {old_number} by "
+                    f"after {old_text} was chosen under number {old_number} by "
                     f"{devices(self.accepted[old_number, old_value])}",
                     *self._accept_events[old_number, old_value],
                     *accept_events,

@@ -18,7 +18,7 @@ from emulators.base.source_locations import (
     location_of_function,
 )
 from emulators.events.envelopes import Envelope
-from emulators.events.value_text import format_message
+from emulators.events.value_text import format_message, format_value
 from emulators.inspection.attributes import get_static_attribute
 from emulators.inspection.syntax_trees import called_name, definition_of
 from emulators.simulation.diagnostics import (
@@ -71,25 +71,27 @@ class AddressChecker:
         self._reported.add(key)
 
         if "_destination" in envelope.fields:
-            self._report_wrong_destination(envelope, address, device_exists)
+            self._report_wrong_destination(envelope, device_exists)
         else:
             self._report_missing_destination(envelope)
 
-    def _report_wrong_destination(
-        self, envelope: Envelope, address: str, device_exists: bool
-    ) -> None:
+    def _report_wrong_destination(self, envelope: Envelope, device_exists: bool) -> None:
         """Report an undeliverable message at the line that sends it.
 
-        `address` is its destination as text. If `device_exists`, that device is not a neighbor.
+        If `device_exists`, its destination is not a neighbor.
         """
         if device_exists:
             reason, hint = self._explain_missing_channel(envelope)
         else:
             reason, hint = self._explain_unknown_device(envelope)
-        problem = f"it sent a message to device {address}, which {reason}"
+        destination = format_value(envelope.destination, exact=True)
+        if type(envelope.destination) is float:
+            destination = repr(envelope.destination)  # 2.0 must not look like the index 2
+        problem = f"it sent a message to device {destination}, which {reason}"
+        recorded = f"it sent a message to device {envelope.destination!r}, which {reason}"
         details = []
         if envelope.destination is None:
-            problem = "the destination is None"
+            problem = recorded = "the destination is None"
             general_hint = "check where the destination should have been set"
             hint = _hint_for_none_destination(envelope.cls) or general_hint
             details = [f"called at {caller}" for caller in caller_locations(sys._getframe())]
@@ -104,7 +106,7 @@ class AddressChecker:
                 device=envelope.sender,
                 when=self._diagnostics.describe_time(),
                 problem=f"{problem}: {format_message(envelope)}",
-                recorded_problem=f"{problem}: {safe_str(envelope.open())}",
+                recorded_problem=f"{recorded}: {safe_str(envelope.open())}",
                 place=student_line,
                 details=details,
                 last_message=describe_last_message(self._ports[envelope.sender]),

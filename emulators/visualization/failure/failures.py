@@ -121,7 +121,7 @@ class Failures:
         if kind == CALL:
             sighting = self._sightings.of_call(event)
             row = past.near(device, sighting.rows if sighting else self._rows_until(time), time)
-            note = note or f"{subject[0]} {format_value(subject[1])}"
+            note = note or f"{subject[0]} {format_value(subject[1], exact=True)}"
         else:
             row = row_of(past.rows, event)
         return None if row is None else Clue(row, shown(note or wording_of(kind).note))

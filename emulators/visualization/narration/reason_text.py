@@ -8,6 +8,7 @@ from functools import lru_cache, partial
 from typing import Any
 
 from emulators.course.layout import LectureLayout
+from emulators.events.differences import format_pair
 from emulators.events.outlines import Collection
 from emulators.events.snapshots import is_whole
 from emulators.events.value_text import format_value
@@ -42,7 +43,8 @@ def _declared_sentence(fact: Fact, device: int, layout: LectureLayout) -> str | 
         if not _compiled(pattern).fullmatch(claim):
             continue
         if isinstance(reason, str):
-            return reason.format(left=format_value(fact.left), right=format_value(fact.right))
+            left, right = format_pair(fact.left, fact.right)
+            return reason.format(left=left, right=right)
         call = partial(reason, device, _as_argument(fact.left), _as_argument(fact.right))
         sentence = layout.call_or_warn("reasons", call)
         if isinstance(sentence, str):

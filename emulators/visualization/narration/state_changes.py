@@ -133,7 +133,11 @@ def _in_words(name: str, before: Node | None, now: Node) -> Iterator[str]:
     is_collection = now.form in (LIST, SET, DICT)
     is_whole = len(pairs) > 1 or not (is_collection or now.form == OBJECT)
     if not pairs or (is_whole and not now.shown):
-        yield f"{name}: {_short(before)} → {_short(now)}"
+        old_text, new_text = _short(before), _short(now)
+        if old_text != new_text:
+            yield f"{name}: {old_text} → {new_text}"
+        else:  # the difference lies in a part that is rounded or cut off
+            yield f"{name} changes"
         return
     for key, old, new in pairs:
         if new is None:

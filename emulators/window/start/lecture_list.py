@@ -20,7 +20,7 @@ from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, pen
 
 _POINTS = Qt.ItemDataRole.UserRole
-_STALE = "Your program or the lecture has changed since the last check. Check it again."
+_STALE = "Your program or the lecture has changed since it was graded. Grade it again."
 
 
 class LectureList(QListWidget):

@@ -22,10 +22,10 @@ _TYPED = re.compile(r"(?:\$ )?(?:python3? exercise_runner\.py|exercise-runner) (
 _OFFERED = {
     "run": "Run",
     "watch": "Watch",
-    "grade": "Check",
+    "grade": "Grade",
     "stress": "Stress",
     "explore": "Explore",
-    "sweep": "Measure",
+    "sweep": "Sweep",
 }
 _TAGS = (
     "a|abbr|b|blockquote|br|caption|code|dd|del|details|div|dl|dt|em|figcaption|figure|h[1-6]|hr|i|"

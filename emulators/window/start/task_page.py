@@ -28,7 +28,7 @@ _BELOW = 32
 _TONES = {"passed": GOOD, "failed": BAD, "could not run": BAD, "to do": OPEN}
 _URGENT = ("failed", "could not run", "to do")
 _ASIDES = {"to do": NOT_IMPLEMENTED, "blocked": "an earlier check has to pass first"}
-_UNKNOWN, _HOW = "not checked yet", "Save your file, or press Check."
+_UNKNOWN, _HOW = "not graded yet", "Save your file, or press Grade."
 _UNCHECKED = "This task has no checks. Run your program and judge the result yourself."
 
 
@@ -193,14 +193,14 @@ class TaskPage(QScrollArea):
             return ""
         if name in checker.ahead:
             return "passes so far"
-        return "checking …" if name == checker.testing else "waiting"
+        return "grading …" if name == checker.testing else "waiting"
 
     def _remark(self, work: StudentWork, name: str, result: CaseResult) -> str:
         tried = f"Checked: {result.looked_at}. " * bool(result.looked_at)
         if result.state != "failed":
             return tried
         if name not in work.origins:
-            return f"{tried}Press Check to see why."
+            return f"{tried}Press Grade to see why."
         if (explanation := work.explanations.get(name)) is None:
             return tried + "Finding out why …" * (self._checker.tracing == name)
         return tried + "This run cannot be repeated in a window." * (not explanation.recording)
@@ -215,7 +215,7 @@ class TaskPage(QScrollArea):
         self.next_button.setVisible(has_passed and work.task is not work.outline.tasks[-1])
         if problem:
             origin = Origin(work.program, work.version)
-            finding = Finding("The program cannot be checked", problem.tone, "", problem.text)
+            finding = Finding("The program cannot be graded", problem.tone, "", problem.text)
             finding = finding._replace(hint=problem.hint, place=problem.place, origin=origin)
         else:
             solved = f"Task {work.task.label} is solved. " * has_passed

@@ -127,16 +127,16 @@ class WindowLayout(QWidget):
 
     def _file_row(self) -> QHBoxLayout:
         self.status, self._bar = ShortLabel("aside"), ProgressBar()
-        self.stop_button = button("Stop", "Stop this check (Esc)")
+        self.stop_button = button("Stop", "Stop grading (Esc)")
         self.edit_button = button(
-            "Open in &editor", "Write your program; saving it checks the task"
+            "Open in &editor", "Write your program; saving it grades the task"
         )
-        self.check_all_button = button("Chec&k all", "Check all tasks (Ctrl+Shift+Enter)")
+        self.check_all_button = button("Grade &all", "Grade all tasks (Ctrl+Shift+Enter)")
         buttons = self.stop_button, self.check_all_button, self.edit_button
         return _row(self.status, self._bar, *buttons)
 
     def _commands(self) -> QHBoxLayout:
-        self.check_button = button("&Check", "Check this task, as saving does (Ctrl+Enter)")
+        self.check_button = button("&Grade", "Grade this task, as saving does (Ctrl+Enter)")
         self.check_button.setObjectName("main")
         self.start_button = button("&Run", "Run your program once and see what it prints (Enter)")
         self.step_button = button("Ste&p", "Step through a run in a separate window")
@@ -211,14 +211,14 @@ class WindowLayout(QWidget):
             if checker.work is not work:
                 what = f"lecture {checker.work.lecture.number}"
             if left := len(checker.waiting):
-                return f"Checking {what}: {checker.total - left} of {checker.total} done"
+                return f"Grading {what}: {checker.total - left} of {checker.total} done"
         if not work.lecture.file:
             return ""
         folder = Path(self.course.folder).resolve()
         file = work.file.relative_to(folder) if work.file.is_relative_to(folder) else work.file
         if work.file not in work.version.contents:
             return f"There is no file {file}"
-        return f"{file}" + " · checked whenever you save it" * bool(names)
+        return f"{file}" + " · graded whenever you save it" * bool(names)
 
     def show_score(self, row: int, work: StudentWork) -> None:
         """Show the points of the lecture in a row."""

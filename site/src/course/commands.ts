@@ -53,7 +53,7 @@ const BUTTONS = new Map<string, { kind: "run" | "watch" | "check"; label(options
   ["stress", { kind: "run", label: () => COMMANDS.stress }],
   ["sweep", { kind: "run", label: (options) => `Sweep ${valueOf(options, "--algorithm")}` }],
   ["watch", { kind: "watch", label: () => COMMANDS.watch }],
-  ["grade", { kind: "check", label: () => COMMANDS.check_all }],
+  ["grade", { kind: "check", label: () => COMMANDS.grade_all }],
 ]);
 /** The commands and options that work with files or processes of a computer. */
 const INSTALLED = new Set(["export", "handout", "join", "keys", "new", "setup", "site", "--course", "--submissions", "--replay", "--type process", "--type zeromq"]);

@@ -36,7 +36,7 @@ export function showTaskBar(progress: Progress, current: Task, program: string):
       [`${passed === states.length ? "✓ " : ""}${task.label}`, make("span", { className: "name" }, ` ${title.split(":")[0]}`)];
     const boxes = states.map((state) => make("i", { className: state === "passed" || state === "failed" ? state : "" }));
     button.replaceChildren(make("span", { className: "label" }, ...name), make("span", { className: "boxes" }, ...boxes));
-    button.title = `Task ${task.label}: ${title}${task.cases.length ? ` (${count} checks pass)` : ""}`;
+    button.title = `Task ${task.label}: ${title}${task.cases.length ? ` (${count} cases pass)` : ""}`;
     button.dataset.task = task.label;
     button.setAttribute("aria-current", task === current ? "step" : "false");
   });
@@ -46,5 +46,5 @@ export function showTaskBar(progress: Progress, current: Task, program: string):
   const words = most ? `${earned} of ${most} points${bonus ? ` + ${bonus}` : ""}` : `${bonus} of ${mostBonus} bonus points`;
   get("points").hidden = !progress.cases.length;
   get("points").dataset.tone = isFull && isCurrent && earned + bonus > 0 ? "good" : "";
-  get("points").replaceChildren(make("b", {}, words), make("small", {}, isCurrent ? COMMANDS.check_all : "Edited: check all"));
+  get("points").replaceChildren(make("b", {}, words), make("small", {}, isCurrent ? COMMANDS.grade_all : "Edited: grade all"));
 }

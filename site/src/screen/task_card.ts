@@ -31,7 +31,7 @@ export function showTask(task: Task, progress: Progress, actions: TextActions, o
   } });
   const rows = task.cases.map((own) => make("button", { onclick: () => open(own) },
     make("span", { className: "sign", ariaHidden: "true" }), make("span", { className: "sentence" }, inline(own.sentence)), make("small")));
-  const own = make("label", {}, tick, make("span", { className: "sentence" }, "I have done this."), make("small", {}, "not checked automatically"));
+  const own = make("label", {}, tick, make("span", { className: "sentence" }, "I have done this."), make("small", {}, "not graded automatically"));
   get("checklist").replaceChildren(...(rows.length ? rows : [own]).map((row) => make("li", {}, row)));
 }
 
@@ -71,7 +71,7 @@ export function showChecklist(task: Task, progress: Progress, activity: Activity
     row.classList.toggle("old", isOld);
     row.setAttribute("aria-current", String(activity.opened === name));
     row.querySelector(".sign")!.textContent = isTested ? "" : result ? SIGN_OF_STATE[result.state] : SIGNS.open;
-    row.querySelector("small")!.textContent = isTested ? "checking …" : activity.waiting.has(name) ? "waiting" : !result ? "not checked yet" :
+    row.querySelector("small")!.textContent = isTested ? "grading …" : activity.waiting.has(name) ? "waiting" : !result ? "not graded yet" :
       isOld ? `${result.state} before your edit` : remark(name, result);
   });
 }

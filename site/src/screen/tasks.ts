@@ -42,7 +42,7 @@ export class Tasks {
     this.task = task;
     this.#progress.choose(task);
     showTask(task, this.#progress, this.actions, (own) => this.#open(own), () => this.refresh());
-    get("main").textContent = task.cases.length ? COMMANDS.check : COMMANDS.run;
+    get("main").textContent = task.cases.length ? COMMANDS.grade : COMMANDS.run;
     get("next-task").hidden = true;
     this.refresh();
     this.events.chosen(task);
@@ -74,7 +74,7 @@ export class Tasks {
       scrollTo(0, 0);
     }
     this.refresh();
-    const title = cases === task.cases ? `Checking task ${task.label}` : cases.length > 1 ? "Checking all tasks" : "Checking";
+    const title = cases === task.cases ? `Grading task ${task.label}` : cases.length > 1 ? "Grading all tasks" : "Grading";
     const outcome = await this.desk.ask({ kind: "check", lecture: this.lecture.number, cases: names }, files, title, (news) => {
       if (news.kind !== "case") return;
       const { name, result } = news;

@@ -7,6 +7,7 @@ import json
 
 import pytest
 
+from emulators.api import scripts
 from emulators.explanation.answer import Why
 from tests.framework.command_line import PING, ROOT, command, process
 from tests.framework.export.told_runs import story_in
@@ -54,7 +55,7 @@ def test_only_what_was_asked_for_decides_the_status(mute):
     assert command(*mute, "--check", "none,fifo").status == 2
 
 
-def test_green_needs_something_checked_and_all_of_that_to_hold(mute):
+def test_green_needs_properties_that_hold_or_have_nothing_to_check(mute):
     runs = [
         PING,
         mute,
@@ -64,7 +65,13 @@ def test_green_needs_something_checked_and_all_of_that_to_hold(mute):
         (*PING, "--check", "termination,fairness"),
     ]
     tones = [as_json(*run)["verdict"]["tone"] for run in runs]
-    assert tones == ["good", "bad", "open", "open", "open", "good"]
+    assert tones == ["good", "bad", "open", "open", "good", "good"]
+
+
+def test_a_run_with_nothing_to_check_ends_green_but_has_not_passed():
+    result = scripts.run("PingPong", lecture=0, seed=1, checks=["fairness", "mutual_exclusion"])
+    assert (result.summary, result.tone) == ("Finished: 2 properties had nothing to check.", "good")
+    assert (result.passed, result.failed, result.status) == (False, False, 0)
 
 
 def test_a_correct_run_counts_its_properties_and_lists_them_on_request():

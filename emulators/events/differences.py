@@ -1,0 +1,97 @@
+"""Formats two values side by side, so that a report never says that 0.3 differs from 0.3.
+
+Rounding may hide a difference, and so may the shortening of a long value.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from emulators.events.labels import display_name
+from emulators.events.outlines import Collection, Record, outline
+from emulators.events.value_text import DEFAULT_LENGTH, format_value
+
+_MAX_COMPARED_PARTS = 10_000
+_MAX_DEPTH = 16
+_MAX_PART_LENGTH = 40
+
+
+class _Parts(NamedTuple):
+    """The parts of two values that lie at the same `path`, such as ``[3].term``."""
+
+    path: str
+    first: Any
+    second: Any
+
+
+def format_pair(
+    first: Any, second: Any, most: int = DEFAULT_LENGTH, *, exact: bool = False
+) -> tuple[str, str]:
+    """Return texts for two values, which differ if a difference between the values can be found.
+
+    They are the texts of `format_value`, if possible with rounded floats. If those are alike, the
+    first part that differs follows in parentheses, as in ``[0, 1, … 100 in all] ([50] is 7)``.
+    """
+    texts = _format_both(first, second, most, exact)
+    if texts[0] == texts[1]:
+        texts = _format_both(first, second, most, exact=True)
+    if texts[0] != texts[1]:
+        return texts
+
+    text = format_value(first, most, exact=exact)
+    for count, parts in enumerate(_walk(_Parts("", first, second), _MAX_DEPTH)):
+        if count == _MAX_COMPARED_PARTS:
+            break
+        first_part, second_part = _format_both(parts.first, parts.second, _MAX_PART_LENGTH, True)
+        if first_part != second_part:
+            where = parts.path.lstrip(". ")
+            return f"{text} ({where} is {first_part})", f"{text} ({where} is {second_part})"
+    return text, text
+
+
+def _format_both(first: Any, second: Any, most: int, exact: bool) -> tuple[str, str]:
+    return format_value(first, most, exact=exact), format_value(second, most, exact=exact)
+
+
+def _common_length(first: str, second: str) -> int:
+    """Return the number of characters with which both strings begin."""
+    for index, (left, right) in enumerate(zip(first, second, strict=False)):
+        if left != right:
+            return index
+    return min(len(first), len(second))
+
+
+def _walk(parts: _Parts, depth: int) -> Iterator[_Parts]:
+    """Yield all pairs of parts inside two values, each before its own parts."""
+    if depth == 0 or parts.first is parts.second:
+        return
+    first = outline(parts.first, _MAX_COMPARED_PARTS)
+    second = outline(parts.second, _MAX_COMPARED_PARTS)
+    for step, first_part, second_part in _matching_parts(first, second):
+        inner = _Parts(parts.path + step, first_part, second_part)
+        yield inner
+        yield from _walk(inner, depth - 1)
+
+
+def _matching_parts(first: Any, second: Any) -> Iterator[tuple[str, Any, Any]]:
+    """Yield the parts of two outlines in pairs, each after the step that leads to it."""
+    if type(first) is not type(second):
+        return
+    if type(first) is str and (start := _common_length(first, second)):
+        yield f"[{start}:]", first[start:], second[start:]
+    elif type(first) is Record:
+        others = dict(second.fields)
+        for name, value in first.fields:
+            if name and name in others:
+                yield f".{display_name(name)}", value, others[name]
+    elif type(first) is Collection:
+        # The members of a set are in sorted order, and an item of a dictionary is a pair.
+        items = zip(first.items, second.items, strict=False)
+        for index, (first_item, second_item) in enumerate(items):
+            if first.kind is dict and second.kind is dict:
+                (first_key, first_value), (second_key, second_value) = first_item, second_item
+                yield f" key {index}", first_key, second_key
+                yield f"[{format_value(first_key, _MAX_PART_LENGTH)}]", first_value, second_value
+            else:
+                yield f"[{index}]", first_item, second_item

@@ -1,0 +1,27 @@
+"""Describes an exception of the program, and shows the values in it as all reports do."""
+
+from __future__ import annotations
+
+from emulators.base.errors import UnexpectedValue, describe
+from emulators.base.phrases import remove_addresses
+from emulators.events.value_text import format_value
+
+_MAX_VALUE_LENGTH = 300
+
+
+def format_error(error: BaseException) -> str:
+    """Return an exception as one line, such as ``KeyError: Entry(term=1)``.
+
+    Python would show the arguments by their `repr`, which for most objects is only an address. An
+    exception that composes its own message keeps it.
+    """
+    if isinstance(error, UnexpectedValue):
+        return error.template.format(format_value(error.value, _MAX_VALUE_LENGTH, exact=True))
+
+    kind = type(error)
+    arguments = error.args
+    shows_arguments = kind.__str__ in (BaseException.__str__, KeyError.__str__)
+    if not shows_arguments or all(isinstance(argument, str) for argument in arguments):
+        return remove_addresses(describe(error))
+    shown = arguments[0] if len(arguments) == 1 else arguments
+    return f"{kind.__name__}: {format_value(shown, _MAX_VALUE_LENGTH, exact=True)}"
