@@ -128,7 +128,8 @@ def test_the_list_of_one_algorithm_shows_what_is_declared():
 @pytest.mark.parametrize("network", ["sync", "async"])
 def test_its_solution_keeps_its_promises(network):
     done = in_course(*LARGEST, *SOLVED, "--type", network, "--check", "all")
-    assert (done.status, done.out.splitlines()[-1].count(" holds")) == (0, 3)
+    assert done.status == 0
+    assert done.out.splitlines()[-1] == "Finished: all 3 properties hold."
 
 
 @pytest.mark.parametrize("network", ["async", pytest.param("process", marks=pytest.mark.slow)])

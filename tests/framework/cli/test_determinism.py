@@ -65,7 +65,7 @@ def test_the_check_names_the_first_event_that_differs(tmp_path, algorithm):
     assert out[2] == "Event 4 differs:"  # a round, two greetings, and what device 1 says
     assert out[3].startswith("  first run:  device 1: '")
     assert out[4].startswith("  second run: device 1: '")
-    assert out[3].partition(" log ")[2] != out[4].partition(" log ")[2]
+    assert out[3].partition("device 1: ")[2] != out[4].partition("device 1: ")[2]
     assert "os.urandom" in out[5]
 
 

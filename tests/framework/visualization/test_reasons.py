@@ -86,7 +86,7 @@ def captions(config, most=100, **reasons):
         ("message.source in self.known", "message.source not in known (0 not in {1, 2})"),
         ("self.known < {3}", "not known < {3} (not {1, 2} < {3})"),
         ("all(entry > 5 for entry in self.log)", "all(entry > 5 for entry in log) is False"),
-        ("self.term + 1e-9 <= self.term", "term + 1e-09 > term"),
+        ("self.term + 1e-9 <= self.term", "term + 1e-09 > term (1.000000001 > 1)"),
         ("not self.last", "last is not None"),
         (
             "all(n < 99 for n in range(60)) and self.seats",
