@@ -34,6 +34,7 @@ _BEFORE_ERROR = (
     r"|\w(?:Error|Exception): "
 )
 """Matches what precedes the text of an exception, which is the program's own."""
+_COLUMN_GAP = r"(?<=\S) {2,}(?=\S)"
 
 
 class TextPiece(NamedTuple):
@@ -185,12 +186,13 @@ def report_with_names(report: str, names: Names) -> str:
 
 def _line_with_names(line: str, names: Names) -> str:
     named = "".join(piece.text for piece in split_at_devices(line, names))
-    # In a row of a table, the first gap makes up for the length of the name.
-    gap = re.search(r"(?<=\S) {2,}(?=\S)", named)
-    if gap is None:
+    # In a row of a table, the first gap makes up for the length of a name in the first column.
+    old_gap = re.search(_COLUMN_GAP, line)
+    new_gap = re.search(_COLUMN_GAP, named)
+    if old_gap is None or new_gap is None or re.search("['\"`]", line[: old_gap.start()]):
         return named
-    width = max(2, len(gap[0]) + len(line) - len(named))
-    return named[: gap.start()] + " " * width + named[gap.end() :]
+    width = max(2, old_gap.end() - new_gap.start())
+    return named[: new_gap.start()] + " " * width + named[new_gap.end() :]
 
 
 def split_at_devices(text: str, names: Names, labels: bool = False) -> Iterator[TextPiece]:

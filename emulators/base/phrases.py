@@ -35,6 +35,11 @@ def listed(things: Iterable[Any]) -> str:
     return f"{', '.join(texts[:-1])} and {texts[-1]}"
 
 
+def mentions_devices(text: str) -> bool:
+    """Return whether a text refers to a device by its index, as in "device 3"."""
+    return re.search(r"[Dd]evices? \d", text) is not None
+
+
 def wait_or_waits(indices: Collection[int]) -> str:
     """Return the form of the verb "wait" that agrees with this many devices."""
     return "waits" if len(indices) == 1 else "wait"

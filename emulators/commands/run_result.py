@@ -10,6 +10,7 @@ from emulators.base.errors import Failure, format_grouped_failures
 from emulators.base.phrases import devices
 from emulators.commands.result import CommandResult
 from emulators.course.declaration import NO_LECTURE, Score
+from emulators.Device import Device
 from emulators.events.statistics import Statistics
 from emulators.properties.describe_violations import format_verdicts, verdict_as_dict
 from emulators.properties.property_verdict import PropertyVerdict, are_passing
@@ -96,18 +97,29 @@ class RunResult(CommandResult):
     @property
     def report(self) -> Sequence[str]:
         """The lines that come before the verdict."""
-        statistics = [f"\t{line}" for line in self.statistics.format_lines()]
         parts = {
             "Results": self.result_lines(),
-            "Statistics": statistics,
+            "Statistics": self.statistics_lines(),
             "Properties": self.property_lines(),
         }
         lines = (line for title, lines in parts.items() if lines for line in (title, *lines))
-        departure = [f"Replay: {self.run.departure}"] if self.run.departure else []
         reports = [*format_grouped_failures(self.run.emulator.warnings), *self.failure_reports()]
         causes = (line for cause in reversed(self.causes) for line in ("", *cause.lines(self.run)))
+        departure = self.departure_lines()
         without_end = [*self.why_without_end(), *self.limit_lines()]
         return [*lines, *departure, *reports, *without_end, *causes, *self.how_to_repeat()]
+
+    def statistics_lines(self) -> list[str]:
+        """Return the counts of messages and faults, in all and for each device."""
+        lines = list(self.statistics.format_lines())
+        if self.failed or _may_have_names(self.devices):
+            lines = [self.run.name_devices_in(line) for line in lines]
+        return [f"\t{line}" for line in lines]
+
+    def departure_lines(self) -> list[str]:
+        """Return the report on where a replay has diverged from its recording, if it has."""
+        departure = self.run.departure
+        return [f"Replay: {self.run.name_devices_in(departure)}"] if departure else []
 
     def failure_reports(self) -> list[str]:
         """Return the reports of the failures, but for the one that is among the `causes`."""
@@ -220,6 +232,12 @@ class RunResult(CommandResult):
         from emulators.explanation.reporting import as_shown
 
         return as_shown(self.why, self.failures[0].place if self.failures else None).as_dict()
+
+
+def _may_have_names(run_devices: Sequence[Device]) -> bool:
+    """Return whether the classes of devices can give them names, without loading what finds out."""
+    classes = {type(device) for device in run_devices}
+    return len(classes) > 1 or any(cls.appearance is not Device.appearance for cls in classes)
 
 
 def status_of(run: Result) -> int:

@@ -14,8 +14,10 @@ operations pass `exact`, and `differences.format_pair` keeps two values apart.
 
 from __future__ import annotations
 
+from enum import Enum
 from typing import Any
 
+from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import CLASS, FIELDS, RawEnvelope
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 
@@ -54,6 +56,15 @@ def format_message(envelope: RawEnvelope, most: int = DEFAULT_LENGTH) -> str:
     from emulators.events.outlines import outline_message
 
     return format_value(outline_message(envelope[CLASS], envelope[FIELDS]), most)
+
+
+def format_phrase(value: Any, most: int = DEFAULT_LENGTH) -> str:
+    """Like `format_value`, but show a string without its quotes, as for a name or a role."""
+    if isinstance(value, Enum):
+        value = value.name.lower().replace("_", " ")
+    if isinstance(value, str):
+        return cut_text(replace_unprintable(" ".join(str.split(value))), most)
+    return format_value(value, most)
 
 
 def cut_text(text: str, most: int) -> str:

@@ -11,8 +11,10 @@ from functools import partial
 from pathlib import Path
 
 from emulators.base.cannot_tell import CannotTell
+from emulators.base.device_names import with_names
 from emulators.base.errors import Unresponsive, location_of_error
 from emulators.base.outcomes import NOTHING_TO_CHECK
+from emulators.base.phrases import mentions_devices
 from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError
 from emulators.course.catalog import current_course
@@ -370,7 +372,7 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
     except NotPassed as ending:
         broken_rule = submission.coverage.rules.broken
         if broken_rule is not None and isinstance(ending, (Failed, CouldNotRun)):
-            return _verdict_of_harmful_rule(case, broken_rule, ending)
+            return _verdict_of_harmful_rule(case, broken_rule, ending, submission)
         return _verdict_of(case, ending)
     except CannotTell as doubt:
         return could_not_tell(case, doubt)
@@ -414,10 +416,16 @@ def _verdict_of_harmless_rule(case: Case, broken_rule: Failed) -> Verdict:
     )
 
 
-def _verdict_of_harmful_rule(case: Case, broken_rule: Failed, ending: NotPassed) -> Verdict:
+def _verdict_of_harmful_rule(
+    case: Case, broken_rule: Failed, ending: NotPassed, submission: Submission
+) -> Verdict:
     """Lead with the broken rule, which is nearer to the bug than its consequence is."""
     verdict = _verdict_of(case, broken_rule)
     reason = ending.happened.partition("\n")[0]
+    trace = ending.evidence.trace if ending.evidence else None
+    if trace and submission.evidence and submission.traces and mentions_devices(reason):
+        # This may be another run than that of the rule, and its devices may have other names.
+        reason = with_names(reason, trace().device_names)
     if isinstance(ending, Failed):
         consequence = f"A guarantee is broken too: {reason}"
     else:

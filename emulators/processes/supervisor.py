@@ -26,6 +26,7 @@ from emulators.base.outcomes import format_not_implemented
 from emulators.base.time_units import seconds, ticks
 from emulators.events.log_files import make_log_line
 from emulators.events.model import RawEvent
+from emulators.events.wording import WORDINGS
 from emulators.kernel.decisions import Seeded
 from emulators.processes import pipe_messages as pipes
 from emulators.processes.child_process import make_socket_folder
@@ -419,7 +420,7 @@ class Supervisor:
         child = self.children[crash.index]
         if not child.has_exited:
             child.kill()
-            _print_line(f"\tCrash device {crash.index}")
+            _print_fault("crash", crash.index)
 
     def _restart(self, crash: PlannedCrash) -> None:
         """Start a new process for a device that was killed as planned."""
@@ -431,7 +432,7 @@ class Supervisor:
         self.replaced_children.append(child)
         stable_storage = child.stable_storage if crash.keeps_storage else b""
         self._start_child(crash.index, child.incarnation + 1, stable_storage)
-        _print_line(f"\tRestart device {crash.index}")
+        _print_fault("restart", crash.index)
 
     # -- reports
 
@@ -654,6 +655,11 @@ def _write_device_output(text: str, is_error: bool) -> None:
         stream = sys.stdout
     stream.write(text)
     stream.flush()
+
+
+def _print_fault(kind: str, index: int) -> None:
+    sentence = WORDINGS[kind].sentence.format(device=f"Device {index}")
+    _print_line(f"\t{sentence}")
 
 
 def _print_line(line: str) -> None:

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from emulators.base.phrases import devices
 from emulators.events.model import Event, Observer
-from emulators.events.value_text import format_message
 from emulators.events.wording import WORDINGS
 
 if TYPE_CHECKING:
@@ -111,6 +110,8 @@ class FaultLog(Observer):
         ]
         if not channels:
             return None
+
+        from emulators.events.value_text import format_message  # Few runs lose a message.
 
         def relevance(channel: _Channel) -> tuple[bool, bool]:
             sender, destination = channel

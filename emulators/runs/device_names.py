@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any
+from weakref import WeakSet
 
 from emulators.base.device_names import (
     Names,
@@ -17,18 +18,20 @@ from emulators.base.device_names import (
     label_byzantine,
     make_unique,
 )
-from emulators.base.errors import Unresponsive, safe_str
-from emulators.base.phrases import replace_unprintable
+from emulators.base.errors import Unresponsive
 from emulators.course.declaration import Picture
 from emulators.course.layout import LectureLayout
 from emulators.Device import Device
 from emulators.events.event_text import EventDescriber
+from emulators.events.value_text import format_phrase
 from emulators.simulation.read_only import beside_run, only_reading
+from emulators.stand_ins.output_capture import suppress_output
 
 if TYPE_CHECKING:
     from emulators.simulation.simulation import Simulation
 
-_MAX_NAME_LENGTH = 80
+_endless_runs: WeakSet[Simulation] = WeakSet()
+"""The runs in which reading the names did not end. Such a loop is waited for only once."""
 
 
 def read_device_names(run: Simulation, picture: Picture) -> Names:
@@ -36,9 +39,11 @@ def read_device_names(run: Simulation, picture: Picture) -> Names:
 
     This does not affect the run. A device whose `appearance` fails is named as if it had none.
     """
+    if run in _endless_runs:
+        return label_byzantine({}, run.liars)
     devices = run.devices
     names = {}
-    with beside_run(run.scheduler), run.watchdog:
+    with suppress_output(), beside_run(run.scheduler), run.watchdog:
         try:
             # Roles are by position, which is the index only if every device could be constructed.
             roles = LectureLayout(picture).roles(devices) if len(devices) == len(run.ids) else {}
@@ -46,7 +51,8 @@ def read_device_names(run: Simulation, picture: Picture) -> Names:
                 index = device._id
                 declared_name = _declared_name(device, picture)
                 names[index] = choose_name(index, declared_name, roles.get(index, ""))
-        except Unresponsive:  # An endless loop is waited for only once.
+        except Unresponsive:
+            _endless_runs.add(run)
             names.clear()
     return label_byzantine(make_unique(names), run.liars)
 
@@ -87,11 +93,6 @@ def _name_in_appearance(
 ) -> str:
     try:
         name = (get_appearance(device) or {}).get("name")
-    except (Exception, SystemExit):  # The window reports this beside the device.
+        return format_phrase(name) if name else ""
+    except (Exception, SystemExit, GeneratorExit):  # The window reports this beside the device.
         return ""
-    if not name:
-        return ""
-    text = " ".join(safe_str(name).split())
-    if len(text) > _MAX_NAME_LENGTH:
-        text = text[: _MAX_NAME_LENGTH - 1] + "…"
-    return replace_unprintable(text)

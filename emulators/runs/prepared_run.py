@@ -10,7 +10,6 @@ both observe its events.
 from __future__ import annotations
 
 import contextlib
-import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
@@ -20,6 +19,7 @@ from typing import TYPE_CHECKING
 
 from emulators.base.errors import Failure, UsageError
 from emulators.base.files import AtomicWriter
+from emulators.base.phrases import mentions_devices
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.Device import Device
 from emulators.events.log_files import LogFileWriter
@@ -108,7 +108,7 @@ class Result:
 
     def name_devices_in(self, text: str) -> str:
         """Return prose about this run with the names of the devices that it mentions."""
-        if not re.search(r"[Dd]evices? \d", text):  # A run that passes rarely needs the names.
+        if not mentions_devices(text):  # A run that passes rarely needs the names.
             return text
         from emulators.base.device_names import with_names
 

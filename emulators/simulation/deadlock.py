@@ -17,7 +17,6 @@ from emulators.base.errors import DEADLOCK_PROBLEM, Failure
 from emulators.base.source_locations import SourceLocation, is_framework_file, is_library_file
 from emulators.base.time_units import NEVER, ticks
 from emulators.events.envelopes import as_envelope
-from emulators.inspection.frames import local_variables, position_in_code
 from emulators.kernel.scheduler import Scheduler, Task
 from emulators.simulation.hints.suspicious_lines import hint_for_swallowed_error
 
@@ -232,6 +231,9 @@ class DeadlockDetector:
         That is the position and the variables of each suspended function, the variables of their
         modules and of the devices' classes, the devices themselves, and the sizes of the inboxes.
         """
+        # Imported here, because few runs come this far.
+        from emulators.inspection.frames import local_variables, position_in_code
+
         run = self._run
         devices = run.lifecycle.devices
         frames = _suspended_frames(run.scheduler)

@@ -26,7 +26,6 @@ from emulators.Device import explain_missing_init
 from emulators.events.envelopes import SENDER, open_envelope
 from emulators.events.error_text import format_error
 from emulators.events.model import INTERNAL_ERROR
-from emulators.events.value_text import format_message
 from emulators.kernel.scheduler import Scheduler
 from emulators.simulation.hints.error_hints import hint_for_error
 from emulators.simulation.observers import Observers
@@ -179,4 +178,6 @@ def describe_last_received(port: Port) -> str:
     """Return the last message that a device received as a report shows it, or else ""."""
     if port.last_received is None:
         return ""
+    from emulators.events.value_text import format_message  # A passing run does not need it.
+
     return f"{format_message(port.last_received)} from device {port.last_received[SENDER]}"

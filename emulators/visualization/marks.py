@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from enum import Enum
 from typing import Any
 
 from msgspec.structs import replace
 
-from emulators.base.phrases import replace_unprintable
 from emulators.base.usage_error import closest_match
-from emulators.events.value_text import cut_text, format_value
+from emulators.events.value_text import format_phrase
 from emulators.visualization.description import Cell, Mark
 
 KINDS = ("role", "holds", "values", "dots", "pips", "cells", "points")
@@ -20,7 +18,6 @@ NO_VALUE = "–"
 MOST_MARKS = 24
 MOST_CELLS = 200
 """Of more cells the first ones are only counted."""
-_LONGEST = 80
 _MOST_ITEMS = 12
 _EXAMPLES = {
     "holds": '["token"]',
@@ -72,11 +69,7 @@ def short(value: object) -> str:
     """Return a value as a short text in one line."""
     if value is None:
         return NO_VALUE
-    if isinstance(value, Enum):
-        value = value.name.lower().replace("_", " ")
-    if isinstance(value, str):
-        return cut_text(replace_unprintable(" ".join(str.split(value))), _LONGEST)
-    return format_value(value, _LONGEST)
+    return format_phrase(value)
 
 
 def _several(said: Any) -> list[Any]:

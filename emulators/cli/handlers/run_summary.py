@@ -47,7 +47,10 @@ def print_report(result: RunResult, show_all: bool = False) -> None:
     """
     print(colorize("Results", "bold", sys.stdout), *result.result_lines(), sep="\n")
     print(colorize("Statistics", "bold", sys.stdout))
-    result.run.emulator.print_statistics()
+    if result.run.config.type in REAL_PROCESS_TYPES:
+        result.run.emulator.print_statistics()  # with the notes on the processes
+    else:
+        print(*result.statistics_lines(), sep="\n")
     if lines := result.property_lines(show_all):
         print(colorize("Properties", "bold", sys.stdout), *lines, sep="\n")
     sys.stdout.flush()
@@ -63,8 +66,8 @@ def print_report(result: RunResult, show_all: bool = False) -> None:
 
 
 def _print_failures(result: RunResult) -> None:
-    if departure := result.run.departure:
-        print(colorize(f"Replay: {departure}", "red", sys.stderr), file=sys.stderr)
+    for departure in result.departure_lines():
+        print(colorize(departure, "red", sys.stderr), file=sys.stderr)
     for report in format_grouped_failures(result.run.emulator.warnings):
         print(f"\n{report}", file=sys.stderr)
     if reports := result.failure_reports():

@@ -16,7 +16,6 @@ from typing import TYPE_CHECKING, Any, Protocol
 from emulators.base.cannot_tell import Missing
 from emulators.events.envelopes import CLASS, FIELDS, SENDER, SERIAL
 from emulators.events.model import CALL, AnyEvent, RawEvent
-from emulators.events.value_text import format_value
 from emulators.inspection.tolerant_readers import parts
 from emulators.properties import subjects as about
 from emulators.properties.property import Property, frozen
@@ -136,6 +135,8 @@ class Contents:
 
     def show(self, content: Hashable) -> str:
         """Return the content as text."""
+        from emulators.events.value_text import format_value  # A passing run does not need it.
+
         return format_value(content, exact=True)
 
 

@@ -18,7 +18,6 @@ from emulators.base.source_locations import (
     location_of_function,
 )
 from emulators.events.envelopes import Envelope
-from emulators.events.value_text import format_message, format_value
 from emulators.inspection.attributes import get_static_attribute
 from emulators.inspection.syntax_trees import called_name, definition_of
 from emulators.simulation.diagnostics import (
@@ -84,6 +83,8 @@ class AddressChecker:
             reason, hint = self._explain_missing_channel(envelope)
         else:
             reason, hint = self._explain_unknown_device(envelope)
+        from emulators.events.value_text import format_value  # A passing run does not need it.
+
         destination = format_value(envelope.destination, exact=True)
         if type(envelope.destination) is float:
             destination = repr(envelope.destination)  # 2.0 must not look like the index 2
@@ -97,6 +98,8 @@ class AddressChecker:
             details = [f"called at {caller}" for caller in caller_locations(sys._getframe())]
 
         # These two differ if provided code sends the message on behalf of the student's code.
+        from emulators.events.value_text import format_message  # A passing run does not need it.
+
         student_line = self._diagnostics.current_location()
         sending_line = location_of_frame(sys._getframe())
         if sending_line is not None and sending_line != student_line:

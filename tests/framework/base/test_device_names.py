@@ -27,6 +27,8 @@ NAMES = {0: "server 0", 1: "server 1", 2: "server 2", 3: "client 3", 4: "master"
         ("devices 0, 1 and 2 more", "devices 0, 1 and 2 more"),
         ("Device 0 failed at 1 s: Odd: device 1", "Server 0 failed at 1 s: Odd: device 1"),
         ("Failed at device 5: there is no device 2", "Failed at node 12: there is no device 2"),
+        ("  now:      device 4 crashes", "  now:      master crashes"),
+        ("device 4 prints 'a    b'", "master prints 'a    b'"),
         ("device 4   a\ndevice 0   b", "master     a\nserver 0   b"),
     ],
 )

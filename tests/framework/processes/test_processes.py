@@ -190,7 +190,7 @@ def test_a_crash_that_keeps_no_storage_begins_from_nothing(tmp_path):
     (tmp_path / "net.toml").write_text(crash)
     counted = (*TALK[:3], "Counter", *TALK[4:], "--network", str(tmp_path / "net.toml"))
     with started(*counted, "--max-time", "60") as run:
-        run.until("Restart device 2")
+        run.until("Device 2 restarts")
         assert run.until("device 2 goes on from").endswith("from 1\n")
 
 

@@ -129,7 +129,7 @@ TALK = ("--lecture", "0", "--type", "process", "--quiet", "--algorithm")
 def test_a_device_comes_back_with_its_stable_storage_and_ctrl_c_gives_results_so_far(file):
     crash = ("--devices", "2", "--crash", "1@0.5s:0.1s")
     with started(*TALK, "Counter", *crash, "--record", str(file)) as run:
-        run.until("Restart device 1")
+        run.until("Device 1 restarts")
         line = run.until("device 1 goes on from")
         assert int(line.split()[-1]) > 2
         run.until("device 1 hears 0")
