@@ -207,6 +207,8 @@ class Runs:
             plain = Evidence(f"{described(run.config)}; {context}")
             shown = plain if self.repair else (self.evidence_of or usually)(run, context)
             shown = replace(shown, share=share, trace=tracing(run, self.repair))
+        elif self.shown:  # The report has one line on this run, which needs its devices' names.
+            shown = Evidence(described(run.config), trace=tracing(run, self.repair))
         errors = (event[3] for event in guilty.events if event[0] == "fail")
         error = next(errors, None) if guilty.property == FAILS else None
         return Failed(

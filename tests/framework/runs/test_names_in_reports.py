@@ -1,8 +1,10 @@
 """A run's report calls each device by its name, whatever its `appearance` does."""
 
+import re
+
 import pytest
 
-from tests.framework.command_line import command
+from tests.framework.command_line import ROOT, command
 
 PROGRAM = """
 from emulators.Device import Device
@@ -70,3 +72,14 @@ def test_a_name_is_never_a_memory_address(tmp_path):
 
 def test_what_an_appearance_prints_is_not_shown(tmp_path):
     assert "LOOK" not in run(tmp_path, 'print("look".upper())')
+
+
+@pytest.mark.slow
+def test_a_guarantee_that_is_broken_beside_a_rule_has_names(tmp_path, monkeypatch):
+    solution = (ROOT / "tests/solutions/exercise19.py").read_text("utf-8")
+    forgetful = re.sub(r"stable = \(.*\)", "stable = ()", solution)
+    (tmp_path / "exercise19.py").write_text(forgetful, "utf-8")
+    monkeypatch.chdir(tmp_path)
+    task = "--lecture", 19, "--algorithm", "TwoPhaseCommit"
+    _, out, _ = command("grade", *task, "--exercises", tmp_path)
+    assert re.search(r"A guarantee is broken too: bank \d aborts, but bank \d has committed", out)
