@@ -79,12 +79,13 @@ class AddressChecker:
 
         If `device_exists`, its destination is not a neighbor.
         """
+        # Imported here, because a run that passes does not need the formatter.
+        from emulators.events.value_text import format_message, format_value
+
         if device_exists:
             reason, hint = self._explain_missing_channel(envelope)
         else:
             reason, hint = self._explain_unknown_device(envelope)
-        from emulators.events.value_text import format_value  # A passing run does not need it.
-
         destination = format_value(envelope.destination, exact=True)
         if type(envelope.destination) is float:
             destination = repr(envelope.destination)  # 2.0 must not look like the index 2
@@ -98,8 +99,6 @@ class AddressChecker:
             details = [f"called at {caller}" for caller in caller_locations(sys._getframe())]
 
         # These two differ if provided code sends the message on behalf of the student's code.
-        from emulators.events.value_text import format_message  # A passing run does not need it.
-
         student_line = self._diagnostics.current_location()
         sending_line = location_of_frame(sys._getframe())
         if sending_line is not None and sending_line != student_line:
