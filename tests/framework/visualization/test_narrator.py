@@ -173,3 +173,14 @@ for _ in range(count):
             step = lookahead.step(config, stepper, stepper.position)
             assert (step.number, step.is_end) == (stepper.position, stepper.ended)
             assert step.is_end or step.actor == stepper.last.device
+
+
+def test_messages_with_equal_values_of_different_types_have_their_own_texts(program):
+    run = """
+for value in (1, True, 1.0) if self.index == 0 else ():
+    message = Hello(0, 1)
+    message.value = value
+    self.medium.send(message)
+"""
+    said = [words(step.sentence).split()[3] for step in steps(program(run=run), [1, 2, 3])]
+    assert said == ["Hello(value=1)", "Hello(value=True)", "Hello(value=1.0)"]
