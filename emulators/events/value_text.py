@@ -112,10 +112,11 @@ def whole_scalar(value: Any, most: int, exact: bool) -> str | None:
 def format_float(number: float, exact: bool = False) -> str:
     """Return a number with six decimal places at most, or six significant digits if it is small.
 
-    An `exact` text has as many digits as it takes to identify the number.
+    An `exact` text has as many digits as it takes to identify the number. A whole number keeps its
+    ``.0``, because a float in place of an index is a common mistake.
     """
     if exact:
-        return repr(float(number)).removesuffix(".0")
+        return repr(float(number))
     if abs(number) >= 1:
-        return repr(round(number, 6)).removesuffix(".0")
-    return f"{number:.6g}"
+        return repr(round(number, 6))
+    return repr(float(f"{number:.6g}"))
