@@ -5,16 +5,19 @@ Rounding may hide a difference, and so may the shortening of a long value.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from emulators.events.labels import display_name
 from emulators.events.outlines import Collection, Record, outline
-from emulators.events.value_text import DEFAULT_LENGTH, format_value
+from emulators.events.scalar_text import DEFAULT_LENGTH
+from emulators.events.value_text import format_value
 
 _MAX_COMPARED_PARTS = 10_000
 _MAX_DEPTH = 16
 _MAX_PART_LENGTH = 40
+_POINT_ZERO = re.compile(r"\.0\b")
 
 
 class _Parts(NamedTuple):
@@ -34,7 +37,7 @@ def format_pair(
     first part that differs follows in parentheses, as in ``[0, 1, … 100 in all] ([50] is 7)``.
     """
     texts = _format_both(first, second, most, exact)
-    if texts[0] == texts[1]:
+    if _POINT_ZERO.sub("", texts[0]) == _POINT_ZERO.sub("", texts[1]):  # 1.0 may be 1.0000001
         texts = _format_both(first, second, most, exact=True)
     if texts[0] != texts[1]:
         return texts

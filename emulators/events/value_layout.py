@@ -19,7 +19,7 @@ from emulators.events.outlines import (
     class_name,
     outline,
 )
-from emulators.events.value_text import (
+from emulators.events.scalar_text import (
     DEFAULT_LENGTH,
     ELLIPSIS,
     cut_text,

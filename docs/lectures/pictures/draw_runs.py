@@ -33,27 +33,27 @@ RUNS = {
     "02": (
         SOLVED,
         "TableRip --type sync --devices 6 --seed 1 --max-rounds 4",
-        r"^0 via (0 \(1\), 2 via 2 \(1\)$|1 \(2\).*4 via 3 \(2\)$|2)",
+        r"\{0 via (0 \(1\), 2 via 2 \(1\)\}|1 \(2\).*4 via 3 \(2\)\}|2)",
     ),
     "03": (SOLVED, "Ntp --type async --devices 2 --seed 1 --max-time 2", "#[12]"),
     "04": (GIVEN, "RicartAgrawala --type sync --devices 3 --seed 1 --max-rounds 5", ""),
-    "05": (GIVEN, "BasicMulticast --type async --devices 3 --seed 1 --set CONTENTS=2", "^0#"),
+    "05": (GIVEN, "BasicMulticast --type async --devices 3 --seed 1 --set CONTENTS=2", " 0#"),
     "06": (GIVEN, "SingleByzantine --type async --devices 4 --seed 1", ""),
     "06-paxos": (
         SOLVED,
         "PAXOS --type async --devices 3 --seed 1354 --latency=0.02:0.4",
-        r"^(Prepare|Promise) number [23]\b|^RequestAccept",
+        r"^(Prepare|Promise) #[23]\b|^RequestAccept",
     ),
     "07": (SOLVED, "Bully --type sync --devices 4 --seed 1 --set STARTER=0", ""),
     "08": (SOLVED, "GfsNetwork --type sync --devices 6 --seed 1", r"5\.1|number 0"),
     "09": (
         SOLVED,
         "MapReduceNetwork --type sync --devices 6 --seed 1 --set NUMBER_OF_BOOKS=2",
-        "mapper .$|partition 0|0-of-2",
+        r"mapper .\)|partition 0|0-of-2|Job result",
     ),
     "10": (SOLVED, "BlockchainNetwork --type async --devices 6 --seed 32", "[23] blocks"),
     "11": (SOLVED, "ChordNetwork --type sync --devices 12 --seed 1 --max-rounds 6", "data 53"),
-    "12": (SOLVED, "AodvNode --type sync --devices 5 --seed 1", r"\(0 -> 2\)|this is 0, for 2"),
+    "12": (SOLVED, "AodvNode --type sync --devices 5 --seed 1", r"\(0 → 2,|this is 0' \(for 2"),
     "13": (
         SOLVED,
         "Bank --type async --devices 5 --seed 1 --set TRANSFERS=2 --set SNAPSHOTS=1",
@@ -80,7 +80,7 @@ def picture(lecture: str) -> str:
         recording = Path(folder, "run.jsonl")
         run = ["--lecture", str(int(lecture.partition("-")[0])), "--algorithm", *options.split()]
         main([*run, "--exercises", str(exercises), "--quiet", "--record", str(recording)])
-        data, _ = recorded_data(recording, exercises)
+        data, _ = recorded_data(recording, exercises, for_text=False)
     story = story_in(data)
     story = replace(story, steps=(replace(story.steps[-1], failure=None),))
     return svg_of(story, [event.row for event in story.rows if explains(event, shown)])

@@ -7,7 +7,8 @@ from difflib import SequenceMatcher
 from itertools import islice
 from typing import Any
 
-from emulators.events.value_text import cut_text, format_value
+from emulators.events.scalar_text import cut_text
+from emulators.events.value_text import format_value
 from emulators.inspection.attributes import IMMUTABLE_TYPES
 from emulators.visualization.description import Change
 from emulators.visualization.narration.state import (
