@@ -123,7 +123,12 @@ def ask(
     def answer(tracer: Tracer) -> Why:
         if tracer.is_cut and not tracer.is_in_endless_loop:
             raise CutShort(tracer)
-        return answer_to(tracer, subject, step)
+        why = answer_to(tracer, subject, step)
+        if not tracer.is_cut or (step is not None and step <= tracer.steps):
+            return why
+        # What looks like an endless loop may be a long computation, after which the run goes on.
+        note = f"The run was traced only up to step {tracer.steps:,}, where a long loop begins."
+        return structs.replace(why, notes=(*why.notes, note))
 
     question = _Question([subject], NamedEvents([subject]), replay, answer)
     is_late = step is not None and step > 2 * _LATE_MESSAGE

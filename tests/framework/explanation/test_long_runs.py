@@ -158,6 +158,13 @@ def test_a_late_endless_loop_is_shown_with_its_cause(tmp_path):
     assert "is busy" in why.notes[0]
 
 
+def test_an_answer_says_so_if_a_long_loop_hides_the_rest_of_the_run(tmp_path, monkeypatch):
+    monkeypatch.setattr(survey, "MAX_TICKS_WITHOUT_WAIT", 2_000)
+    end = "for number in range(5000):\n    local += 1\nself.x = 7"
+    why = ask(ping_pong(tmp_path, end=end), about.value(0, "x"))
+    assert "traced only up to step" in why.notes[-1]
+
+
 def test_a_run_that_is_too_long_even_for_a_survey_says_so(tmp_path, monkeypatch):
     monkeypatch.setattr(survey, "MAX_TICKS", 2_000)
     why = explain(ping_pong(tmp_path, end="assert False"), FAILURE)
