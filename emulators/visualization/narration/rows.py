@@ -14,7 +14,13 @@ from emulators.base.errors import Unresponsive
 from emulators.course.layout import LectureLayout
 from emulators.events.copies import copy_message_fields
 from emulators.events.envelopes import CLASS, FIELDS, IS_PLAIN, RawEnvelope, open_envelope
-from emulators.events.event_text import EventDescriber, escape_braces, format_groups, subject_text
+from emulators.events.event_text import (
+    MAX_TEXT_LENGTH,
+    EventDescriber,
+    escape_braces,
+    format_groups,
+    subject_text,
+)
 from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
 from emulators.events.value_text import format_message
 from emulators.events.wording import WORDINGS, sentence_template
@@ -142,7 +148,7 @@ class EventRows:
         """Return the text of a message. Most runs repeat a few, so flat ones are remembered."""
         cls, fields = envelope[CLASS], envelope[FIELDS]
         if not envelope[IS_PLAIN]:
-            return format_message(envelope)
+            return format_message(envelope, MAX_TEXT_LENGTH)
         # Only a label can show the route. Types are part of the key, because 1 == 1.0 == True.
         ignored = () if cls in LABEL_BY_CLASS else ("_source", "_destination")
         key = (
@@ -152,7 +158,7 @@ class EventRows:
         if key not in self._texts:
             if len(self._texts) >= _MAX_REMEMBERED_TEXTS:
                 self._texts.clear()
-            self._texts[key] = format_message(envelope)
+            self._texts[key] = format_message(envelope, MAX_TEXT_LENGTH)
         return self._texts[key]
 
     def _note_miners(self, envelope: RawEnvelope) -> None:

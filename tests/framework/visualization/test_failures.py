@@ -147,7 +147,7 @@ def opened(config):
 )
 def test_a_failure_opens_at_the_step_that_leads_to_it(relay, algorithm, check, sentence, note):
     story, failure = opened(relay(algorithm, check))
-    step = "asks: read" if algorithm == "Stale" else "receives Word from device 1"
+    step = "invokes read" if algorithm == "Stale" else "receives Word from device 1"
     assert story.words[story.steps[failure.step].event] == f"Device 2 {step}"
     assert words(failure.sentence).startswith(sentence)
     assert 2 in failure.devices

@@ -80,15 +80,19 @@ def impatient(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize(
-    ("old", "new"),
+    ("old", "new", "said"),
     [
-        ('return f"Hello', 'while True: pass\n        return f"'),
-        ("def print_result", "def appearance(self): Endless().__repr__()\n    def print_result"),
-        ("self.leader = None", "self.leader = Endless()"),
+        ('return f"Hello', 'while True: pass\n        return f"', "Hello(text=0)"),
+        (
+            "def print_result",
+            "def appearance(self): Endless().__repr__()\n    def print_result",
+            "endless loop",
+        ),
+        ("self.leader = None", "self.leader = Endless(4711)", "4711"),
     ],
     ids=["the text of a message", "appearance", "an attribute"],
 )
-def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new):
+def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new, said):
     endless = "\nclass Endless(int):\n    def __repr__(self):\n        while True: pass\n"
     session = begin(TALK.replace(old, new) + endless)
     session.request("go_to", 3)
@@ -96,7 +100,7 @@ def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new):
     shown = [event.text for event in session.events]
     for device in session.snapshot.devices:
         shown += [device.text, *(line.text for line in device.state)]
-    assert len([text for text in shown if "endless loop" in text]) == 3
+    assert len([text for text in shown if said in text]) == 3
     assert session.snapshot.failures == ()
 
 
