@@ -288,7 +288,8 @@ class Tracer(History, Observer):
 
     def _after_task(self, task: object) -> None:
         """Note that a task waits, so that what it does next has another cause."""
-        assert self.run is not None
+        if self.run is None:
+            return
         scheduler, thread = self.run.scheduler, self._threads.get(task) if task else None
         self._last_wait = self._last_wait if self.is_cut else len(self.executions)
         self._is_settled = not (scheduler.interrupted and task in scheduler.ready)  # or is stepped

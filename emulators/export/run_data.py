@@ -136,6 +136,7 @@ class RunRecorder(Observer, ProgramRewriter):
         narrator = self._narrator
         last = narrator.count if is_idle else narrator.settled
         narrator.wait()
+        narrator.stop_tracing()
         findings = findings_of(result, narrator)
         self.violation = findings.violation
         narrator.steps = {number: step for number, step in narrator.steps.items() if number <= last}

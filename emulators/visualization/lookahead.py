@@ -223,11 +223,14 @@ class Lookahead:
         self._end_copy()
 
     def _end_copy(self) -> None:
-        emulator, self._emulator, self._narrator = self._emulator, None, None
+        emulator, narrator = self._emulator, self._narrator
+        self._emulator = self._narrator = None
         self._is_over = False
         if emulator is not None:
             with suppress_output():
                 emulator.close()
+        if narrator is not None:
+            narrator.stop_tracing()
 
 
 def _before_batch(stepper: Stepper, number: int) -> int:

@@ -188,7 +188,12 @@ class Narrator(Observer, ProgramRewriter):
         end = self.steps[self.count + 1] = replace(
             self.steps[self.count + 1], is_end=True, timers=()
         )
+        self.stop_tracing()
         return end
+
+    def stop_tracing(self) -> None:
+        """Free the history of a run that will not go on."""
+        self._tracer.detach()
 
     def pause(self) -> None:
         """Describe the step at hand now, although its device has not stopped."""

@@ -68,6 +68,16 @@ class StepTracer(Tracer):
             self.limit -= len(self.executions)
             self.discard_past()
 
+    def detach(self) -> None:
+        """Stop for good, and let go of the run.
+
+        The program's classes refer to their tracer, and caches keep those classes for a long time.
+        """
+        self.sleep()
+        self.forget()
+        self.run = self.on_turn = None
+        self.on_exhausted = lambda: None
+
     def _give_up(self) -> None:
         self.sleep()
         self.on_exhausted()
