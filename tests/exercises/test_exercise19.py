@@ -61,7 +61,7 @@ def test_a_blocked_commit_says_who_waits_for_whom():
     options = ("--lecture", 19, "--algorithm", "TwoPhaseCommit", "--crash", "0@3", "--json")
     done = command("--exercises", SOLUTIONS, *options, "--check", "all")
     result = json.loads(done.out)
-    headline = "Blocked: devices 1 and 2 wait for the coordinator, which is down;"
+    headline = "Blocked: banks 1 and 2 wait for the coordinator, which is down;"
     assert (done.status, result["verdict"]["tone"]) == (0, "open")
     assert result["verdict"]["text"].startswith(headline)
     assert [found["holds"] for found in result["properties"] if found["name"] == "all_decide"] == [

@@ -132,7 +132,7 @@ class Narrator(Observer, ProgramRewriter):
 
     def rewrite(self, original: ProgramCode | None) -> ProgramCode:
         """Return the program with the hooks of the tracer."""
-        self._tracer.original = original or {}
+        self._tracer.original = dict(original or {})  # a copy, as the tracer clears its own
         return self._tracer.program
 
     def watch(self, run: Simulation, picture: Picture) -> None:

@@ -135,7 +135,7 @@ def test_a_live_bank_drops_its_script():
             GAME,
             "reads_the_own_copy",
             "isolate 6; request 1 write; wait; heal; request 0 route 6; request 2 read",
-            "reads None after device 1 wrote",
+            "reads None after client 1 wrote",
         ),
         (
             CALLS,
@@ -153,7 +153,7 @@ def test_a_live_bank_drops_its_script():
             COMMIT,
             "a_no_counts_as_a_vote",
             "request 2 close; request 0 begin",
-            "sends COMMIT, but device 2 has voted no",
+            "sends COMMIT, but bank 2 has voted no",
         ),
         (
             SET,
