@@ -183,6 +183,7 @@ class Watchdog:
         self._run = run
         self._depth = 0  # how many `with` blocks are active
         self._thread_id = 0
+        self._entered_from: FrameType | None = None  # the frame of the outermost `with` block
         self._interrupt_count = 0
         self._recent_stacks: deque[_CallStack] = deque(maxlen=_MAX_RECENT_STACKS)
         # The readings from the last check that saw progress.
@@ -195,6 +196,8 @@ class Watchdog:
         with _monitor.lock:
             self._thread_id = threading.get_ident()
             self._last_progress = None  # so the next check starts to measure anew
+            if self._depth == 0:
+                self._entered_from = sys._getframe(1)
             self._depth += 1
             _monitor.add(self)
 
@@ -203,6 +206,7 @@ class Watchdog:
         with _monitor.lock:
             self._depth -= 1
             if self._depth == 0:
+                self._entered_from = None
                 _monitor.watchdogs.pop(self, None)
 
     def stop(self) -> None:
@@ -271,7 +275,7 @@ class Watchdog:
         is_watching = self._depth != 0
         if location is None or not is_watching:
             return  # no student code is running
-        if self._interrupt_count > 0 and is_library_file(location.file):
+        if self._interrupt_count > 0 and not self._is_in_student_code():
             return  # the framework itself is at work, perhaps on the report of the last interrupt
 
         self._interrupt_count += 1
@@ -284,6 +288,15 @@ class Watchdog:
             # step. Entering it resets `_last_progress`.
             if self._depth > 0 and self._last_progress is not None:
                 _raise_in_thread(self._thread_id)
+
+    def _is_in_student_code(self) -> bool:
+        """Return whether the run is in a student's call. The script that started it is not one."""
+        frame = frame_of_thread(self._thread_id)
+        while frame is not None and frame is not self._entered_from:
+            if _is_student_frame(frame):
+                return True
+            frame = frame.f_back
+        return False
 
 
 class SuiteWatchdog:

@@ -37,7 +37,8 @@ def failed_with_a_command(lecture, folder):
 @pytest.mark.parametrize("lecture", lectures())
 def test_the_command_of_a_failed_case_shows_its_failure(lecture, tmp_path):
     verdict = failed_with_a_command(lecture, tmp_path)
-    reason = verdict.happened.splitlines()[0].removeprefix("only a rule of the text is broken: ")
+    reason = verdict.named_happened.splitlines()[0]
+    reason = reason.removeprefix("only a rule of the text is broken: ")
     for more in ((), STEPS):
         status, out, err = command(*words_of(verdict.evidence.replay)[2:], "--quiet", *more)
         assert status == 1

@@ -15,7 +15,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import Unresponsive
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code
-from emulators.simulation import watchdog
+from emulators.simulation import diagnostics, watchdog
 from emulators.stand_ins.output_capture import capture_output
 from tests.framework import making
 from tests.framework.command_line import FAILURES, process, refusal, write_exercise
@@ -77,6 +77,19 @@ def test_a_loop_that_sends_and_swallows_its_limit_is_found():
 
 
 @pytest.mark.usefixtures("impatient")
+def test_a_slow_report_of_a_loop_is_not_interrupted(monkeypatch):
+    def slowly(error):
+        time.sleep(10 * watchdog._CHECK_INTERVAL)
+        return error
+
+    # Under the framework's file name, so that the watchdog does not take it for a student's code.
+    slowly.__code__ = slowly.__code__.replace(co_filename=diagnostics.__file__)
+    monkeypatch.setattr(diagnostics, "explain_missing_init", slowly)
+    answer = run("LoopsInConstructor", "--quiet")
+    assert "Device 1 failed in its constructor: endless loop" in report_of(answer)
+
+
+@pytest.mark.usefixtures("impatient")
 def test_a_file_that_is_never_loaded_to_its_end_is_refused(tmp_path):
     given = write_exercise(tmp_path, "while True:\n    pass\n\nclass Never: ...\n")
     told = refusal(*given, "--algorithm", "Never")
@@ -130,7 +143,7 @@ def test_a_loop_is_named_within_5_seconds_and_no_student_code_catches_that():
 
 IMPATIENT_MAIN = """
 import sys
-from emulators.simulation import watchdog
+from emulators.simulation import diagnostics, watchdog
 for name, value in {}.items():
     setattr(watchdog, name, value)
 from emulators.cli.main import main
