@@ -62,7 +62,7 @@ test("a page shows why its run fails, leads to the steps of that, and offers no 
 test("a broadcast is one step", { skip }, async () => {
   await open(`${folder}/violation.html#step=0`);
   await press("k", "Space");
-  assert.equal(await page.textContent("#sentence"), "Device 0 sends <b>here I come</b> to all");
+  assert.equal(await page.textContent("#sentence"), "Device 0 sends Announcement(cry='<b>me</b>') to all");
   assert.match((await page.textContent("#count"))!, /^step 3 of/);
 });
 

@@ -5,8 +5,9 @@ from emulators.MessageStub import MessageStub
 
 
 class Announcement(MessageStub):
-    def __str__(self):
-        return "<b>here I come</b>"
+    def __init__(self, sender, destination):
+        super().__init__(sender, destination)
+        self.cry = "<b>me</b>"
 
 
 class Rude(WorkerDevice):
