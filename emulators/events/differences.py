@@ -37,7 +37,8 @@ def format_pair(
     first part that differs follows in parentheses, as in ``[0, 1, … 100 in all] ([50] is 7)``.
     """
     texts = _format_both(first, second, most, exact)
-    if _POINT_ZERO.sub("", texts[0]) == _POINT_ZERO.sub("", texts[1]):  # 1.0 may be 1.0000001
+    # Rounding shows 1.0000001 as 1.0, which looks equal to the integer 1.
+    if _POINT_ZERO.sub("", texts[0]) == _POINT_ZERO.sub("", texts[1]):
         texts = _format_both(first, second, most, exact=True)
     if texts[0] != texts[1]:
         return texts

@@ -308,9 +308,11 @@ class Call:
     def lose_track(self) -> None:
         """Leave open what can no longer be known: the values written, and the turns of loops."""
         self._unsettled = ()
-        for head, loop in (self._loops or {}).items():
-            if self.now is loop or self.now.statement.lines[0] in (head.loop or ()):
-                loop.outcome = None
+        # There is no present execution if the history was freed while this call was waiting.
+        if self._loops and self.now is not None:
+            for head, loop in self._loops.items():
+                if self.now is loop or self.now.statement.lines[0] in (head.loop or ()):
+                    loop.outcome = None
         self._loops = None
 
     def leave(self) -> None:

@@ -124,7 +124,7 @@ def ask(
         if tracer.is_cut and not tracer.is_in_endless_loop:
             raise CutShort(tracer)
         why = answer_to(tracer, subject, step)
-        if not tracer.is_cut or (step is not None and step <= tracer.steps):
+        if not tracer.is_cut or (step is not None and step < tracer.steps):
             return why
         # What looks like an endless loop may be a long computation, after which the run goes on.
         note = f"The run was traced only up to step {tracer.steps:,}, where a long loop begins."

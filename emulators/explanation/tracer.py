@@ -288,7 +288,7 @@ class Tracer(History, Observer):
 
     def _after_task(self, task: object) -> None:
         """Note that a task waits, so that what it does next has another cause."""
-        if self.run is None:
+        if self.run is None:  # detached, but still among the scheduler's callbacks
             return
         scheduler, thread = self.run.scheduler, self._threads.get(task) if task else None
         self._last_wait = self._last_wait if self.is_cut else len(self.executions)

@@ -131,7 +131,7 @@ class RunRecorder(Observer, ProgramRewriter):
     def story_so_far(self, result: Result, is_idle: bool, about: str) -> Story:
         """Return the story of a live run, without the last steps unless it `is_idle`.
 
-        Those would be shown otherwise when the run has gone on.
+        Those would be shown otherwise when the run has gone on. This ends the tracing of the run.
         """
         narrator = self._narrator
         last = narrator.count if is_idle else narrator.settled

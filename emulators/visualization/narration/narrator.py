@@ -193,6 +193,7 @@ class Narrator(Observer, ProgramRewriter):
 
     def stop_tracing(self) -> None:
         """Free the history of a run that will not go on."""
+        self._traces = False
         self._tracer.detach()
 
     def pause(self) -> None:

@@ -143,7 +143,7 @@ def test_a_loop_is_named_within_5_seconds_and_no_student_code_catches_that():
 
 IMPATIENT_MAIN = """
 import sys
-from emulators.simulation import diagnostics, watchdog
+from emulators.simulation import watchdog
 for name, value in {}.items():
     setattr(watchdog, name, value)
 from emulators.cli.main import main

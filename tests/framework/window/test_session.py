@@ -80,7 +80,7 @@ def impatient(monkeypatch):
 @pytest.mark.slow
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize(
-    ("old", "new", "said"),
+    ("old", "new", "expected_text"),
     [
         ('return f"Hello', 'while True: pass\n        return f"', "Hello(text=0)"),
         (
@@ -92,7 +92,7 @@ def impatient(monkeypatch):
     ],
     ids=["the text of a message", "appearance", "an attribute"],
 )
-def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new, said):
+def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new, expected_text):
     endless = "\nclass Endless(int):\n    def __repr__(self):\n        while True: pass\n"
     session = begin(TALK.replace(old, new) + endless)
     session.request("go_to", 3)
@@ -100,7 +100,7 @@ def test_a_text_that_never_comes_back_does_not_hold_the_window(begin, old, new, 
     shown = [event.text for event in session.events]
     for device in session.snapshot.devices:
         shown += [device.text, *(line.text for line in device.state)]
-    assert len([text for text in shown if said in text]) == 3
+    assert len([text for text in shown if expected_text in text]) == 3
     assert session.snapshot.failures == ()
 
 
