@@ -223,8 +223,10 @@ class Lookahead:
         self._end_copy()
 
     def _end_copy(self) -> None:
-        emulator, narrator = self._emulator, self._narrator
-        self._emulator = self._narrator = None
+        emulator = self._emulator
+        narrator = self._narrator
+        self._emulator = None
+        self._narrator = None
         self._is_over = False
         if emulator is not None:
             with suppress_output():

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from bisect import bisect_right
-from collections.abc import Hashable, Sequence
+from collections.abc import Sequence
 from types import SimpleNamespace
 from typing import Any
 
@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from emulators.base.errors import Unresponsive
 from emulators.course.layout import LectureLayout
 from emulators.events.copies import copy_message_fields
-from emulators.events.envelopes import CLASS, FIELDS, IS_PLAIN, RawEnvelope, open_envelope
+from emulators.events.envelopes import RawEnvelope, open_envelope
 from emulators.events.event_text import (
     MAX_TEXT_LENGTH,
     EventDescriber,
@@ -21,10 +21,9 @@ from emulators.events.event_text import (
     format_groups,
     subject_text,
 )
+from emulators.events.message_texts import MessageTexts
 from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
-from emulators.events.value_text import format_message
 from emulators.events.wording import WORDINGS, sentence_template
-from emulators.inspection.attributes import LABEL_BY_CLASS
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
 from emulators.visualization.description import EventRow, Mark
@@ -32,7 +31,6 @@ from emulators.visualization.narration.device_inspection import Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls
 from emulators.visualization.sentences import shown
 
-_MAX_REMEMBERED_TEXTS = 1024
 _REFUSED = WORDINGS["refuse"].label
 """What stands in place of the result of an operation that was refused."""
 
@@ -48,7 +46,7 @@ class EventRows:
         self.miners: dict[str, int] = {}
         self._layout, self._looks, self._student_calls = layout, looks, student_calls
         self._sent: dict[int, EventRow] = {}
-        self._texts: dict[Hashable, str] = {}
+        self._texts = MessageTexts(MAX_TEXT_LENGTH)
         self._first_round = 0
         self._describer = EventDescriber()
         self._calls: dict[int | None, Invocation] = {}
@@ -137,29 +135,12 @@ class EventRows:
         """Return a message as one line of text, and its marks."""
         kind = envelope[4]
         try:
-            text = self._text(envelope)
+            text = self._texts.text_of(envelope)
             has_marks = self._layout.picture.message_marks or hasattr(kind, "appearance")
             marks = self._looks.marks_of_message(open_envelope(envelope)) if has_marks else ()
         except (Exception, Unresponsive) as error:
             return f"<{kind.__name__}: {error}>", ()
         return text, marks
-
-    def _text(self, envelope: RawEnvelope) -> str:
-        """Return the text of a message. Most runs repeat a few, so flat ones are remembered."""
-        cls, fields = envelope[CLASS], envelope[FIELDS]
-        if not envelope[IS_PLAIN]:
-            return format_message(envelope, MAX_TEXT_LENGTH)
-        # Only a label can show the route. Types are part of the key, because 1 == 1.0 == True.
-        ignored = () if cls in LABEL_BY_CLASS else ("_source", "_destination")
-        key = (
-            cls,
-            *((name, type(value), value) for name, value in fields.items() if name not in ignored),
-        )
-        if key not in self._texts:
-            if len(self._texts) >= _MAX_REMEMBERED_TEXTS:
-                self._texts.clear()
-            self._texts[key] = format_message(envelope, MAX_TEXT_LENGTH)
-        return self._texts[key]
 
     def _note_miners(self, envelope: RawEnvelope) -> None:
         """Note who has mined the blocks of a chain: whoever is the first to send them."""

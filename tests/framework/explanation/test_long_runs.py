@@ -165,6 +165,18 @@ def test_an_answer_says_so_if_a_long_loop_hides_the_rest_of_the_run(tmp_path, mo
     assert "traced only up to step" in why.notes[-1]
 
 
+@pytest.mark.parametrize(("steps_before", "is_warned"), [(0, True), (1, False)])
+def test_the_warning_about_a_long_loop_begins_with_its_step(
+    tmp_path, monkeypatch, steps_before, is_warned
+):
+    monkeypatch.setattr(survey, "MAX_TICKS_WITHOUT_WAIT", 2_000)
+    config = ping_pong(tmp_path, end="for number in range(5000):\n    local += 1\nself.x = 7")
+    warning = ask(config, about.value(0, "x")).notes[-1]
+    step = int("".join(filter(str.isdigit, warning)))
+    why = ask(config, about.value(0, "x"), step - steps_before)
+    assert (warning in why.notes) == is_warned
+
+
 def test_a_run_that_is_too_long_even_for_a_survey_says_so(tmp_path, monkeypatch):
     monkeypatch.setattr(survey, "MAX_TICKS", 2_000)
     why = explain(ping_pong(tmp_path, end="assert False"), FAILURE)
