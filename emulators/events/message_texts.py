@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 
+from emulators.events.copies import all_immutable
 from emulators.events.envelopes import CLASS, FIELDS, IS_PLAIN, RawEnvelope
 from emulators.events.outlines import outline_message
 from emulators.events.value_text import format_message
@@ -12,21 +13,23 @@ _MAX_TEXTS = 1024
 
 
 class MessageTexts:
-    """Formats the messages of one run as `format_message` does, in at most `most` characters."""
+    """Formats the messages of one run as `format_message` does, in `max_length` characters."""
 
-    def __init__(self, most: int) -> None:
-        self._most = most
+    def __init__(self, max_length: int) -> None:
+        self._max_length = max_length
         self._texts: dict[Hashable, str] = {}
 
     def text_of(self, envelope: RawEnvelope) -> str:
         """Return the text of the message in an envelope."""
-        if not envelope[IS_PLAIN]:  # its fields may not be hashable
-            return format_message(envelope, self._most)
+        # Other fields may be unhashable, or be equal but look different, as (1,) and (True,) do.
+        # The flag alone is not enough, as an attacker or a person may have replaced a field since.
+        if not envelope[IS_PLAIN] or not all_immutable(map(type, envelope[FIELDS].values())):
+            return format_message(envelope, self._max_length)
         key = _key_of(envelope)
         if key not in self._texts:
             if len(self._texts) >= _MAX_TEXTS:
                 self._texts.clear()
-            self._texts[key] = format_message(envelope, self._most)
+            self._texts[key] = format_message(envelope, self._max_length)
         return self._texts[key]
 
 
@@ -40,5 +43,6 @@ def _key_of(envelope: RawEnvelope) -> Hashable:
 
 def _as_key(value: Hashable) -> Hashable:
     """Keep apart values that are equal but look different, such as 1 and True, or 0.0 and -0.0."""
-    kind = type(value)
-    return kind, repr(value) if kind in (float, complex) else value
+    if type(value) is float:
+        return float, repr(value)
+    return type(value), value

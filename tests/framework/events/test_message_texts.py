@@ -18,7 +18,7 @@ def envelope(source=0, destination=2, **fields):
 
 def texts_of(*envelopes):
     texts = MessageTexts(80)
-    return [texts.text_of(one) for one in envelopes]
+    return [texts.text_of(message) for message in envelopes]
 
 
 def test_a_forwarded_message_shows_its_first_sender():
@@ -26,7 +26,7 @@ def test_a_forwarded_message_shows_its_first_sender():
     assert texts_of(sent, forwarded, sent) == ["Note", "Note(sender=0)", "Note"]
 
 
-@pytest.mark.parametrize("values", [(1, True, 1.0), (0.0, -0.0)])
+@pytest.mark.parametrize("values", [(1, True, 1.0), (0.0, -0.0), ((1,), (True,), [1])])
 def test_equal_values_that_look_different_keep_their_own_texts(values):
     texts = texts_of(*(envelope(value=value) for value in values))
     assert texts == [f"Note(value={value!r})" for value in values]
