@@ -10,6 +10,7 @@ import ast
 import linecache
 import os
 import symtable
+import threading
 import warnings
 from collections.abc import Callable
 from functools import lru_cache
@@ -89,6 +90,23 @@ def current_source_text(file: str) -> str:
 
 # -- parsing
 
+_parser_lock = threading.RLock()
+"""Lets one thread parse at a time; class grading parses in several.
+
+All threads share the warning filters. In some releases of Python 3.11 and 3.12 they also share
+the parser's count of its depth, and a second parse ends in a SystemError (CPython issue 106905).
+"""
+
+
+def _replace_parser_lock() -> None:
+    """Give a forked process its own lock, since the thread that held the old one is gone."""
+    global _parser_lock
+    _parser_lock = threading.RLock()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_replace_parser_lock)
+
 
 def parse_source(source: bytes | str, name: str = _UNNAMED) -> ast.Module:
     """Return a new syntax tree of a source, which may be changed. Raises SyntaxError."""
@@ -126,7 +144,7 @@ def _run_parser(
 ) -> _Result:
     """Call `ast.parse` or `symtable.symtable` silently, and turn each failure into SyntaxError."""
     try:
-        with warnings.catch_warnings():
+        with _parser_lock, warnings.catch_warnings():
             warnings.simplefilter("ignore")
             return parser(source, name, mode)
     except (RecursionError, MemoryError):

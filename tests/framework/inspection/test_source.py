@@ -1,5 +1,10 @@
 """A source is read as Python reads it, and every failure to parse it is a `SyntaxError`."""
 
+import gc
+import time
+import warnings
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
 
 from emulators.inspection.class_source import classes_in, source_with_dependencies
@@ -63,3 +68,23 @@ def test_an_edited_file_is_read_anew(tmp_path):
     for text in ("x = 1\n", "x = 22\n"):
         file.write_text(text)
         assert current_source_text(str(file)) == text
+
+
+def test_threads_that_parse_at_the_same_time_do_not_disturb_each_other():
+    def let_another_thread_run(phase, info):
+        time.sleep(0.001)
+
+    def count_statements(stack_depth):
+        if stack_depth:
+            return count_statements(stack_depth - 1)
+        return len(parse_source("x = [1, 2, 3]\n" * 300).body)
+
+    filters = list(warnings.filters)
+    gc.callbacks.append(let_another_thread_run)
+    try:
+        with ThreadPoolExecutor(4) as pool:
+            counts = list(pool.map(count_statements, range(8)))
+    finally:
+        gc.callbacks.remove(let_another_thread_run)
+    assert counts == [300] * 8
+    assert warnings.filters == filters
