@@ -17,7 +17,7 @@ from io import BytesIO
 from typing import TYPE_CHECKING
 
 from emulators.bootstrap.course_folders import course_roots
-from emulators.inspection.source import parse_source, read_source, symbol_table_of
+from emulators.inspection.source import parse_expression, parse_source, read_source, symbol_table_of
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -241,7 +241,7 @@ def docstring_title(path: Path | str) -> str:
         first_token = next(token for token in tokens if token.type not in skipped)
         if first_token.type != tokenize.STRING:
             return ""
-        docstring = ast.literal_eval(first_token.string)
+        docstring = ast.literal_eval(parse_expression(first_token.string))
     except (OSError, SyntaxError, ValueError, tokenize.TokenError):
         return ""
     if not isinstance(docstring, str):  # a bytes literal
