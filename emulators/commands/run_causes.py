@@ -10,7 +10,7 @@ from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_fail
 from emulators.base.phrases import listed
 from emulators.events.model import Event
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import has_chain, indented, marked_lines
+from emulators.explanation.reporting import has_chain, indented, shown_lines
 from emulators.properties.describe_violations import format_violation
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
@@ -82,8 +82,8 @@ def causes_of(run: Result, verdict: RunVerdict, explain: Callable[[Violation], W
         violations = [other for other in violations if not other.at_end and other is not first]
     for violation in violations[: _MOST_TRACED - len(causes)]:
         why = explain(violation)
-        marked = marked_lines(why)
-        same = (cause for cause in causes if marked and marked_lines(cause.why) == marked)
+        marked = shown_lines(why)
+        same = (cause for cause in causes if marked and shown_lines(cause.why) == marked)
         if cause := next(same, None):
             cause.alike[violation.property] = why
         else:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterator, Mapping
 from itertools import groupby
 from typing import Any
@@ -9,15 +10,18 @@ from typing import Any
 import msgspec
 
 MOST_LINES, MOST_FUNCTIONS, MOST_STEPS = 12, 3, 6
-MOST_ROWS, _WIDTH = 27, 98
+MOST_ROWS = 27
 """The room of an answer in a report that fits one screen."""
+_WIDTH = 98
+_VALUE_INDENT = " " * 9
 
 
 class WhyStep(msgspec.Struct, frozen=True):
     """A step that matters: what happens in `text`, and what comes of it in `effect`.
 
     `step` is its number in the stepper, the window and the player. `message` is the serial number
-    of the message that it handles, to ask again with; 0 if there is none.
+    of the message that it handles, to ask again with; 0 if there is none. `lines` are indices into
+    the lines of its explanation, and `printed` is what the program printed in this step.
     """
 
     text: str
@@ -26,13 +30,16 @@ class WhyStep(msgspec.Struct, frozen=True):
     device: int | None = None
     message: int = 0
     is_fault: bool = False
+    lines: tuple[int, ...] = ()
+    printed: tuple[str, ...] = ()
 
 
 class WhyLine(msgspec.Struct, frozen=True):
     """A line of the program, and in `values` what happened there.
 
-    `device` has run it in the step with the number `step`. A line `is_marked` if it has written
-    the value in question, sent the message, or turned it away.
+    `device` has run it in the step with the number `step`. In the explanation of a failure, a line
+    `is_marked` only if it raised the exception, or if ``grade --locate`` has confirmed it. In the
+    answer to a question, it is the line that the answer names.
     """
 
     file: str
@@ -51,11 +58,11 @@ class Why(msgspec.Struct, frozen=True):
     sentence: str = ""
     """The answer to a question. It is empty for a failure, which has its own sentence."""
     steps: tuple[WhyStep, ...] = ()
-    """The steps that matter. Each has a `text`, an `effect`, its `device`, and its number as
-    `step`.
+    """The steps that matter, in order of time. Each has a `text`, an `effect`, its `device`, its
+    number as `step`, the indices of its `lines`, and what it has `printed`.
     """
     lines: tuple[WhyLine, ...] = ()
-    """The lines of the program that matter, grouped by function. Each has `file`, `line`,
+    """The lines of the program that are shown, in order of time. Each has `file`, `line`,
     `function`, `code`, and what happened there as `values`.
     """
     notes: tuple[str, ...] = ()
@@ -93,23 +100,38 @@ class Why(msgspec.Struct, frozen=True):
         groups = [[*lines] for _, lines in groupby(self.lines, lambda line: line.function)]
         return [(_heading(lines), lines) for lines in groups]
 
+    def timeline(self) -> list[tuple[WhyStep | None, list[WhyLine]]]:
+        """Return each step with its lines. Lines that belong to no step come first, with None."""
+        known = range(len(self.lines))
+        entries: list[tuple[WhyStep | None, list[WhyLine]]] = [
+            (step, [self.lines[index] for index in step.lines if index in known])
+            for step in self.steps
+        ]
+        claimed = {index for step in self.steps for index in step.lines}
+        loose = [line for index, line in enumerate(self.lines) if index not in claimed]
+        if not loose:
+            return entries
+        # Earlier releases stored no lines with their steps, and showed all code after the steps.
+        return [(None, loose), *entries] if claimed else [*entries, (None, loose)]
+
     def text(self) -> list[str]:
         """Return the explanation as a list of lines, as the terminal shows it."""
-        blocks = [
-            [self.sentence] if self.sentence else [],
-            [*self._steps()],
-            [row for heading, lines in self.functions() for row in (heading, *_code(lines))],
-            [*self.notes, *filter(None, [self.problem])],
-        ]
-        return [line for block in blocks if block for line in ("", *block)][1:]
-
-    def _steps(self) -> Iterator[str]:
-        for number, step in enumerate(self.steps, start=1):
-            text = f"{number}. {step.text}"
-            if len(text) + len(step.effect) + 2 > _WIDTH and step.effect:
-                yield from (text, f"     {step.effect}")
-            else:
-                yield f"{text}  {step.effect}".rstrip()
+        rows = [self.sentence] if self.sentence else []
+        files = list(dict.fromkeys(_file_name(line) for line in self.lines))
+        if len(files) == 1:
+            rows.append(f"Step by step, in {files[0]}:" if self.steps else f"In {files[0]}:")
+        number = 0
+        for step, lines in self.timeline():
+            if step is not None:
+                number += 1
+                rows += _step_rows(number, step)
+            rows += _code_rows(lines, with_file=len(files) > 1)
+            if step is not None:
+                rows += [f"{_VALUE_INDENT}prints: {text}" for text in step.printed]
+        rows += self.notes
+        if self.problem:
+            rows.append(self.problem)
+        return rows
 
 
 def _heading(lines: list[WhyLine]) -> str:
@@ -117,13 +139,38 @@ def _heading(lines: list[WhyLine]) -> str:
     return first.file.rpartition("/")[2] + f", in {first.function}" * bool(first.function)
 
 
-def _code(lines: list[WhyLine]) -> Iterator[str]:
-    """Return numbered lines; values stand beside a line if there is room, and else below it."""
-    indent = min(len(line.code) - len(line.code.lstrip()) for line in lines)
-    for line in lines:
-        text = f"{'>' if line.is_marked else ' '} {line.line:>4}  {line.code[indent:]}"
-        if line.values and len(text) + len(line.values) + 4 > _WIDTH:
-            yield text
-            yield f"{'':12}# {line.values}"
-        else:
-            yield f"{text}  # {line.values}" if line.values else text
+def _file_name(line: WhyLine) -> str:
+    return line.file.rpartition("/")[2]
+
+
+def _step_rows(number: int, step: WhyStep) -> list[str]:
+    text = f"{number}. {step.text}"
+    if not step.effect:
+        return _wrapped(text)
+    if len(text) + len(step.effect) + 2 <= _WIDTH:
+        return [f"{text}  {step.effect}"]
+    return [*_wrapped(text), f"   {step.effect}"]
+
+
+def _wrapped(text: str) -> list[str]:
+    return textwrap.wrap(
+        text, _WIDTH, subsequent_indent="   ", break_long_words=False, break_on_hyphens=False
+    )
+
+
+def _code_rows(lines: list[WhyLine], with_file: bool) -> Iterator[str]:
+    """Yield numbered lines. Values stand beside a line if they fit, and otherwise below it."""
+    for _, of_function in groupby(lines, lambda line: (line.file, line.function)):
+        group = list(of_function)
+        indent = min(len(line.code) - len(line.code.lstrip()) for line in group)
+        for line in group:
+            marker = ">" if line.is_marked else " "
+            label = f"{_file_name(line)}:{line.line}" if with_file else f"{line.line:>4}"
+            text = f" {marker} {label}  {line.code[indent:]}"
+            if not line.values:
+                yield text
+            elif len(text) + len(line.values) + 4 <= _WIDTH:
+                yield f"{text}  # {line.values}"
+            else:
+                yield text
+                yield f"{_VALUE_INDENT}  # {line.values}"

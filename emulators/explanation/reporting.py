@@ -42,10 +42,10 @@ def names_in(why: Why | None) -> Names:
     return NO_NAMES if why is None else why.device_names
 
 
-def marked_lines(why: Why | None) -> tuple[tuple[str, int], ...]:
-    """Return file and number of the marked lines. Failures that share them have one cause."""
+def shown_lines(why: Why | None) -> tuple[tuple[str, int], ...]:
+    """Return the file and number of each line that an explanation shows, sorted."""
     lines = why.lines if why else ()
-    return tuple(sorted({(line.file, line.line) for line in lines if line.is_marked}))
+    return tuple(sorted({(line.file, line.line) for line in lines}))
 
 
 def as_shown(why: Why | None, place: SourceLocation | None = None) -> Why:

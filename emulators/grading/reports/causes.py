@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from emulators.explanation.reporting import marked_lines
+from emulators.explanation.reporting import shown_lines
 from emulators.grading.outcome import Outcome
 from emulators.grading.verdict import Verdict
 
@@ -67,7 +67,7 @@ def identity(verdict: Verdict) -> tuple[object, ...]:
         return (verdict.shortcut,)
     if is_exception(verdict):
         return kind_of(verdict.happened), _PLACE.findall(verdict.happened)[-1]
-    return verdict.only_rule, marked_lines(verdict.why) or (verdict.expected, verdict.happened)
+    return verdict.only_rule, shown_lines(verdict.why) or (verdict.expected, verdict.happened)
 
 
 _PLACE = re.compile(r", at [^,]+, line \d+(?:, in \S+)?$")

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from emulators.base.phrases import listed
-from emulators.explanation.reporting import marked_lines
+from emulators.explanation.reporting import shown_lines
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes, is_exception, kind_of, without_place
@@ -155,7 +155,7 @@ def _reason(verdict: Verdict) -> str:
 
 def _lines(verdict: Verdict) -> str:
     """Return the lines that a report marks, or else the line of its exception, in words."""
-    numbers = [number for _, number in marked_lines(verdict.why)]
+    numbers = [number for _, number in shown_lines(verdict.why)]
     if not numbers and verdict.place is not None:
         numbers = [verdict.place.line]
     if not numbers:
