@@ -11,6 +11,7 @@ from emulators.events.event_text import EventDescriber
 from emulators.events.model import RawEvent
 from emulators.explanation.executions import Call, Cause, Execution, Write
 from emulators.explanation.gaps import Gaps
+from emulators.explanation.printed_lines import PrintedLines
 from emulators.explanation.statements import Function, Statement
 from emulators.explanation.watched_values import WatchedValue
 from emulators.properties import subjects
@@ -47,6 +48,7 @@ class History:
         self.functions: dict[str, list[Function]] = {}
         self.executions: list[Execution] = []
         self.happenings: list[Happening] = []
+        self.printed = PrintedLines()
         self.calls: dict[str, list[Call]] = {}
         self.attributes: dict[tuple[int, str], Write] = {}
         self.collections: dict[int, Write] = {}
@@ -82,6 +84,7 @@ class History:
             call = execution.call
             call.now = call.caller = call.thread.top = None
         self.unlink_executions()
+        self.printed.clear()
         for name, kept in vars(self).items():
             if type(kept) in (list, dict) and name != "functions":  # a finalizer may need those
                 kept.clear()

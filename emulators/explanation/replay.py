@@ -24,7 +24,7 @@ from emulators.runs.program import substitute_syntax_tree
 from emulators.runs.recording_reader import read_recording
 from emulators.simulation.watchdog import rare_garbage_collection
 from emulators.stand_ins.loader import ProgramCode, compile_program_file
-from emulators.stand_ins.output_capture import suppress_output
+from emulators.stand_ins.output_capture import listening_to_output, suppress_output
 
 Repetition = Callable[[Tracer], object]
 """Does a run once more with a tracer: as an observer, with its `program`, and after `watch`."""
@@ -91,7 +91,7 @@ def trace(
         tree = substitute_syntax_tree(config, path) if config else None
         if compile_program_file(path, tree) != code:
             raise Untraceable(f"{path.name} has been edited since the run started")
-    with suppress_output(), _without_input() as keyboard:
+    with listening_to_output(tracer.on_output), suppress_output(), _without_input() as keyboard:
         try:
             repeat(tracer)
         except (Untraceable, KeyboardInterrupt):

@@ -32,6 +32,7 @@ from emulators.explanation.executions import (
 from emulators.explanation.expression_hooks import TRACER
 from emulators.explanation.history import Happening, History
 from emulators.explanation.instrumentation import instrumented, instrumented_like
+from emulators.explanation.printed_lines import is_printed_by_program
 from emulators.explanation.scope_functions import SCOPE_FUNCTIONS
 from emulators.explanation.watched_values import Change
 from emulators.inspection.attributes import attributes_of, variables_of
@@ -357,6 +358,14 @@ class Tracer(History, Observer):
         self._check(happening)
 
     on_call = on_event
+
+    def on_output(self, text: str, writer: FrameType) -> None:
+        """Keep what the program prints, with the execution that prints it."""
+        if not self.is_awake or not is_printed_by_program(writer):
+            return
+        execution = self._thread().now
+        if execution is not None:
+            self.printed.add(text, execution)
 
     def _keep(self, happening: Happening) -> None:
         """Add an event to the history, and to the indexes of its kind."""

@@ -5,10 +5,15 @@ from __future__ import annotations
 import io
 import os
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from functools import cache
+from types import FrameType
 from typing import Any, TextIO
+
+OutputListener = Callable[[str, FrameType], None]
+"""Is called with a text that is being written, and with the frame that writes it."""
+_listener: OutputListener | None = None
 
 
 @cache
@@ -49,15 +54,41 @@ class _BinaryBuffer(io.BytesIO):
         return len(data)
 
 
+class _ListenedOutput(TextCapture):
+    """A stream that passes each text on to a capture and to a listener."""
+
+    def __init__(self, capture: TextCapture, listener: OutputListener) -> None:
+        super().__init__()
+        self._capture = capture
+        self._listener = listener
+
+    def write(self, text: str) -> int:
+        length = self._capture.write(text)
+        self._listener(text, sys._getframe(1))
+        return length
+
+
+@contextmanager
+def listening_to_output(listener: OutputListener) -> Iterator[None]:
+    """Let a listener know what is written to each capture that begins within the block."""
+    global _listener
+    previous_listener, _listener = _listener, listener
+    try:
+        yield
+    finally:
+        _listener = previous_listener
+
+
 @contextmanager
 def capture_output(output: TextCapture | None = None) -> Iterator[TextCapture]:
     """Capture stdout and stderr within the block, and give ``input`` an empty stdin."""
     if output is None:
         output = TextCapture()
+    stream = output if _listener is None else _ListenedOutput(output, _listener)
     previous_stdin = sys.stdin
     sys.stdin = TextCapture()
     try:
-        with redirect_stdout(output), redirect_stderr(output):
+        with redirect_stdout(stream), redirect_stderr(stream):
             yield output
     finally:
         sys.stdin = previous_stdin
