@@ -21,7 +21,7 @@ from emulators.options.declaration import options_of
 from emulators.options.run_options import ConfigOptions, RunOptions
 from emulators.runs.config import RunConfig, exercise_file, program_digest
 from emulators.runs.program import default_device_count, default_network_type
-from emulators.runs.recording_header import config_of
+from emulators.runs.recording_header import config_of, with_recorded_checks
 from emulators.runs.unsuitable_runs import describe_missing_rounds, describe_role_only
 from emulators.scenarios.network import Network, to_network
 from emulators.scenarios.network_options import network_from_options
@@ -80,7 +80,8 @@ def config_for(
     if network is not None:
         given["network"] = network
     if recorded is not None:
-        return replace(_replayed_config(recorded, given), checks=checks)
+        config = replace(_replayed_config(recorded, given), checks=checks)
+        return with_recorded_checks(config, recorded.header)
     config = RunConfig(**given, checks=checks)
     if role := describe_role_only(config):
         warn(f"{config.algorithm} is {role}")

@@ -216,7 +216,7 @@ class _Stress:
             result.why = None if find.run.defect.is_costly else find.explain_failure()
             try:
                 if record is not None:
-                    record_to_file(replace(config, checks=find.checks), record)
+                    record_to_file(replace(config, checks=find.checks, records_checks=True), record)
                     result.recorded = RecordedRun(record, request.program, find.checks)
                     result.recording = request.record
             except UsageError as error:

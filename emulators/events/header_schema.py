@@ -20,6 +20,8 @@ from emulators.scenarios.attack import Attack
 _Count = Annotated[int, msgspec.Meta(ge=0)]
 _Limit = Annotated[float, msgspec.Meta(ge=0)]
 _Time = Annotated[float, msgspec.Meta(ge=0, le=MAX_DURATION)]
+PROPERTY_NAME = r"\A\w+(?:=[0-9]+)?\Z"
+"""A check that a recording may store. That cannot be a file, as a recording never loads code."""
 _Channels = list[tuple[_Count, _Count]] | None
 
 
@@ -104,6 +106,7 @@ class _Options(msgspec.Struct):
     file: str = ""
     course: str = ""
     finding: StoredViolation | msgspec.UnsetType = msgspec.UNSET
+    checks: list[Annotated[str, msgspec.Meta(pattern=PROPERTY_NAME)]] = []
 
 
 class _Header(msgspec.Struct):

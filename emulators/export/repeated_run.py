@@ -12,7 +12,7 @@ from emulators.events.recording_reader import Recorded
 from emulators.export.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.default_checks import with_default_checks
-from emulators.runs.recording_header import with_recorded_violation
+from emulators.runs.recording_header import with_recorded_checks, with_recorded_violation
 from emulators.runs.recording_reader import raise_if_damaged, read_recording
 from emulators.runs.run import Result, config_of, prepared
 from emulators.simulation.watchdog import rare_garbage_collection
@@ -124,9 +124,8 @@ def replayed(
     """
     with contextlib.closing(read_recording(recording, exercises)) as recorded:
         config = config_of(recorded.header, exercises)
-        judged = with_default_checks(
-            with_recorded_violation(replace(config, checks=checks), recorded.header)
-        )
+        judged = with_recorded_checks(replace(config, checks=checks), recorded.header)
+        judged = with_default_checks(with_recorded_violation(judged, recorded.header))
         with repeated(
             judged, recorded, for_page, most, only_exercise, wanted, for_text=for_text
         ) as (

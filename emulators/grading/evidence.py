@@ -12,7 +12,6 @@ from typing import Any
 from msgspec import structs
 
 from emulators.base.errors import UsageError
-from emulators.base.source_locations import display_path
 from emulators.bootstrap.file_locations import command
 from emulators.course.catalog import default_exercises_folder
 from emulators.events.recording_reader import Recorded
@@ -26,6 +25,7 @@ from emulators.properties.property import Property
 from emulators.properties.violation import Violation
 from emulators.runs.config import exercise_arguments, exercise_file, program_digest
 from emulators.runs.recorded_violation import serialize_violation
+from emulators.runs.replay_hint import format_replay_command
 from emulators.runs.run import RunConfig
 from emulators.scenarios.attack import Attack
 from emulators.scenarios.corners import format_mix
@@ -97,7 +97,7 @@ def _recorded(
     try:
         if file is not None:
             file.parent.mkdir(parents=True, exist_ok=True)
-        config = run.config if file is None else _with_finding(run)
+        config = run.config if file is None else replace(_with_finding(run), records_checks=True)
         graded_run(config, record=file, recorder=recorder)
         if file is not None:
             with contextlib.closing(Recorded(file)) as recorded:
@@ -123,12 +123,7 @@ def described(config: RunConfig) -> str:
 
 def replay_of(recording: Path, config: RunConfig) -> str:
     """Return the command line that replays a recording."""
-    return command(
-        "--replay",
-        display_path(str(recording)),
-        *exercise_arguments(config.exercises),
-        *_checks(config),
-    )
+    return format_replay_command(recording, config.exercises, config.checks)
 
 
 def _same_run(config: RunConfig) -> str:

@@ -27,6 +27,7 @@ from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.graded_run import GradedRun, Judgement
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed, NotPassed, NotYetImplemented
+from emulators.grading.recording_names import recording_name
 from emulators.grading.run_execution import graded_run
 from emulators.grading.run_matrix import Hostile, combinations, network_for, with_drawn_mixes
 from emulators.grading.runs import Runs, missing_class, template_of
@@ -495,8 +496,7 @@ class Submission:
     def _recording(self) -> Path | None:
         if self.out is None or self.case is None:
             return None
-        name = "".join(c if c.isalnum() else "-" for c in self.case.name).strip("-")
-        return self.out / f"lecture{self.lecture}-{name}.jsonl"
+        return self.out / recording_name(self.lecture, self.case.name)
 
     # -- only for suites of earlier releases: no verdict should rest on source text
 

@@ -123,6 +123,8 @@ class RunConfig(ConfigOptions):
     """Whether an operation of a client is a step. By default it is, unless `actions` or `steps` are
     given, which then count messages.
     """
+    records_checks: bool = False
+    """Whether a recording of the run keeps its `checks`, so that a replay needs no `--check`."""
 
     @property
     def declared_lecture(self) -> Lecture:

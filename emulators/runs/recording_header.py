@@ -7,6 +7,8 @@ exercise file that has that hash.
 from __future__ import annotations
 
 import contextlib
+import re
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -82,7 +84,20 @@ def _header_options(config: RunConfig) -> dict[str, Any]:
         options["follow"] = True
     if config.finding is not None:  # a violation that a replay might not find by itself
         options["finding"] = config.finding
+    if config.records_checks and (checks := recordable_checks(config.checks)):
+        options["checks"] = checks
     return options
+
+
+def recordable_checks(checks: Iterable[str]) -> list[str]:
+    """Return the single names in some arguments of ``--check``, if a recording can store them all.
+
+    It cannot store a property from a file, and the result is then empty.
+    """
+    from emulators.events.header_schema import PROPERTY_NAME
+
+    names = [name.strip() for argument in checks for name in argument.split(",")]
+    return names if all(re.match(PROPERTY_NAME, name) for name in names) else []
 
 
 def _changed_options(config: RunConfig) -> dict[str, object]:
@@ -172,6 +187,15 @@ def _has_program(header: RecordingHeader, exercises: Path) -> bool:
         return program_digest(config) == header.program
     except UsageError:
         return False
+
+
+def with_recorded_checks(config: RunConfig, header: RecordingHeader) -> RunConfig:
+    """Return a configuration with the checks stored in the header, unless the user chose others."""
+    stored = tuple(header.options.get("checks", ()))
+    is_open = not config.checks or config.uses_default_checks or config.checks == stored
+    if stored and is_open:
+        return replace(config, checks=stored, records_checks=True)
+    return config
 
 
 def with_recorded_violation(config: RunConfig, header: RecordingHeader) -> RunConfig:

@@ -5,18 +5,28 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from emulators.base.source_locations import display_path
 from emulators.bootstrap.file_locations import IN_BROWSER, command
 from emulators.runs.config import exercise_arguments
+from emulators.runs.recording_header import recordable_checks
 
 
 def replay_hint_lines(
     recording: Path, exercises: Path, checks: Sequence[str] = ()
 ) -> Iterator[str]:
     """Yield the hint on how to replay a recorded counterexample with the same checks."""
-    arguments: list[str | Path] = [*exercise_arguments(exercises), "--replay", recording]
-    if checks:
+    yield format_stepping_hint(format_replay_command(recording, exercises, checks))
+
+
+def format_replay_command(recording: Path, exercises: Path, checks: Sequence[str]) -> str:
+    """Return the command that replays a recording of a failure, made with `records_checks`.
+
+    It names only what the recording cannot: where the program is, and properties from a file.
+    """
+    arguments = ["--replay", display_path(str(recording)), *exercise_arguments(exercises)]
+    if checks and not recordable_checks(checks):
         arguments += ["--check", ",".join(checks)]
-    yield format_stepping_hint(command(*arguments))
+    return command(*arguments)
 
 
 def format_stepping_hint(replay_command: str) -> str:

@@ -10,6 +10,7 @@ import builtins
 import os
 import sys
 from collections.abc import Callable
+from contextlib import ExitStack
 from typing import Any
 
 from emulators.EmulatorStub import active_emulator
@@ -93,7 +94,10 @@ class BuiltIns:
                 """Prompt with the device's name, and interrupt the run if the user quits."""
                 device = _current_device_index()
                 self.prompt = "(file) " if device is None else f"(device {device}) "
-                super().interaction(*arguments)
+                with ExitStack() as stack:
+                    for context in list(debuggers.around_prompt):
+                        stack.enter_context(context())
+                    super().interaction(*arguments)
                 if self.quitting:
                     sys.settrace(None)
                     raise KeyboardInterrupt

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import io
 import sys
-from collections.abc import Iterator
-from contextlib import contextmanager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from functools import cache, partial
 from importlib import import_module
 from types import ModuleType
@@ -19,6 +19,8 @@ from emulators.base.source_locations import SourceLocation, location_of_frame
 
 _skipped_locations: dict[SourceLocation, None] | None = None
 """The lines that have called a debugger, or None outside `skipping_debuggers`."""
+around_prompt: list[Callable[[], AbstractContextManager[object]]] = []
+"""Whoever has changed the mode of the terminal adds a context here that restores the usual one."""
 
 
 @contextmanager

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import sys
+from collections.abc import Iterator
 from typing import TextIO
 
 from emulators.base.errors import UsageError
 from emulators.bootstrap.status_line import hide_status_line
+from emulators.stand_ins import debuggers
 
 _NAMES = {
     "KEY_ENTER": "enter",
@@ -58,11 +60,25 @@ class Keys:
         self._stack = contextlib.ExitStack()
 
     def __enter__(self) -> Keys:  # noqa: PYI034  (Self is younger than Python 3.10)
-        self._stack.enter_context(self._terminal.cbreak())
+        self._take_terminal()
         return self
 
     def __exit__(self, *problem: object) -> None:
         self.release()
+
+    def _take_terminal(self) -> None:
+        self._stack.enter_context(self._terminal.cbreak())
+        debuggers.around_prompt.append(self._released)
+        self._stack.callback(debuggers.around_prompt.remove, self._released)
+
+    @contextlib.contextmanager
+    def _released(self) -> Iterator[None]:
+        """Context manager: the terminal shows and edits whole lines, as a debugger needs it."""
+        self.release()
+        try:
+            yield
+        finally:
+            self._take_terminal()
 
     def release(self) -> None:
         """Restore the usual mode of the terminal."""

@@ -9,6 +9,7 @@ from dataclasses import replace
 from emulators.bootstrap.status_line import hide_status_line
 from emulators.cli.handlers import run_summary
 from emulators.cli.options.parser import warn_of_ignored
+from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.step_in_terminal import run_in_terminal
 from emulators.cli.terminal.display_check import has_window
 from emulators.commands.configuration import config_for, prepare_data
@@ -57,6 +58,8 @@ def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | No
     config = _config(request, options)
     if not options.replay:
         run_summary.announce(config, None)
+    elif sys.stdin is not None and sys.stdin.isatty():  # else nobody could answer a debugger
+        replay_for_debugger(options.replay, config.exercises, options.quiet, "the window opens")
     warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")
     warn_of_ignored(options, ("remote",), "in the window, where F9 switches the remote on")
     warn_of_ignored(options, ("pace", "show_all"), "in the window")

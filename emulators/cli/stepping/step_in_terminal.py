@@ -16,6 +16,7 @@ from emulators.base.errors import UsageError
 from emulators.base.outcomes import BAD
 from emulators.cli.handlers import run_summary
 from emulators.cli.stepping import step_bookmarks
+from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.cli.stepping.keyboard import Keys, terminal_stream
 from emulators.cli.stepping.step_commands import say
 from emulators.cli.stepping.step_input import PAUSE, ByKeys, by_lines
@@ -124,6 +125,7 @@ def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, S
     if not options.replay:
         run_summary.announce(config, None)
         return in_steps(config, quiet=options.quiet, operations=True)
+    replay_for_debugger(options.replay, config.exercises, options.quiet, "stepping begins")
     config, stepper = open_recording(
         options.replay,
         options.exercises,

@@ -304,7 +304,7 @@ def save_recording(example: Counterexample, checks: Iterable[str], path: Path) -
     if example.violation.property not in checked_in_replay and not example.is_goal:
         stored_violation = serialize_violation(example.violation, program_digest(config))
 
-    recorded_config = replace(example.config, finding=stored_violation)
+    recorded_config = replace(example.config, finding=stored_violation, records_checks=True)
     try:
         with suppress_output(), prepared(recorded_config, quiet=True, record=path) as run:
             run.run_and_record()

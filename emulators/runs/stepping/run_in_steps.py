@@ -14,7 +14,7 @@ from emulators.kernel.decisions import Seeded
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.loaded_run import LoadedRun, ensure_seed
 from emulators.runs.prepared_run import prepared
-from emulators.runs.recording_header import config_of, with_recorded_violation
+from emulators.runs.recording_header import config_of, with_recorded_checks, with_recorded_violation
 from emulators.runs.recording_reader import (
     raise_if_damaged,
     read_recording,
@@ -164,7 +164,7 @@ def open_recording(
     with contextlib.closing(read_recording(path, exercises)) as recorded:
         bookmarked = read_bookmarks(path)
         header_config = config_of(recorded.header, exercises)
-        config = replace(header_config, checks=checks)
+        config = with_recorded_checks(replace(header_config, checks=checks), recorded.header)
         config = with_recorded_decisions(config, recorded)
         config = with_recorded_violation(config, recorded.header)
         if operations:

@@ -133,7 +133,10 @@ class Walk(Navigation):
         If that cannot be done, the present run stays. A recording whose `program` is not named, and
         cannot be found, is reported as `program_missing`.
         """
-        config = with_default_checks(replace(self.config, finding=None))
+        config = replace(self.config, finding=None)
+        if config.records_checks and path is not None:  # they belong to one recording
+            config = replace(config, checks=())
+        config = with_default_checks(config)
         try:
             with self.output.capture():
                 if path is None:
