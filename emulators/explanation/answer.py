@@ -95,11 +95,6 @@ class Why(msgspec.Struct, frozen=True):
         """Return the answer that `as_dict` has given. Raises `msgspec.ValidationError`."""
         return msgspec.convert(plain, cls)
 
-    def functions(self) -> list[tuple[str, list[WhyLine]]]:
-        """Return the lines by function, each group with its heading."""
-        groups = [[*lines] for _, lines in groupby(self.lines, lambda line: line.function)]
-        return [(_heading(lines), lines) for lines in groups]
-
     def timeline(self) -> list[tuple[WhyStep | None, list[WhyLine]]]:
         """Return each step with its lines. Lines that belong to no step come first, with None."""
         known = range(len(self.lines))
@@ -132,11 +127,6 @@ class Why(msgspec.Struct, frozen=True):
         if self.problem:
             rows.append(self.problem)
         return rows
-
-
-def _heading(lines: list[WhyLine]) -> str:
-    first = lines[0]
-    return first.file.rpartition("/")[2] + f", in {first.function}" * bool(first.function)
 
 
 def _file_name(line: WhyLine) -> str:

@@ -14,7 +14,7 @@ from emulators.events.scalar_text import cut_text
 from emulators.explanation.executions import Cause, Execution
 
 MAX_PRINTED_WIDTH = 160
-_MAX_RAW_LENGTH = 1_000
+MAX_RAW_LENGTH = 1_000
 """Characters that are kept of a line. Colors and addresses make it longer than it is shown."""
 _MAX_LINES_PER_WRITE = 50
 _MAX_LINES = 50_000
@@ -32,9 +32,8 @@ class PrintedLine:
 
     @property
     def text(self) -> str:
-        """The line as a report can show it: short, without colors or other control characters."""
-        text = remove_addresses(_COLOR_CODE.sub("", self.raw_text)).expandtabs(4).rstrip()
-        return cut_text(replace_unprintable(text), MAX_PRINTED_WIDTH)
+        """The line as a report shows it."""
+        return format_printed(self.raw_text)
 
 
 class PrintedLines:
@@ -70,7 +69,14 @@ class PrintedLines:
         if line is None or line.cause is not execution.cause:
             line = self._unfinished = PrintedLine(execution.cause, execution)
             self._lines.append(line)
-        line.raw_text += piece[: _MAX_RAW_LENGTH - len(line.raw_text)]
+        line.raw_text += piece[: MAX_RAW_LENGTH - len(line.raw_text)]
+
+
+def format_printed(line: str) -> str:
+    """Return a printed line as it is safe to show: short, without colors or control characters."""
+    text = _COLOR_CODE.sub("", line[:MAX_RAW_LENGTH])
+    text = remove_addresses(text).expandtabs(4).rstrip()
+    return cut_text(replace_unprintable(text), MAX_PRINTED_WIDTH)
 
 
 def is_printed_by_program(frame: FrameType | None) -> bool:

@@ -74,6 +74,7 @@ def repeated(
     if only_exercise:
         recorder.show_only(exercise_file(config))
     with (
+        recorder.listening(),
         suppress_output(),
         rare_garbage_collection(),
         prepared(config, replay=recorded, observers=[recorder], quiet=True, program=program) as run,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
@@ -21,6 +22,7 @@ from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
 from emulators.stand_ins.loader import ProgramCode, ProgramRewriter
+from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.description import EventRow
 from emulators.visualization.failure.findings import findings_of
 from emulators.visualization.narration.narrator import Narrator
@@ -109,6 +111,10 @@ class RunRecorder(Observer, ProgramRewriter):
             return
         with beside_run(self._emulator.scheduler):
             self._frozen_texts.add(event)
+
+    def listening(self) -> AbstractContextManager[None]:
+        """Context manager: note what the devices print to a capture that begins within it."""
+        return listening_to_output(self._narrator.on_output)
 
     def end(self, result: Result) -> None:
         """Take a last look at the devices of the run, which is over."""

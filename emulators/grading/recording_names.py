@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 import zlib
 
-_MAX_LENGTH = 23
+_MAX_LENGTH = 22
 """Characters for the case. With this many, the report's line with the command has 100."""
 _CHECKSUM_DIGITS = 4
 

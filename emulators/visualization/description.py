@@ -219,11 +219,20 @@ class Focus(Struct, frozen=True):
     notes: tuple[tuple[int, str], ...] = ()
 
 
+class Printed(Struct, frozen=True):
+    """A line that a device has printed in a step."""
+
+    step: int
+    device: int
+    text: str
+
+
 class Failure(Struct, frozen=True):
     """What has gone wrong first: a `title` such as a property's name, and one sentence.
 
     `waits` says who waits for whom. A `heading` stands before the sentence in place of the title.
     `beyond` says what a person has done before that the algorithm is not meant to survive.
+    `printed` has the last lines of output in its step, or by its devices before that.
     """
 
     title: str
@@ -234,6 +243,7 @@ class Failure(Struct, frozen=True):
     waits: tuple[tuple[int, int], ...] = ()
     heading: str = ""
     beyond: str = ""
+    printed: tuple[Printed, ...] = ()
 
 
 class Broadcast(Struct, frozen=True):

@@ -14,7 +14,7 @@ from dataclasses import replace
 from functools import partial
 from itertools import groupby, islice, takewhile
 from operator import not_
-from types import ModuleType
+from types import FrameType, ModuleType
 
 from msgspec import structs
 
@@ -24,7 +24,7 @@ from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, Run
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.stand_ins.output_capture import suppress_output
+from emulators.stand_ins.output_capture import listening_to_output, suppress_output
 from emulators.visualization.description import NOBODY, EventRow, Step
 from emulators.visualization.failure.findings import Findings, findings_of, judged
 from emulators.visualization.narration.guarded_calls import StudentCalls
@@ -74,7 +74,7 @@ class Lookahead:
         if self._follower is not None and is_present:
             return self._as_it_stands(config, stepper)
         if number not in self._known:
-            with suppress_output():
+            with listening_to_output(self._on_output), suppress_output():
                 self._look(config, stepper, number, 1 if hurried else _BEFORE)
         step = self._known.get(number) or self._known[max(self._known)]
         if is_present and not self._agrees(step, stepper):
@@ -90,9 +90,18 @@ class Lookahead:
         if self._follower is not None:
             self._as_it_stands(config, stepper)
         elif stepper.position not in self._known:
-            with suppress_output():
+            with listening_to_output(self._on_output), suppress_output():
                 _, emulator = self._copy_before(config, stepper, stepper.position, _BEFORE)
                 emulator.advance(self._first_seen - 1)
+
+    @property
+    def has_output(self) -> bool:
+        """Whether a device of the copy has printed anything."""
+        return self._narrator is not None and not self._narrator.output.is_empty
+
+    def _on_output(self, text: str, writer: FrameType) -> None:
+        if self._narrator is not None:
+            self._narrator.on_output(text, writer)
 
     def _forget_other_branch(self, stepper: Stepper) -> None:
         """Drop the copy and its steps if the stepper has moved to another branch or has acted."""

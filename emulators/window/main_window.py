@@ -292,7 +292,7 @@ class MainWindow(QMainWindow):
 
     def next_panel(self) -> None:
         """Move the keyboard focus to the next panel."""
-        places = [self.network, self.spacetime, self.why.steps, self.why.code, self.footer.slider]
+        places = [self.network, self.spacetime, self.why.steps, self.footer.slider]
         places += self.panels.panels.values()
         shown = [place for place in places if place.isVisible()]
         focus = QApplication.focusWidget()

@@ -48,9 +48,11 @@ export interface Focus {
   rows: number[]; lanes: number[]; guilty: number[]; decisive: number; folded: string; notes: [number, string][];
 }
 
+export interface Printed { step: number; device: number; text: string }
+
 export interface Failure {
   title: string; sentence: Sentence; step: number; devices: number[]; focus: Focus | null; waits: [number, number][];
-  heading: string; beyond?: string;
+  heading: string; beyond?: string; printed?: Printed[];
 }
 
 export interface Broadcast { sentence: Sentence; rows: number[] }

@@ -2,6 +2,7 @@
 
 import type { Caption, Failure, Step } from "./description";
 import { coloured, find, make } from "./elements";
+import { nameOf } from "./run";
 
 /** The sizes that a long line tries, before it takes more room. The style sheet has the least. */
 const SCALES = [1, 0.85, 0.78, 0.7, 0.6, 0.5];
@@ -19,8 +20,22 @@ export function showHeadline(step: Step, together: boolean): void {
   find("#failure").hidden = !failure;
   find("#failure").replaceChildren(...failure ? [make("b", "bad", headingOf(step, failure)), ...coloured(failure.sentence),
     ...failure.beyond && !step.detail.includes(failure.beyond) ? [" ", make("small", "soft", failure.beyond)] : []] : []);
+  showPrinted(step);
   fit(find("#before"));
   fit(find("#headline"));
+}
+
+/** Show what was last printed before a failure. The twin of `printed_before_failure` in `emulators/visualization/failure/wording.py`. */
+function showPrinted({ failure, is_focused, devices, number }: Step): void {
+  const printed = is_focused ? failure?.printed ?? [] : [];
+  find("#printed").hidden = !printed.length;
+  find("#printed").replaceChildren(...printed.map(({ step, device, text }) => {
+    const view = devices[device];
+    const name = view ? nameOf(view) : `device ${device}`;
+    const verb = step === number ? "prints" : `printed in step ${step}`;
+    const label = `${name.charAt(0).toUpperCase()}${name.slice(1)} ${verb}: `;
+    return make("p", "", ...coloured([{ text: label, device, is_message: false }]), make("samp", "", text));
+  }));
 }
 
 /** The twin of `heading_of` in `emulators/visualization/failure/wording.py`. */

@@ -23,16 +23,18 @@ export class LineMarks {
    * selected device, or of one that has failed or waits for ever, or of the one that acts. That of an exception is never left out. */
   at(step: Step, selected: number, answer?: Answer): LineMark[] {
     const lines = answer?.why.lines.filter((line) => step.number === answer.home || step.number === line.step) ?? [];
-    const marks = lines.sort((a, b) => Number(b.is_marked) - Number(a.is_marked)).map((line) => this.ofAnswer(line));
+    const marks = oncePerLine(lines).map((line) => this.ofAnswer(line, step.number));
     const own = this.ofStep(step, selected);
     const isMissing = step.failure?.title === "error" && own?.isFailure && !marks.some(({ place }) => place.line === own.place.line);
     return own && (isMissing || !marks.length) ? [own, ...marks] : marks;
   }
 
-  /** Return a line of an answer with its values. One that the answer is about also says who has run it, and when. */
-  ofAnswer({ file, line, values, is_marked, device, step }: WhyLine): LineMark {
+  /** Return a line of an answer with its values, as it is shown at a `position`. Only a marked line stands out.
+   *
+   * That one, and one whose values are from another step, also says who has run it, and when. */
+  ofAnswer({ file, line, values, is_marked, device, step }: WhyLine, position: number): LineMark {
     const view = this.run.story.steps.at(-1)!.devices[device ?? NOBODY];
-    const who = is_marked && view ? `${nameOf(view)}, ${this.run.nameOfStep(step)}` : "";
+    const who = view && (is_marked || step !== position) ? `${nameOf(view)}, ${this.run.nameOfStep(step)}` : "";
     return { place: { file, line }, note: [who, values].filter(Boolean).join(": "), isFailure: false, isFaint: !is_marked };
   }
 
@@ -65,6 +67,12 @@ export class LineMarks {
     const view = step.devices[event?.device ?? NOBODY];
     return event && view && DEEDS[event.kind] ? marked(view.place, `${nameOf(view)} ${DEEDS[event.kind]}`) : null;
   }
+}
+
+/** Return the lines of an answer, the marked ones first and then the latest. A line that has run in several steps comes once. */
+function oncePerLine(lines: WhyLine[]): WhyLine[] {
+  const ordered = [...lines].reverse().sort((a, b) => Number(b.is_marked) - Number(a.is_marked));
+  return ordered.filter((line) => line === ordered.find((other) => other.file === line.file && other.line === line.line));
 }
 
 /** Whether a place of a story, which names no more folders than it must, is one in the course. */

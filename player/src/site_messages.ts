@@ -8,7 +8,7 @@ export const SITE = "site:";
 /** A command of the stepping terminal, in three parts. `emulators/runs/stepping/action_syntax.py` reads it, and refuses what is none. */
 export interface Action { kind: string; subjects: number[]; text?: string }
 
-/** A line of the program that a step is about, and a few words on what happens there. One that `isFaint` has only led to another. */
+/** A line of the program that a step is about, and a few words on what happens there. One that `isFaint` is only shown, and not singled out. */
 export interface LineMark { place: { file: string; line: number }; note: string; isFailure: boolean; isFaint?: boolean }
 
 /** How a run opens. `ofVerdict` is the line that its verdict names; the verdict `saysFailure` if it has the sentence of the failure.

@@ -206,7 +206,7 @@ export class SitePlayer extends Player implements Hands {
 
   override goToLine(line: WhyLine): void {
     super.goToLine(line);
-    const own = this.marks.ofAnswer(line);
+    const own = this.marks.ofAnswer(line, this.step.number);
     const others = this.marks.at(this.step, this.selected, this.why.answer).filter(({ place }) => place.line !== line.line || place.file !== line.file);
     tell({ kind: "moved", marks: [{ ...own, isFaint: false }, ...others], isChosen: true });
   }

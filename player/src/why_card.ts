@@ -1,8 +1,8 @@
-/** The card "Why": the steps and the lines that have led to a failure or a value. Each leads to its step. */
+/** The card "Why": the steps that have led to a failure or a value, each with its lines and its output. A row leads to its step. */
 
 import { button, find, make } from "./elements";
 import type { Run } from "./run";
-import { functionsOf, isEmpty, type Why, type WhyLine, type WhyStep } from "./why";
+import { indentsOf, isEmpty, timelineOf, type Why, type WhyLine, type WhyStep } from "./why";
 
 /** An answer with its question. It is about the step with the number `home`, and was asked at the step `from`. */
 export interface Answer { question: string; why: Why; home: number; from: number }
@@ -61,7 +61,7 @@ export class WhyCard {
     if (!this.isWritten) this.write();
     this.card.hidden = !this.isOpen;
     find("#show-why").setAttribute("aria-expanded", String(this.isOpen));
-    for (const row of this.body.querySelectorAll<HTMLElement>("ol [data-step]"))
+    for (const row of this.body.querySelectorAll<HTMLElement>("ol > li > [data-step]"))
       if (row.dataset.step === String(step)) row.setAttribute("aria-current", "step");
       else row.removeAttribute("aria-current");
   }
@@ -75,11 +75,27 @@ export class WhyCard {
     const { sentence, steps, notes, message, problem } = answer.why;
     this.body.replaceChildren(
       ...sentence ? [make("p", "said", sentence)] : [],
-      ...steps.length ? [make("ol", "", ...steps.map((step, at) => this.stepOf(step, at + 1)))] : [],
-      ...functionsOf(answer.why).flatMap(([heading, lines]) => [make("h3", "", heading), this.codeOf(lines)]),
+      ...this.timeline(answer.why),
       ...notes.map((note) => make("p", "", note)),
       ...problem ? [make("p", "open", problem)] : isEmpty(answer.why) ? [make("p", "soft", "No step or line was found for this.")] : [],
       ...message && !steps.some((step) => step.message === message) ? this.clicks.askAgain(message, "Why was its message sent?") : []);
+  }
+
+  private timeline(why: Why): HTMLElement[] {
+    const namesFiles = new Set(why.lines.map(({ file }) => file)).size > 1;
+    const list = make("ol");
+    const parts: HTMLElement[] = [];
+    for (const { step, lines } of timelineOf(why)) {
+      if (!step) {
+        parts.push(this.codeOf(lines, [], namesFiles));
+        continue;
+      }
+      if (!list.children.length) parts.push(list);
+      const item = this.stepOf(step, list.children.length + 1);
+      if (lines.length || step.printed?.length) item.append(this.codeOf(lines, step.printed ?? [], namesFiles));
+      list.append(item);
+    }
+    return parts;
   }
 
   private stepOf({ text, effect, step, message, is_fault }: WhyStep, number: number): HTMLElement {
@@ -89,15 +105,21 @@ export class WhyCard {
     return make("li", "", row, ...message ? this.clicks.askAgain(message) : []);
   }
 
-  private codeOf(lines: WhyLine[]): HTMLElement {
-    const indents = lines.map(({ code }) => Math.max(0, code.search(/\S/)));
-    return make("ul", "", ...lines.map((line, at) => {
-      const words = make("span", "", make("code", "", ...line.code.trim().split(/(?<=[.(])/).flatMap((part) => [part, make("wbr")])),
-        ...line.values ? [" ", make("span", "values", line.values)] : []);
-      words.style.marginLeft = `min(${(indents[at]! - Math.min(...indents)) / 2}ch, 25%)`;
-      const row = this.rowOf(line.step, () => this.clicks.goToLine(line), make("span", "number", `${line.is_marked ? "▸" : ""}${line.line}`), words);
-      return make("li", line.is_marked ? "marked" : "", row);
-    }));
+  private codeOf(lines: WhyLine[], printed: string[], namesFiles: boolean): HTMLElement {
+    const indents = indentsOf(lines);
+    const code = lines.map((line, index) => this.lineOf(line, indents[index]!, namesFiles));
+    const output = printed.map((text) => make("li", "printed", make("span", "soft", "prints: "), make("samp", "", text)));
+    return make("ul", "", ...code, ...output);
+  }
+
+  private lineOf(line: WhyLine, indent: number, namesFile: boolean): HTMLElement {
+    const breakable = line.code.trim().split(/(?<=[.(])/).flatMap((part) => [part, make("wbr")]);
+    const words = make("span", "", make("code", "", ...breakable));
+    if (namesFile) words.prepend(make("small", "soft", line.file.split("/").pop()!), " ");
+    if (line.values) words.append(" ", make("span", "values", line.values));
+    words.style.marginLeft = `min(${indent / 2}ch, 25%)`;
+    const number = make("span", "number", `${line.is_marked ? "▸" : ""}${line.line}`);
+    return make("li", line.is_marked ? "marked" : "", this.rowOf(line.step, () => this.clicks.goToLine(line), number, words));
   }
 
   /** Return a row that leads to a step. One that the page leaves out, as at the beginning of a long run, is only text. */

@@ -107,6 +107,10 @@ class Walk:
                 return False
             self.stepper.go_to(min(failure.step, self.stepper.position))
         self.teller.tell(failure.step)
+        with self._progress():
+            lines = self._answers.failure_with_output()
+        for line in lines:
+            print(line)
         return True
 
     def go_to(self, step: int) -> None:

@@ -17,7 +17,8 @@ from emulators.events.wording import WORDINGS
 from emulators.inspection.source import cached_source_lines
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Stepper
-from emulators.visualization.description import NOBODY, Failure, Step
+from emulators.visualization.description import NOBODY, Failure, Part, Step
+from emulators.visualization.failure.wording import printed_before_failure
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import names_of
 from emulators.visualization.step_filter import StepFilter
@@ -46,6 +47,11 @@ class Teller:
         number = self._stepper.position if number is None else number
         return self._lookahead.step(self._config, self._stepper, number)
 
+    @property
+    def has_output(self) -> bool:
+        """Whether a device has printed anything in the steps that were looked at, or before."""
+        return self._lookahead.has_output
+
     def stops(self, steps: range, changes: bool = False) -> Iterator[int]:
         """Return those of some steps that are told; with `changes`, those that change a mark."""
         chosen = self.filter._replace(changes=changes)
@@ -69,6 +75,8 @@ class Teller:
         ]
         for line in device_lines(step, changed):
             print(line)
+        for label, text in printed_before_failure(step):
+            print(f"  {in_colors((label, Part(text)))}")
         if step.failure is not None and step.failure.step == step.number:
             print(failure_in_words(step.failure))
 

@@ -45,6 +45,16 @@ class Answers:
         ways += [f"goto {before} returns"] * (stepper.position != before)
         return [*lines, *_indented(why), *[f"({'; '.join(ways)})"] * bool(ways)]
 
+    def failure_with_output(self) -> list[str]:
+        """Return the explanation of the failure if its steps have printed something, else nothing.
+
+        Whoever has added a `print` is looking for its output, and should not have to ask.
+        """
+        if not self._teller.has_output:
+            return []
+        why = self._teller.inquiry.answer(None)
+        return _indented(why) if any(step.printed for step in why.steps) else []
+
 
 def _indented(why: Why) -> list[str]:
     """Return an answer as lines, with the number that goto takes behind each step."""

@@ -7,10 +7,12 @@ from typing import Any
 import msgspec
 
 from emulators.base.phrases import replace_unprintable
-from emulators.explanation.answer import MOST_LINES, Why
+from emulators.explanation.answer import Why
 
 _MOST_TEXT = 500
 """Characters of each text."""
+_MAX_ITEMS = 20
+"""Entries of each list. No release has shown more steps, lines, notes or lines of output."""
 _MAX_NAMES = 1000
 
 
@@ -29,7 +31,7 @@ def _bounded(value: Any) -> Any:
     if isinstance(value, dict):
         return {key: _bounded(part) for key, part in value.items()}
     if isinstance(value, list):
-        return [*map(_bounded, value[:MOST_LINES])]
+        return [_bounded(item) for item in value[:_MAX_ITEMS]]
     if isinstance(value, str):
         return replace_unprintable(value[:_MOST_TEXT].replace("\n", " "))
     return value

@@ -125,4 +125,5 @@ def _command(text: str) -> str:
 
 
 def _marked(line: str) -> str:
-    return f"<b>{escaped(line)}</b>" if line.startswith(">") else escaped(line)
+    is_marked = line.startswith((" > ", ">"))  # earlier releases stored it without the space
+    return f"<b>{escaped(line)}</b>" if is_marked else escaped(line)

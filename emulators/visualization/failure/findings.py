@@ -86,7 +86,9 @@ def findings_of(result: Result, narrator: Narrator, verdict: RunVerdict | None =
     if first.step < narrator.count:  # no later event belongs to that step
         told[key] = failure
     failure = replace(
-        failure, beyond=shown(describe_actions_beyond_model(result, judgements, failure.step))
+        failure,
+        beyond=shown(describe_actions_beyond_model(result, judgements, failure.step)),
+        printed=narrator.output.last_lines(failure.step, failure.devices),
     )
     guilty = [narrator.rows[row] for row in failure.focus.guilty[-1:]] if failure.focus else []
     deeds = (row for row in guilty if row.step == failure.step and not row.message)

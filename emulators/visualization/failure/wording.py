@@ -7,6 +7,7 @@ from itertools import groupby
 
 from msgspec.structs import replace
 
+from emulators.base.device_names import capitalize_first, device_name
 from emulators.base.outcomes import BAD
 from emulators.visualization.description import (
     ERROR,
@@ -31,6 +32,19 @@ def heading_of(step: Step, failure: Failure) -> str:
 def is_headline(step: Step) -> bool:
     """Return whether the failure of a run is the headline of a step: it is where it happens."""
     return step.failure is not None and step.failure.step == step.number
+
+
+def printed_before_failure(step: Step) -> list[tuple[Part, str]]:
+    """Return the output that a step shows with its failure: for each line, a label and its text."""
+    if step.failure is None or not step.is_focused:
+        return []
+    names = names_of(step.devices)
+    lines = []
+    for line in step.failure.printed:
+        who = capitalize_first(device_name(line.device, names))
+        verb = "prints" if line.step == step.number else f"printed in step {line.step}"
+        lines.append((Part(f"{who} {verb}: ", line.device), line.text))
+    return lines
 
 
 def raiser_of(step: Step) -> int:

@@ -17,6 +17,7 @@ from emulators.course.layout import LectureLayout
 from emulators.events.envelopes import DESTINATION, SERIAL
 from emulators.events.model import CHANNEL_FAULT_KINDS, Observer, RawEvent, is_step_event
 from emulators.explanation.executions import Execution
+from emulators.explanation.printed_lines import is_printed_by_program
 from emulators.explanation.tracer import is_in_receive_all
 from emulators.inspection.source import refresh_line_cache
 from emulators.kernel.scheduler import Resumable, Task
@@ -40,6 +41,7 @@ from emulators.visualization.narration.controls import Controls
 from emulators.visualization.narration.device_inspection import Look, Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls, of_program, stack
 from emulators.visualization.narration.headline import Draft, headline
+from emulators.visualization.narration.program_output import ProgramOutput
 from emulators.visualization.narration.reasons import ReasonFinder
 from emulators.visualization.narration.rows import EventRows
 from emulators.visualization.narration.scene import Scene
@@ -108,6 +110,7 @@ class Narrator(Observer, ProgramRewriter):
         self._rows = EventRows(self._layout, self.looks, self._calls)
         self.rows = self._rows.rows
         self.sightings = Sightings(self.rows, self._current_step)
+        self.output = ProgramOutput()
         self._tracer = StepTracer()
         self._run: Simulation | None = None
         self._rule: Sentence = ()
@@ -225,6 +228,12 @@ class Narrator(Observer, ProgramRewriter):
         tracer.on_event(event)
         with tracer.paused():
             self._hear(self._run, event, begins_step)
+
+    def on_output(self, text: str, writer: FrameType) -> None:
+        """Add what a device prints to the step at hand. This is an `OutputListener`."""
+        task = None if self._run is None else self._run.scheduler.current_task()
+        if task is not None and task.owner is not None and is_printed_by_program(writer):
+            self.output.add(self._current_step(), task.owner.index, text)
 
     def _can_skip_step(self, run: Simulation) -> bool:
         """Return whether no step near the one that begins needs more than its row."""

@@ -11,9 +11,11 @@ import io
 import sys
 from collections.abc import Iterable, Iterator
 from threading import get_ident
+from types import FrameType
 from typing import Any, TextIO
 
 from emulators.EmulatorStub import active_emulator
+from emulators.explanation.printed_lines import is_printed_by_program
 from emulators.simulation.stepping_emulator import SteppingEmulator
 
 _MOST = 2_000_000
@@ -61,6 +63,17 @@ class CapturedOutput:
     def clear(self) -> None:
         """Remove the whole text."""
         self._chunks, self._size, self._text = [], 0, ""
+
+    def on_output(self, text: str, writer: FrameType) -> None:
+        """Keep what a stepped program prints to another capture. This is an `OutputListener`."""
+        if isinstance(active_emulator(), SteppingEmulator) and is_printed_by_program(writer):
+            self.write(text)
+
+    def extend(self, other: CapturedOutput) -> None:
+        """Append all the text of another output, with its steps."""
+        self._chunks += other._chunks
+        self._size += other._size
+        self._text = None
 
     @contextlib.contextmanager
     def capture(self) -> Iterator[None]:

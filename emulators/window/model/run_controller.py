@@ -21,7 +21,9 @@ from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
 from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.scenarios.actions import LINK_BASE, Action
+from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.sentences import names_of
+from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.navigation import Goal, Navigation
 
 _BY_HAND = "The run is live: press Play, and right-click a device whenever you like"
@@ -137,8 +139,9 @@ class Walk(Navigation):
         if config.records_checks and path is not None:  # they belong to one recording
             config = replace(config, checks=())
         config = with_default_checks(config)
+        replayed_output = CapturedOutput()
         try:
-            with self.output.capture():
+            with listening_to_output(replayed_output.on_output), self.output.capture():
                 if path is None:
                     config, stepper = in_steps(config, source_lines=False, operations=True)
                 else:
@@ -160,6 +163,7 @@ class Walk(Navigation):
         if self.is_loaded:
             self.stepper.close()
             self.output.clear()
+        self.output.extend(replayed_output)
         self.config, self.stepper, self.is_loaded = config, stepper, True
         self.maker.ends = {stepper.branch.number: stepper.position} if stepper.ended else {}
         self.maker.undone = set()

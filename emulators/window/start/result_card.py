@@ -12,7 +12,6 @@ from msgspec.structs import replace
 from PyQt6.QtCore import QRectF, Qt, QUrl
 from PyQt6.QtGui import (
     QColor,
-    QFontMetrics,
     QKeyEvent,
     QMouseEvent,
     QPainter,
@@ -30,12 +29,12 @@ from emulators.explanation.answer import Why, WhyLine
 from emulators.window.start.student_work import Origin
 from emulators.window.start.style import button, label
 from emulators.window.start.text_view import TextView
-from emulators.window.views.state_view import monospaced, paragraph
-from emulators.window.views.why_pane import account, listing
+from emulators.window.views.state_view import paragraph
+from emulators.window.views.why_html import WhyHtml
 from emulators.window.widgets.basic import signal
 from emulators.window.widgets.theme import Theme, pen
 
-_NO_STEP = -1
+_MARGINS = 28
 _LINK = re.compile(r"<(/?)a\b(?: href='[^']*')?|</?u>")
 _PRESSING = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)
 
@@ -65,7 +64,7 @@ class Finding(NamedTuple):
             return why
         file, line = Path(current_course().folder, self.place.file), self.place.line
         code = self.origin.version.line(file, line) if self.origin else ""
-        return replace(why, lines=(WhyLine(self.place.file, line, "", code, is_marked=True),))
+        return replace(why, lines=(WhyLine(self.place.file, line, "", code),))
 
     @property
     def step(self) -> int | None:
@@ -131,29 +130,16 @@ class ResultCard(QWidget):
 
     def _parts(self) -> Iterator[str]:
         finding, theme = self.finding, self._theme
-        why = finding.why
         if finding.happened:
             yield f"<p style='font-size:large; margin-top:0'>{escape(finding.happened)}</p>"
-        steps = tuple(replace(step, message=0) for step in why.steps)  # nobody is there to ask
-        em = self.fontInfo().pixelSize()
-        yield from account(replace(why, steps=steps), _NO_STEP, _NO_STEP, theme, em)
-        if why.lines:
-            yield self._code(why)
+        for row in WhyHtml(theme, self.font(), self.width() - _MARGINS).rows(finding.why):
+            yield row.html
         if finding.hint:
             first, _, more = finding.hint.partition("\n")
             yield f"<p><b>Hint:</b> {escape(sentences(first))}</p>"
             yield f"<pre>{escape(more)}</pre>" * bool(more)
         if finding.remark:
             yield paragraph(escape(finding.remark), 0, 0, f"color:{theme.muted}; margin-top:6px")
-
-    def _code(self, why: Why) -> str:
-        font = monospaced(self.font())
-        letter = QFontMetrics(font).horizontalAdvance("0")
-        rows = "".join(
-            html for html, _ in listing(why, self._theme, letter, self.width() // letter - 10)
-        )
-        cell = f"<td class='code' style=\"font-family:'{font.family()}', monospace\">{rows}</td>"
-        return f"<table width='100%' cellpadding='8' class='block'><tr>{cell}</tr></table>"
 
     def _on_link(self, target: QUrl) -> None:
         self._ask(int(target.toString().partition("/")[2]))

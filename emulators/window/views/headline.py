@@ -14,7 +14,7 @@ from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QWidget
 from emulators.base.outcomes import BAD, GOOD, NEUTRAL, SIGNS
 from emulators.visualization.description import Light, Part, Step
 from emulators.visualization.failure.indicators import Label, lines_of, tone_of
-from emulators.visualization.failure.wording import headed_by_failure
+from emulators.visualization.failure.wording import headed_by_failure, printed_before_failure
 from emulators.visualization.sentences import plain
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
@@ -45,6 +45,7 @@ class Headline(QWidget):
     """One large sentence that says what happens, and a smaller line above it.
 
     Long sentences get smaller type, then more lines. The height stays as long as they fit.
+    Below a failure stands what the program has last printed.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
@@ -104,8 +105,19 @@ class Headline(QWidget):
         if below.size < small:  # it would be no headline any more
             below = fitted(headline, small, self.font(), width, 3 * _LINE * small)
         self.blocks.append(below)
-        self.setFixedHeight(ceil(max(height, taken + below.height)))
+        printed = self._printed_blocks(width)
+        self.blocks += printed
+        height = max(height, taken + below.height) + sum(block.height for block in printed)
+        self.setFixedHeight(ceil(height))
         self.update()
+
+    def _printed_blocks(self, width: float) -> list[TextBlock]:
+        theme = self._session.theme
+        blocks = []
+        for label, text in printed_before_failure(self._step):
+            spans = spans_of([label, Part(text)], theme, LEAST_TYPE, theme.text)
+            blocks.append(TextBlock(spans, self.font(), width))
+        return blocks
 
     def event(self, event: QEvent | None) -> bool:
         """Adapt the letters to another width or type."""

@@ -2,14 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from html import escape
-
 from PyQt6.QtCore import QEvent, Qt, QUrl
 from PyQt6.QtGui import QFont
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidget
 
-from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 from emulators.visualization.why_questions.question_parser import question_of
@@ -17,13 +13,12 @@ from emulators.window.actions import Actions
 from emulators.window.model.answers import Answer
 from emulators.window.model.session import Session
 from emulators.window.model.why_navigation import Questions
-from emulators.window.views.state_view import Lines, breakable, link, monospaced, paragraph
+from emulators.window.views.state_view import Lines
+from emulators.window.views.why_html import WhyHtml, name_of_step
 from emulators.window.widgets.basic import FlatButton, changes_room, describe_widget, signal
-from emulators.window.widgets.theme import Theme
 
 _SMALLER = 0.875
 """Size of the type of all but the question."""
-_FOR_CODE = 0.6
 _TIPS = {"step": "Go to this step", "message": "Ask why this message was sent"}
 
 
@@ -43,8 +38,7 @@ class WhyPane(QWidget):
         self.question = QLabel()
         self.question.setTextFormat(Qt.TextFormat.PlainText)
         self.question.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        self.steps = Lines("Steps", "The answer, and the steps that matter")
-        self.code = Lines("Lines", "The lines of the program that caused it, with their values")
+        self.steps = Lines("Steps", "The steps that matter, each with its lines and its output")
         self.again = FlatButton("Follow the message (Y)", "Ask why that message was sent")
         self.again.is_strong = True
         self.other = FlatButton("Why was it sent?", "Ask about the other end of this message")
@@ -62,42 +56,36 @@ class WhyPane(QWidget):
         self.back.clicked.connect(questions.back)
         self.away.clicked.connect(questions.close)
         self._lay_out()
-        for view in (self.steps, self.code):
-            view.anchorClicked.connect(self._on_link)
-            view.tip_of = lambda target: _TIPS[target.partition("/")[0]]
+        self.steps.anchorClicked.connect(self._on_link)
+        self.steps.tip_of = lambda target: _TIPS[target.partition("/")[0]]
         questions.changed.connect(self._show_anew)
         session.moved.connect(lambda snapshot: self.refresh())
         session.theme_changed.connect(lambda theme: self.refresh())
 
     def _lay_out(self) -> None:
-        self._top, self._columns = QHBoxLayout(), QHBoxLayout()
+        self._top = QHBoxLayout()
         self._top.setSpacing(6)
-        self._columns.setSpacing(12)
         self._top.addWidget(self.question, 1)
         for button in self._buttons:
             self._top.addWidget(button)
-        for view, share in ((self.steps, 1 - _FOR_CODE), (self.code, _FOR_CODE)):
-            view.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
-            self._columns.addWidget(view, round(100 * share))
+        self.steps.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
         self.question.setIndent(4)
         layout = QVBoxLayout(self)
         layout.setContentsMargins(4, 0, 0, 0)
         layout.setSpacing(0)
         layout.addLayout(self._top)
-        layout.addLayout(self._columns, 1)
+        layout.addWidget(self.steps, 1)
 
     @property
     def needed_height(self) -> int:
         """The height at which the whole answer is seen."""
-        views = [view for view in (self.steps, self.code) if not view.isHidden()]
-        return self._top.sizeHint().height() + max(view.whole_height for view in views)
+        return self._top.sizeHint().height() + self.steps.whole_height
 
     def event(self, event: QEvent | None) -> bool:
         """Adapt the texts to another size of the pane or of its type."""
         result = super().event(event)
         if changes_room(event):
-            for view in (self.steps, self.code):
-                view.scroll_to_top()
+            self.steps.scroll_to_top()
             self.refresh()
         return result
 
@@ -105,17 +93,13 @@ class WhyPane(QWidget):
         self._room = ()
         if self._questions.answer is None:
             self.more.setChecked(False)
-        for view in (self.steps, self.code):
-            view.show_html("")
+        self.steps.show_html("")
         self.refresh()
 
     def refresh(self) -> None:
         """Show the answer, with the step at which the run stands lit."""
-        answer, snapshot, theme = (
-            self._questions.answer,
-            self._session.snapshot,
-            self._session.theme,
-        )
+        answer = self._questions.answer
+        snapshot = self._session.snapshot
         if answer is None or snapshot is None:
             return
         why, subject, other = answer.why, answer.subject, _other_end(answer)
@@ -127,19 +111,19 @@ class WhyPane(QWidget):
         self.other.setVisible(other is not None)
         self.other.setText(_OTHER_END[other.kind if other else subjects.MESSAGE])
         self.back.setVisible(self._questions.can_go_back)
-        self.back.setText(f"Back to {_place(answer.position, snapshot.end)}")
-        em, letter = (
-            self.steps.fontInfo().pixelSize(),
-            self.code.fontMetrics().horizontalAdvance("0"),
+        self.back.setText(f"Back to {name_of_step(answer.position, snapshot.end)}")
+        formatter = WhyHtml(
+            self._session.theme,
+            self.steps.font(),
+            self.width(),
+            position=snapshot.position,
+            end=snapshot.end,
+            can_ask=True,
         )
-        self.code.setVisible(bool(why.lines))
-        self.steps.show_html("".join(account(why, snapshot.position, snapshot.end, theme, em)))
-        columns = round(_FOR_CODE * self.width() / letter) - 6
-        rows = [*listing(why, theme, letter, columns)]
-        marked = [number for number, (_, line) in enumerate(rows) if line and line.is_marked]
-        headings = [f"in {line.function}" if line else "" for _, line in rows]
-        self.code.show_html("".join(html for html, _ in rows), marked[:1], headings)
-        room = answer.number, self.width(), em
+        rows = list(formatter.rows(why))
+        marked = [number for number, row in enumerate(rows) if row.is_marked]
+        self.steps.show_html("".join(row.html for row in rows), marked[:1])
+        room = answer.number, self.width(), self.steps.fontInfo().pixelSize()
         if room != self._room:
             self._room = room
             self.laid_out.emit()
@@ -150,7 +134,6 @@ class WhyPane(QWidget):
         small.setPointSizeF(_SMALLER * small.pointSizeF())
         self.question.setFont(bold)
         self.steps.setFont(small)
-        self.code.setFont(monospaced(small))
         for button in self._buttons:
             button.setFont(small)
 
@@ -181,60 +164,3 @@ def _other_end(answer: Answer | None) -> Subject | None:
     if subject.kind == subjects.MESSAGE:
         return subjects.ignored(subject.path[0])
     return None if answer.why.message == subject.path[0] else subjects.message(subject.path[0])
-
-
-def _place(step: int, end: int) -> str:
-    return "the end" if step == end else f"step {step}" if step else "the start"
-
-
-def account(why: Why, here: int, end: int, theme: Theme, em: int) -> Iterator[str]:
-    """Return the paragraphs of an answer but its code."""
-    if why.sentence:
-        yield paragraph(escape(why.sentence), 0, 0)
-    for number, step in enumerate(why.steps, start=1):
-        lit = f"background:{theme.lit}" if step.step == here else ""
-        yield paragraph(f"{number}. {_step(step, end, theme)}", 0, em, lit)
-    for note in why.notes:
-        yield paragraph(escape(note), 0, em)
-    if why.problem:
-        yield paragraph(escape(why.problem), 0, 0, f"color:{theme.muted}")
-
-
-def _step(step: WhyStep, end: int, theme: Theme) -> str:
-    ink = theme.bad if step.is_fault else theme.device(step.device)
-    place = _place(step.step, end).removeprefix("the ").capitalize()
-    parts = [link(f"step/{step.step}", f"<b><u>{place}</u></b>  {escape(step.text)}", ink)]
-    if step.message:
-        parts.append(link(f"message/{step.message}", "<u>why?</u>", theme.muted))
-    effect = f"<br>{breakable(step.effect)}" if step.effect else ""
-    return "  ".join(parts) + effect
-
-
-def listing(
-    why: Why, theme: Theme, letter: int, columns: int
-) -> Iterator[tuple[str, WhyLine | None]]:
-    """Return the paragraphs of the code of an answer, each with its line.
-
-    Values stand beside a line if both fit into so many `columns`, and else below it.
-    """
-    for heading, lines in why.functions():
-        yield paragraph(escape(heading), 0, 0, f"color:{theme.muted}"), None
-        for line, gutter in zip(lines, _gutters(lines), strict=True):
-            html = (
-                f"<span style='color:{theme.muted}'>{gutter}</span>{breakable(line.code.strip())}"
-            )
-            html = link(f"step/{line.step}", html, theme.text)
-            if line.values:
-                fits = len(f"{gutter}{line.code.strip()}  # {line.values}") <= columns
-                html += "  " if fits else "<br>"
-                html += f"<span style='color:{theme.inside}'>#&nbsp;{escape(line.values)}</span>"
-            lit = f"background:{theme.lit}" if line.is_marked else ""
-            yield paragraph(html, 0, (len(gutter) + 2) * letter, lit), line
-
-
-def _gutters(lines: Sequence[WhyLine]) -> Iterator[str]:
-    """Return the number and the indentation of each line, which is halved to leave room."""
-    indents = [len(code := line.code.expandtabs(4)) - len(code.lstrip()) for line in lines]
-    for line, indent in zip(lines, indents, strict=True):
-        sign = "▸" if line.is_marked else " "
-        yield f"{line.line:3}{sign} {' ' * ((indent - min(indents)) // 2)}".replace(" ", "\u00a0")

@@ -294,7 +294,7 @@ def test_a_chain_has_twelve_lines_of_three_functions_on_one_screen(tmp_path):
     violation = Violation("p", "", "", at_end=True, about=(about.value(0, "total"),))
     why = explain(config_of(tmp_path, text), violation)
     assert 6 <= len(why.lines) <= 12
-    assert len(why.functions()) <= 3
+    assert len({line.function for line in why.lines}) <= 3
     assert len(why.text()) <= MOST_ROWS
 
 

@@ -87,7 +87,7 @@ def test_the_line_at_which_a_device_fails_is_marked(tmp_path):
 
 def test_the_command_replays_the_recording(tmp_path):
     evidence = failing(tmp_path, out=tmp_path / "out")
-    assert evidence.recording == tmp_path / "out" / "lecture0-all-say-the-same.jsonl"
+    assert evidence.recording == tmp_path / "out" / "0-all-say-the-same.jsonl"
     _, program, *arguments = words_of(evidence.replay)
     assert program == "exercise_runner.py"
     status, out, _ = command(*arguments)

@@ -57,9 +57,9 @@ def in_pytest(exercises):
     return process(*arguments, environment=plugins).stdout
 
 
-def in_window(exercises, recording, checks):
+def in_window(exercises, recording):
     """Return the headline at the failure with the why pane, and the sentences of the events."""
-    config = RunConfig(19, "TwoPhaseCommit", "stepping", 3, exercises=exercises, checks=checks)
+    config = RunConfig(19, "TwoPhaseCommit", "stepping", 3, exercises=exercises)
     session = Session(config, recording)
     problems = Heard(session.failed)
     window = MainWindow(session)
@@ -98,9 +98,8 @@ def test_a_failing_run_has_the_same_sentences_everywhere(exercises, app):
     (hint,) = re.findall(r"Step through it: (.*) --gui", report)
     replay = words_of(hint)[2:]
     recording = ROOT / replay[replay.index("--replay") + 1]
-    checks = tuple(replay[replay.index("--check") + 1].split(","))
 
-    window, events_in_window = in_window(exercises, recording, checks)
+    window, events_in_window = in_window(exercises, recording)
     site, events_on_site = on_site()
     reports = {
         "pytest": report,

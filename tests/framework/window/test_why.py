@@ -70,7 +70,7 @@ def arrow(shown, serial):
 
 def shows(shown, step, code):
     """Return whether the run stands at a step, and the pane has a line of code."""
-    text = shown.why.code.toPlainText().replace("\u200b", "")
+    text = shown.why.steps.toPlainText().replace("\u200b", "")
     return shown.why.isVisible() and shown.session.snapshot.position == step and code in text
 
 
@@ -192,6 +192,19 @@ def test_a_failure_without_events_shows_the_messages_of_its_chain(opened, tmp_pa
 
 
 @pytest.mark.slow
+def test_a_recording_opens_with_what_the_program_has_printed(opened, tmp_path):
+    source = FAILS.replace(TESTS, f'print("offered", offer.price)\n        {TESTS}')
+    shown = opened(source)
+    recording = tmp_path / "run.jsonl"
+    run(lecture=1, algorithm="Talker", devices=3, type="sync", exercises=tmp_path, record=recording)
+    shown.session.request("open", str(recording))
+    settled(shown.session)
+    snapshot = shown.session.snapshot
+    assert [line.text for line in snapshot.step.failure.printed] == ["offered 6"]
+    assert snapshot.output.startswith("offered 5\noffered 3\n")
+
+
+@pytest.mark.slow
 def test_a_step_of_an_answer_can_be_clicked(at):
     shown = at(7, FAILS)
     click_text(shown, shown.why.steps, "Step 6")
@@ -245,7 +258,7 @@ def test_an_enlarged_answer_returns_the_room_of_the_diagrams_when_it_is_closed(a
     shown = at(7, FAILS)
     shown.why.more.setChecked(True)
     assert not shown.network.isVisible()
-    QTest.keyClick(shown.why.code, Key.Key_Escape)
+    QTest.keyClick(shown.why.steps, Key.Key_Escape)
     assert (shown.network.isVisible(), shown.why.isVisible()) == (True, False)
 
 

@@ -1,0 +1,77 @@
+"""The command that a report prints is short, shows what was printed, and stops in a debugger."""
+
+import json
+import re
+
+import pytest
+
+from emulators.course.catalog import current_course
+from emulators.grading.recording_names import recording_name
+from emulators.grading.suites import suite
+from tests.framework.command_line import command, process, words_of
+from tests.framework.offers import FAILS, OFFERS, STORES, TESTS
+
+PRINTS = FAILS.replace(TESTS, f'print("offered", offer.price, "\\033[2J")\n        {TESTS}')
+PROGRAM = ("--lecture", 1, "--algorithm", "Talker", "--devices", 3)
+
+
+def replay_command(folder, source, *options):
+    """The arguments of the command that a search prints for a program, without ``--gui``."""
+    (folder / "exercise1.py").write_text(source, encoding="utf-8")
+    report = command(*options, *PROGRAM, "--exercises", folder, "--record", folder / "run.jsonl")
+    (typed,) = re.findall(r"Step through it: (.*) --gui", report.out)
+    return words_of(typed)[2:]
+
+
+@pytest.mark.parametrize("search", ["stress", "explore"])
+def test_a_replay_takes_its_checks_from_the_recording(tmp_path, search):
+    arguments = replay_command(tmp_path, OFFERS, search, "--check", "message_budget=2")
+    assert "--check" not in arguments
+    replay = command(*arguments)
+    assert (replay.status, "message_budget is violated" in replay.out) == (1, True)
+    assert command(*arguments, "--check", "none").status == 0
+
+
+def test_a_property_from_a_file_stays_in_the_command(tmp_path):
+    file = tmp_path / "safety.py"
+    file.write_text("def cheap(devices):\n    return devices[2]._best['apples'] < 6\n", "utf-8")
+    arguments = replay_command(tmp_path, OFFERS, "explore", "--check", f"{file}:cheap")
+    assert arguments[-2:] == ["--check", f"{file}:cheap"]
+    header, *events = (tmp_path / "run.jsonl").read_text("utf-8").splitlines()
+    assert "safety.py" not in header
+
+    fields = json.loads(header)
+    fields["options"]["checks"] = [f"{file}:cheap"]
+    (tmp_path / "run.jsonl").write_text("\n".join([json.dumps(fields), *events, ""]), "utf-8")
+    assert command(*arguments[:-2]).status == 2
+
+
+@pytest.mark.slow
+def test_each_case_has_a_recording_of_its_own_whose_command_fits_one_line():
+    for lecture in current_course().valid_lectures():
+        cases = suite(lecture.number) if 1 <= lecture.number <= 20 else ()
+        names = {recording_name(lecture.number, case.name) for case in cases}
+        assert len(names) == len(cases)
+        for name in names:
+            line = f"  Step through it: python3 exercise_runner.py --replay grading/{name} --gui"
+            assert len(line) <= 100
+
+
+@pytest.mark.slow
+def test_stepping_opens_with_what_the_program_has_printed(tmp_path):
+    arguments = replay_command(tmp_path, PRINTS, "explore", "--check", "termination")
+    done = process("exercise_runner.py", *arguments, "--type", "stepping", "--no-gui", input="q\n")
+    opening, _, _ = done.stdout.partition("Stopped at the failure")
+    assert "Device 2 prints: offered 6 \N{REPLACEMENT CHARACTER}[2J" in opening
+
+
+@pytest.mark.slow
+def test_stepping_stops_at_a_breakpoint_that_was_added_since_and_then_opens(tmp_path):
+    arguments = replay_command(tmp_path, FAILS, "explore", "--check", "termination")
+    source = FAILS.replace(STORES, f"breakpoint()\n            {STORES}")
+    (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
+    typed = "p offer.price\nc\np offer.price\nq\nq\n"
+    done = process("exercise_runner.py", *arguments, "--type", "stepping", "--no-gui", input=typed)
+    assert "(device 1) 5\n" in done.stdout
+    assert "(device 2) 6\n" in done.stdout
+    assert "Stopped at the failure" in done.stdout
