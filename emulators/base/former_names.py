@@ -633,6 +633,7 @@ MOVED = {
     "grading.grader": "grading.error_verdicts",
     "grading.parallel.case_worker": "workers.worker",
     "grading.parallel.judging": "workers.local",
+    "grading.reports.text_and_json": "grading.reports.terminal_layout",
     "grading.runs": "grading.schedules grading.short_runs",
     "grading.submission": "grading.run_matrix",
     "grading.verdict": "grading.outcome",

@@ -46,12 +46,14 @@ NOT_JUDGED = "not judged"
 NOTHING_TO_CHECK = "nothing to check"
 NOT_CHECKED = "not checked"
 NOT_IMPLEMENTED = "not implemented yet"
+NOT_TESTED = "not tested"
 
 _NAMES = {
     NOTHING_TO_JUDGE: NOTHING_TO_CHECK,
     NOT_JUDGED: NOT_CHECKED,
     "not yet implemented": NOT_IMPLEMENTED,  # a case, in the results of `grade`
     "to do": NOT_IMPLEMENTED,  # a case, in the checklist of a task
+    "could not run": NOT_TESTED,  # a case
 }
 
 

@@ -7,10 +7,12 @@ import io
 import os
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 from emulators.base.outcomes import BAD, GOOD, OPEN
+from emulators.base.source_locations import SourceLocation
 from emulators.base.usage_error import UsageError, missing_folder_error, warn
 from emulators.bootstrap.course_folders import defines_lectures
 from emulators.bootstrap.file_locations import COURSE_VARIABLE, PROVIDED_COURSE_DIR
@@ -23,7 +25,7 @@ from emulators.course.catalog import BUILTIN_COURSE, current_course, using_cours
 from emulators.grading.grader import Judging, Report, prepare_data
 from emulators.grading.outcome import CouldNotRun, Outcome
 from emulators.grading.parallel.judging import ParallelJudging
-from emulators.grading.reports import text_and_json
+from emulators.grading.reports import terminal_layout, text_and_json
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.course_platforms import FORMS, write
 from emulators.grading.submission import Submission
@@ -59,16 +61,13 @@ class GradeResult(CommandResult):
             text_and_json.summary(graded), _tone(graded), status=graded.status, table=table
         )
         self._lines = [*(text_and_json.line(verdict, io.StringIO()) for verdict in graded.verdicts)]
-        self._lines += [note] * bool(note) + [*text_and_json.rest(graded, io.StringIO())]
-        failed = (
-            verdict for verdict in graded.verdicts if verdict.outcome in _FAULTS_OF_SUBMISSION
-        )
+        self._lines += [note] * bool(note) + [*terminal_layout.rest(graded, io.StringIO())]
+        leading = [cause.verdict for cause in causes(graded.verdicts)]
+        failed = (verdict for verdict in leading if verdict.outcome in _FAULTS_OF_SUBMISSION)
         if first := next(failed, None):
             self.hint, self.place = first.hint, first.place
             self.recorded = _recorded(first, program)
-        self.why = next(
-            filter(None, (cause.verdict.why for cause in causes(graded.verdicts))), None
-        )
+        self.why = next(filter(None, (verdict.why for verdict in leading)), None)
 
     @property
     def report(self) -> Sequence[str]:
@@ -97,6 +96,9 @@ class GradeListener(Listener):
     def judged(self, verdict: Verdict) -> None:
         """Hear of a verdict, as soon as it is known."""
 
+    def cut_off(self) -> None:
+        """Hear that grading ends before it has all verdicts."""
+
 
 class NotGraded(RuntimeError):
     """Raised if an isolated submission has no grade, for a reason that is not its own."""
@@ -113,8 +115,14 @@ def grade(request: GradeRequest, listener: GradeListener | None = None) -> Grade
         if request.isolated:
             with _trusted_course(request.lecture, program):
                 return _isolated(request, program, listener)
-        with on_stuck_code(print_stuck_code), handle_signals({"SIGTSTP": suspend_process}):
+        report_stuck_code = partial(_report_stuck_code, listener)
+        with on_stuck_code(report_stuck_code), handle_signals({"SIGTSTP": suspend_process}):
             return GradeResult(_tested(request, program, listener), program)
+
+
+def _report_stuck_code(listener: GradeListener, place: SourceLocation) -> None:
+    listener.cut_off()
+    print_stuck_code(place)
 
 
 def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Report:

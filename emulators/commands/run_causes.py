@@ -1,20 +1,20 @@
-"""Causes of a failed run: each violation with its chain, and those that repeat it."""
+"""Causes of a failed run: each violation with its chain, the most useful one first."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 
 from emulators.base.device_names import report_with_names, with_names
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures
-from emulators.base.phrases import listed
+from emulators.base.outcomes import describe_violated
 from emulators.events.model import Event
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import has_chain, indented, shown_lines
+from emulators.explanation.reporting import has_chain, indented
 from emulators.properties.describe_violations import format_violation
 from emulators.properties.violation import Violation
 from emulators.runs.prepared_run import Result
-from emulators.runs.verdict import RunVerdict, is_deadlock, untouched_parts
+from emulators.runs.verdict import RunVerdict, is_deadlock, untouched_parts, violation_order
 
 _MOST_TRACED = 3
 """Violations of one run that are traced: each repeats it."""
@@ -22,18 +22,14 @@ _MOST_TRACED = 3
 
 @dataclass
 class Cause:
-    """A violation with its chain. It stands for a `failure`, if the run has reported one.
-
-    `alike` has the chains of other properties that end in the same lines, by their names.
-    """
+    """A violation with its chain. It stands for a `failure`, if the run has reported one."""
 
     violation: Violation
     why: Why
     failure: Failure | None = None
-    alike: dict[str, Why] = field(default_factory=dict)
 
     def lines(self, run: Result) -> list[str]:
-        """Return its report: what is wrong, the chain, and what else is violated in that way."""
+        """Return its report: what is wrong, and the chain that leads to it."""
         names = run.device_names
         if self.failure is not None:
             failures = [self._with_chain(self.failure, run), *run.failures[1:]]
@@ -48,9 +44,16 @@ class Cause:
             chain = indented(self.why.text())
             liars = run.emulator.liars
             lines = list(format_violation(shown, run.source_locations, liars, chain, names))
-        verb = "is" if len(self.alike) == 1 else "are"
-        alike = [f"  {listed(self.alike)} {verb} violated in the same way."] * bool(self.alike)
-        return "\n".join([*lines, *alike]).rstrip().split("\n")
+        return "\n".join(lines).rstrip().split("\n")
+
+    def summary(self, run: Result) -> str:
+        """Return the one line that reports it after a more useful cause."""
+        if self.failure is not None:
+            text = self.failure.headline
+        else:
+            reason, _, _ = self.violation.reason.partition("\n")
+            text = f"{describe_violated(self.violation.property)}: {reason}"
+        return f"Also: {with_names(text, run.device_names)}"
 
     def _with_chain(self, failure: Failure, run: Result) -> Failure:
         """Return a failure with the chain in place of its last message, or of who waits where."""
@@ -64,31 +67,32 @@ class Cause:
 
 
 def causes_of(run: Result, verdict: RunVerdict, explain: Callable[[Violation], Why]) -> list[Cause]:
-    """Return the causes of a run, first the one that its verdict names.
+    """Return the causes of a run: a failure, then a broken rule, then a lack of progress.
 
     What the end of a run lacks after a failure or a deadlock follows from that, and is not traced.
     Nor is the run of a program that is not implemented yet.
     """
-    found = [judgement.violation for judgement in verdict.judgements if judgement.violation]
-    is_recorded = run.config.finding is not None and bool(verdict.judgements[0].violation)
-    violations = found[:is_recorded] + sorted(found[is_recorded:], key=lambda found: found.at_end)
-    causes: list[Cause] = []
-    if not is_recorded and (run.todos or untouched_parts(run.config)):
+    violations = [judgement.violation for judgement in verdict.judgements if judgement.violation]
+    if run.config.finding is not None and verdict.judgements[0].violation:
+        # A replay must lead with the violation that was recorded, even if another is more useful.
+        recorded, *others = violations
+        violations = [recorded, *sorted(others, key=violation_order)]
+        return [Cause(violation, explain(violation)) for violation in violations[:_MOST_TRACED]]
+    if run.todos or untouched_parts(run.config):
         return []
-    if not is_recorded and (run.failures or is_deadlock(run)):
-        failure = next(iter(run.failures), None)
-        if (first := _violation_of(failure, violations, run)) is not None:
-            causes.append(Cause(first, explain(first), failure))
-        violations = [other for other in violations if not other.at_end and other is not first]
-    for violation in violations[: _MOST_TRACED - len(causes)]:
-        why = explain(violation)
-        marked = shown_lines(why)
-        same = (cause for cause in causes if marked and shown_lines(cause.why) == marked)
-        if cause := next(same, None):
-            cause.alike[violation.property] = why
-        else:
-            causes.append(Cause(violation, why))
-    return causes
+
+    violations.sort(key=violation_order)
+    if not run.failures and not is_deadlock(run):
+        return [Cause(violation, explain(violation)) for violation in violations[:_MOST_TRACED]]
+
+    failure = next(iter(run.failures), None)
+    ending = _violation_of(failure, violations, run)
+    broken = [other for other in violations if not other.at_end and other is not ending]
+    causes = [Cause(violation, explain(violation)) for violation in broken[: _MOST_TRACED - 1]]
+    if ending is None:
+        return causes
+    cause = Cause(ending, explain(ending), failure)
+    return [*causes, cause] if ending.property == "deadlock" else [cause, *causes]
 
 
 def _violation_of(

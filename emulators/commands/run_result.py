@@ -81,7 +81,7 @@ class RunResult(CommandResult):
 
     @cached_property
     def causes(self) -> list[Cause]:
-        """What has gone wrong, each with its chain; first what the verdict names."""
+        """What has gone wrong, each with its chain; the most useful cause first."""
         run = self.run
         if self.explain is None or not self.failed or run.departure or run.ended == "interrupted":
             return []
@@ -91,7 +91,7 @@ class RunResult(CommandResult):
 
     @property
     def why(self) -> Why | None:  # type: ignore[override]
-        """The explanation that leads from the failure in the verdict back to the program."""
+        """The explanation that leads from the first failure back to the program."""
         return self.causes[0].why if self.causes else None
 
     @property
@@ -103,11 +103,26 @@ class RunResult(CommandResult):
             "Properties": self.property_lines(),
         }
         lines = (line for title, lines in parts.items() if lines for line in (title, *lines))
-        reports = [*format_grouped_failures(self.run.emulator.warnings), *self.failure_reports()]
-        causes = (line for cause in reversed(self.causes) for line in ("", *cause.lines(self.run)))
-        departure = self.departure_lines()
-        without_end = [*self.why_without_end(), *self.limit_lines()]
-        return [*lines, *departure, *reports, *without_end, *causes, *self.how_to_repeat()]
+        return [
+            *lines,
+            *self.departure_lines(),
+            *format_grouped_failures(self.run.emulator.warnings),
+            *self.why_without_end(),
+            *self.limit_lines(),
+            *self.cause_lines(),
+            *self.failure_reports(),
+            *self.how_to_repeat(),
+        ]
+
+    def cause_lines(self, show_all: bool = False) -> list[str]:
+        """Return the report on the first of the `causes`, and a line on each of the others."""
+        lines: list[str] = []
+        for cause in self.causes:
+            if lines and not show_all:
+                lines.append(cause.summary(self.run))
+            else:
+                lines += ["", *cause.lines(self.run)]
+        return lines
 
     def statistics_lines(self) -> list[str]:
         """Return the counts of messages and faults, in all and for each device."""
@@ -121,11 +136,14 @@ class RunResult(CommandResult):
         departure = self.run.departure
         return [f"Replay: {self.run.name_devices_in(departure)}"] if departure else []
 
-    def failure_reports(self) -> list[str]:
-        """Return the reports of the failures, but for the one that is among the `causes`."""
+    def failure_reports(self, show_all: bool = False) -> list[str]:
+        """Return the reports of the failures, but for the one that is among the `causes`.
+
+        After that one, each of the others has only its first line and its place.
+        """
         reports = format_grouped_failures(self.failures)
         if any(cause.failure for cause in self.causes):
-            del reports[0]
+            reports = reports[1:] if show_all else list(map(_shortened, reports[1:]))
         if not reports:
             return []
         from emulators.base.device_names import report_with_names
@@ -160,8 +178,7 @@ class RunResult(CommandResult):
 
     def _chains(self) -> dict[str, Why]:
         """Return the chain of each property that was traced, by its name."""
-        own = {cause.violation.property: cause.why for cause in self.causes}
-        return own | {name: why for cause in self.causes for name, why in cause.alike.items()}
+        return {cause.violation.property: cause.why for cause in self.causes}
 
     def why_without_end(self) -> list[str]:
         """Return in words why a run has hit its limit: all devices wait, or some send for ever."""
@@ -232,6 +249,12 @@ class RunResult(CommandResult):
         from emulators.explanation.reporting import as_shown
 
         return as_shown(self.why, self.failures[0].place if self.failures else None).as_dict()
+
+
+def _shortened(report: str) -> str:
+    headline, *details = report.split("\n")
+    place = [line for line in details[:1] if line.startswith("  at ")]
+    return "\n".join([f"Also: {headline}", *place])
 
 
 def _may_have_names(run_devices: Sequence[Device]) -> bool:

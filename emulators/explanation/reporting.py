@@ -16,11 +16,6 @@ def has_chain(why: Why | None) -> bool:
     return why is not None and bool(why.steps or why.lines)
 
 
-def lacks_faults(why: Why | None, faults: int) -> bool:
-    """Return whether the steps of a chain leave out some of so many faults of its run."""
-    return faults > sum(step.is_fault for step in (why.steps if why else ()))
-
-
 def with_device_names(why: Why, names: Names, lines: Iterable[WhyLine] = ()) -> Why:
     """Return an explanation that carries the names of its run's devices.
 

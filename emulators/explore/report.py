@@ -20,7 +20,7 @@ from emulators.base.outcomes import (
 )
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import as_shown, has_chain, indented, lacks_faults
+from emulators.explanation.reporting import as_shown, has_chain, indented
 from emulators.explore.answer import (
     HOLDS,
     REACHED,
@@ -54,10 +54,7 @@ def format_report(
     """
     example = answer.counterexample
     if example is not None:
-        if with_run and example.lines:
-            yield from _format_run(example, in_full)
-        why = example.why if with_run else None
-        yield from _format_violation(answer.verdict, example, why)
+        yield from _format_counterexample(answer.verdict, example, with_run, in_full)
         return
 
     reasons = answer.because
@@ -76,25 +73,25 @@ def format_report(
         yield from _format_properties(answer)
 
 
-def _format_run(example: Counterexample, in_full: bool) -> Iterator[str]:
-    """Yield the lines that show the events of a counterexample.
+def _format_counterexample(
+    verdict: str, example: Counterexample, with_run: bool, in_full: bool
+) -> Iterator[str]:
+    """Yield what is wrong with a run, why, and how to see it again.
 
-    If the report also has a chain of causes (`example.why`), it replaces the list of events unless
-    `in_full` is set. Then only the number of events is given, followed by the faults if the chain
-    leaves any of them out.
+    A chain of causes (`example.why`) replaces the list of events, unless `in_full` is set.
     """
-    events = list(enumerate(example.lines, start=1))
+    has_events = with_run and bool(example.lines)
     # The reason of a livelock refers to the last moves, so the reader has to see them.
     is_livelock = example.violation.property == "livelock"
-    if in_full or is_livelock or not has_chain(example.why):
+    lists_events = in_full or is_livelock or not has_chain(example.why)
+    if has_events and lists_events:
         yield "The run:"
-        yield from _format_events(events)
-        return
-    yield f"The run has {_format_count(len(events), 'event')} (see --show-all)."
-    faults = [(number, event) for number, event in events if event.is_fault]
-    if lacks_faults(example.why, len(faults)):
-        yield "  Its faults:"
-        yield from _format_events(faults)
+        yield from _format_events(list(enumerate(example.lines, start=1)))
+    yield from _format_violation(verdict, example, example.why if with_run else None)
+    if has_events and not lists_events:
+        yield f"The run has {_format_count(len(example.lines), 'event')} (see --show-all)."
+    if example.recording is not None:
+        yield from replay_hint_lines(example.recording, example.config.exercises, example.checks)
 
 
 def _format_events(events: list[tuple[int, EventLine]]) -> Iterator[str]:
@@ -111,7 +108,7 @@ def _format_events(events: list[tuple[int, EventLine]]) -> Iterator[str]:
 
 
 def _format_violation(verdict: str, example: Counterexample, why: Why | None) -> Iterator[str]:
-    """Yield the lines that say what is wrong with a run, why, and how to see it again."""
+    """Yield the lines that say what is wrong with a run, and why."""
     violation = example.violation
     for line in _format_headline(verdict, violation):
         yield with_names(line, example.names)
@@ -125,8 +122,6 @@ def _format_violation(verdict: str, example: Counterexample, why: Why | None) ->
         yield f"  try: {with_names(violation.hint, example.names)}"
     if example.prevention:
         yield f"This does not happen {with_names(example.prevention, example.names)}."
-    if example.recording is not None:
-        yield from replay_hint_lines(example.recording, example.config.exercises, example.checks)
 
 
 def _format_headline(verdict: str, violation: Violation) -> list[str]:

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable, Mapping
 
 from emulators.base.outcomes import NOTHING_TO_CHECK
 from emulators.base.phrases import devices
+from emulators.grading.closeness import TriedRun
 from emulators.grading.graded_run import GradedRun
 from emulators.grading.rules import Rules
 from emulators.grading.stories.situations import Situations
@@ -31,6 +32,16 @@ class Coverage:
         self._notes: dict[str, None] = {}
         self._situations = Situations()
         self.rules = Rules()
+        self._tried: list[tuple[object, list[TriedRun]]] = []
+
+    def runs_with(self, checks: object) -> list[TriedRun]:
+        """Return the list that collects the runs of this case with these checks."""
+        for known, runs in self._tried:
+            if known == checks:
+                return runs
+        runs = []
+        self._tried.append((checks, runs))
+        return runs
 
     def add(self, run: GradedRun) -> None:
         """Count a run."""

@@ -28,7 +28,7 @@ from emulators.runs.recorded_violation import serialize_violation
 from emulators.runs.replay_hint import format_replay_command
 from emulators.runs.run import RunConfig
 from emulators.scenarios.attack import Attack
-from emulators.scenarios.corners import format_mix
+from emulators.scenarios.corners import describe_mix
 
 _OF_STORY = 3
 MOST_PLAYED = 500
@@ -40,7 +40,7 @@ MOST_REPEATED = 50_000
 def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = True) -> Evidence:
     """Return the evidence for a failed run: a recording to replay, and a page that plays it.
 
-    `context` says how many runs failed. The data of a `page` take long.
+    `context` says which runs fail. The data of a `page` take long.
     """
     wanted, played = recording is not None, None
     if is_costly(run):
@@ -117,7 +117,7 @@ def described(config: RunConfig) -> str:
         if config.attack is None or (is_cut and not config.decisions)
         else ""
     )
-    mix = f" ({words})" if (words := format_mix(config.mix)) else ""
+    mix = f", {words}" if (words := describe_mix(config.mix)) else ""
     return f"{config.algorithm}, {config.type}, {config.devices} devices{seed}{mix}"
 
 

@@ -33,6 +33,7 @@ from emulators.grading.error_verdicts import (
 from emulators.grading.outcome import (
     CouldNotRun,
     Failed,
+    FailureKind,
     NotAsked,
     NothingToCheck,
     NotPassed,
@@ -276,8 +277,11 @@ class Judging:
                 return _blocked_by(earlier, case)
         lost = [earlier for earlier in self.verdicts_before(case) if not earlier.earns]
         failures = [earlier for earlier in lost if earlier.outcome is Outcome.FAILED]
-        cause = next((failure for failure in failures if not failure.only_rule), None)
+        harmful = [failure for failure in failures if not failure.only_rule]
+        cause = min(harmful, key=lambda failure: failure.failure_kind, default=None)
         verdict = self._tested_after_failure(case) if cause else self._tested(case)
+        if cause and _says_more(verdict, cause):
+            return self._with_evidence(verdict)
         if verdict.only_rule and failures:
             cause = cause or failures[0]
         if verdict.outcome is Outcome.FAILED and cause:
@@ -306,6 +310,22 @@ class Judging:
         if ahead is not None and ahead.outcome is not Outcome.FAILED:
             return ahead
         return self._judge(case, replace(self.submission, evidence=False, until_failure=True))
+
+    def _with_evidence(self, brief: Verdict) -> Verdict:
+        """Test a case again that has failed without evidence. Its points stay as they are."""
+        if not self.submission.evidence:
+            return brief
+        full = self._tested(brief.case)
+        return full if (full.outcome, full.points) == (brief.outcome, brief.points) else brief
+
+
+def _says_more(later: Verdict, earlier: Verdict) -> bool:
+    """Return whether a failure is nearer to the bug than that of an earlier case of its task."""
+    return (
+        later.outcome is Outcome.FAILED
+        and later.case.task == earlier.case.task
+        and later.failure_kind < earlier.failure_kind
+    )
 
 
 def _blocked_by(earlier: Verdict, case: Case) -> Verdict:
@@ -379,11 +399,13 @@ def _verdict(case: Case, submission: Submission) -> Verdict:
     except Unresponsive as error:  # a second time, while the first one is reported
         place = location_of_error(error) if is_theirs(submission, error) else None
         words = f"{error}" + (f", at {place}" if place else "")
-        return Verdict(case, Outcome.FAILED, words, case.sentence, gist=str(error), place=place)
+        verdict = Verdict(case, Outcome.FAILED, words, case.sentence, gist=str(error), place=place)
+        return replace(verdict, failure_kind=FailureKind.ERROR)
     except pytest_outcomes() as error:
         return verdict_of_pytest_call(case, submission, error)
     except Exception as error:
-        return verdict_of_error(case, submission, error, partial(_is_sound, case, submission))
+        verdict = verdict_of_error(case, submission, error, partial(_is_sound, case, submission))
+        return replace(verdict, failure_kind=FailureKind.ERROR) if verdict.place else verdict
     if broken_rule := submission.coverage.rules.broken:
         return _verdict_of_harmless_rule(case, broken_rule)
     return Verdict(case, Outcome.PASSED)
@@ -403,6 +425,7 @@ def _verdict_of(case: Case, ending: NotPassed) -> Verdict:
         ending.details,
         gist=ending.gist,
         place=ending.place,
+        failure_kind=ending.failure_kind,
     )
 
 

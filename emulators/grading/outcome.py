@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
-from enum import Enum
+from enum import Enum, IntEnum
 from pathlib import Path
 from typing import Any
 
@@ -60,11 +60,21 @@ class Outcome(Enum):
         return BAD
 
 
+class FailureKind(IntEnum):
+    """How directly a failure points at its bug. A report leads with the lowest."""
+
+    ERROR = 1
+    """An exception, an endless loop, or a message to a wrong address."""
+    VIOLATION = 2
+    NO_END = 3
+    """The run merely does not end, or something is missing because it does not."""
+
+
 @dataclass(frozen=True)
 class Evidence:
     """Evidence for a failed case: the shortest run that shows it.
 
-    `run` names it: type, devices, seed, and how many of how many runs failed. `why` leads from
+    `run` names it: type, devices, seed, and in which runs the program fails. `why` leads from
     it to the program, and `lines` is that as text. `recording` was written for `replay`, the
     command that runs it again; `window` is the command that opens it in the window. `played` has
     what the page of a run needs to play its last events. `exempt` names the devices that were not
@@ -109,6 +119,8 @@ class NotPassed(Exception):
     """
 
     outcome = Outcome.FAILED
+    failure_kind = FailureKind.VIOLATION
+    """How directly the failure points at its bug. The framework sets it."""
 
     def __init__(
         self,
@@ -146,7 +158,7 @@ class NotYetImplemented(NotPassed):
 
 
 class CouldNotRun(NotPassed):
-    """Raise this to end a case as *could not run*, for example because the file does not load."""
+    """Raise this to end a case as *not tested*, for example because the file does not load."""
 
     outcome = Outcome.COULD_NOT_RUN
 

@@ -19,21 +19,31 @@ from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_path
 from emulators.course.unfinished import UNTOUCHED, format_with_location, unfinished_parts_with_lines
 from emulators.grading.classes.reached_code import reached_lines
+from emulators.grading.closeness import (
+    FurtherRuns,
+    TriedRun,
+    describe_closeness,
+    fails_only_with_scenario,
+    fails_reliably,
+)
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import described, evidence, tracing
+from emulators.grading.failure_order import kind_of_run, order_in_run, with_wrong_address_first
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import (
     CouldNotRun,
     Evidence,
     Failed,
+    FailureKind,
     NothingToCheck,
     NotPassed,
     NotYetImplemented,
 )
 from emulators.grading.resource_limits import REASONABLE_EFFORT, too_slow
 from emulators.grading.run_execution import Repair, graded_run
+from emulators.grading.run_hints import hint_for
 from emulators.grading.short_runs import Shrink, prospect, shortened
 from emulators.grading.stories.situations import Situations
 from emulators.grading.stories.story_runner import StoryRunner
@@ -107,10 +117,11 @@ class Runs:
 
         After a failure, the remaining runs with the same number of devices are still performed,
         unless they are long. The shortest failing run is reported, with its explanation and the
-        command that replays it. A long run is shrunk first, which works best if the run violates a
-        promised property.
+        command that replays it. A run with an exception is preferred, and one that merely does not
+        end comes last. A few runs of other sizes show whether the size matters.
+        A long run is shrunk first, which works best if the run violates a promised property.
 
-        If no check has anything to check in any run, the outcome is *could not run*. With
+        If no check has anything to check in any run, the outcome is *not tested*. With
         `each=True`, that is the outcome even if just one of the checks never has anything to check.
 
         `rules` are checks of how the lecture's text does something, which a correct variant of the
@@ -132,25 +143,25 @@ class Runs:
         # Given code may be stuck by design in some runs: what its case has judged before counts.
         judged = self.coverage.judged & {*map(_name_of, judgements)} if is_given else set()
         unjudged: dict[str, str] = {}
-        long_runs, length = LongRuns(len(self)), prospect if self.shown else attrgetter("length")
-        for configs in chain(([*same_size] for _, same_size in by_size), further):
-            same, failed, shortest = 0, 0, None
+        long_runs = LongRuns(len(self))
+        preference = _usefulness if self.shown else attrgetter("length")
+        tried: list[TriedRun] = []
+        for configs in chain((list(same_size) for _, same_size in by_size), further):
+            shortest = None
             for run in self._done(configs, judgements, long_runs):
-                same += 1
+                tried.append(TriedRun.of(run, self._has_scenario))
                 situations.add(run.reached)
                 judged.update(run.judged)
                 unjudged |= run.unjudged
                 silent = silent and not run.statistics.sent
                 if run.violations:
-                    failed += 1
-                    shortest = min(shortest or run, run, key=length)
+                    shortest = min(shortest or run, run, key=preference)
                     if self.until_failure:
                         break
             if shortest is not None:
                 is_silent = silent and shortest.violations[0].property not in (FAILS, "effort")
                 why = _silence(shortest) if is_silent else None
-                context = f"{failed} of {same} such runs fail"
-                raise self.blame(shortest, context, why, share=(failed, same))
+                raise self._blame_among(tried, shortest, judgements, why)
         if silent:
             run.violations.append(_silence(run))
             if missing := _missing(run, [], self.case, self.repair):
@@ -161,6 +172,67 @@ class Runs:
         idle = [reason for name, reason in unjudged.items() if name not in judged]
         if idle and (each or not judged):
             raise NothingToCheck(idle[0])
+        self._passed_earlier(judgements).extend(tried)
+
+    @property
+    def _has_scenario(self) -> bool:
+        return self.adversary is not None or self.configs[0].network is not None
+
+    @property
+    def _needs_evidence(self) -> bool:
+        """Whether a failure is reported with its run. After a broken rule, that run is shown."""
+        return self.shown and self.coverage.rules.broken is None
+
+    def _passed_earlier(self, judgements: Sequence[Judgement]) -> list[TriedRun]:
+        algorithms = {config.algorithm for config in self.configs[:1]}
+        return self.coverage.runs_with((algorithms, tuple(judgements)))
+
+    def _blame_among(
+        self,
+        tried: list[TriedRun],
+        run: GradedRun,
+        judgements: Sequence[Judgement],
+        violation: Violation | None,
+    ) -> Failed:
+        """Return the failure of a run, which says in which runs the program fails and passes."""
+        if not run.story:  # each story checks something else
+            tried = self._passed_earlier(judgements) + tried
+            if self._needs_evidence:
+                tried += self._further_runs(tried, run, judgements)
+        shown, how = (run, "") if violation else self._shortened(run)
+        if shown.config.devices != run.config.devices:
+            tried.append(TriedRun.of(shown, self._has_scenario))
+        share = sum(other.has_failed for other in tried), len(tried)
+        context = describe_closeness(tried) + how
+        failure = self.blame(shown, context, violation, shortens=False, share=share)
+        # A case's hint is about what is special in that case. Here, that is known to be the reason.
+        is_due_to_scenario = self.adversary is None and fails_only_with_scenario(tried)
+        if self.case and is_due_to_scenario and failure.failure_kind is not FailureKind.ERROR:
+            failure.hint = failure.hint or self.case.hint
+        return failure
+
+    def _further_runs(
+        self, tried: Sequence[TriedRun], failed: GradedRun, judgements: Sequence[Judgement]
+    ) -> list[TriedRun]:
+        """Find out whether a failure depends on the network, or on the number of devices."""
+        checks = (*judgements, *self.always)
+        further = FurtherRuns(failed, partial(self._attacked, judgements=checks))
+        size = failed.config.devices
+        alike = [config for config in self.configs if config.type == failed.config.type]
+        same_size = [config for config in alike if config.devices == size]
+        if not same_size:
+            return []
+        runs = []
+        if self._has_scenario and self.adversary is None:
+            runs += further.without_scenario(replace(same_size[0], network=None))
+        if fails_reliably(tried):
+            # Checks that a case applies to several sizes are not written for a certain one.
+            has_sizes = len({config.devices for config in self.configs}) > 1
+            is_resizable = has_sizes and not (self._has_scenario or same_size[0].decisions)
+            untried = [config for config in alike if config.devices > size]
+            resizable = same_size[0] if is_resizable else None
+            runs += further.with_other_sizes(untried, self._has_scenario, resizable)
+        return runs
 
     def __iter__(self) -> Iterator[GradedRun]:
         """Do the runs one after another, and raise `Failed` for one that fails."""
@@ -172,7 +244,7 @@ class Runs:
     def blame(
         self,
         run: GradedRun,
-        context: str = "the first that fails",
+        context: str = "the first run that fails",
         violation: Violation | None = None,
         shortens: bool = True,
         share: tuple[int, int] | None = None,
@@ -187,14 +259,12 @@ class Runs:
         unless `shortens` is false. `share` is a pair: the number of failed runs, and the total
         number of runs. `shrink` replaces the default shrinking procedure.
         """
-        # After a broken rule, the report shows that one's run, and its recording must stay.
-        needs_evidence = self.shown and self.coverage.rules.broken is None
         if violation is not None:
             run.violations.insert(0, violation)
-        elif shortens and needs_evidence and not self.repair:
-            run, how = shortened(run, self, shrink)
+        elif shortens:
+            run, how = self._shortened(run, shrink)
             context += how
-        guilty = run.violations[0]
+        guilty = run.violations[0] = with_wrong_address_first(run)
         warned = [
             f"the run also warned: {warning.problem} ({warning.place}): {warning.hint}"
             if warning.place
@@ -202,7 +272,7 @@ class Runs:
             for warning in run.warnings[:1]
         ]
         shown = None
-        if needs_evidence:
+        if self._needs_evidence:
             usually = partial(evidence, recording=self.recording, page=self.pages)
             plain = Evidence(f"{described(run.config)}; {context}")
             shown = plain if self.repair else (self.evidence_of or usually)(run, context)
@@ -211,15 +281,22 @@ class Runs:
             shown = Evidence(described(run.config), trace=tracing(run, self.repair))
         errors = (event[3] for event in guilty.events if event[0] == "fail")
         error = next(errors, None) if guilty.property == FAILS else None
-        return Failed(
+        failure = Failed(
             guilty.reason,
             guilty.sentence,
-            "; ".join(filter(None, [guilty.hint, *warned])),
+            "; ".join(filter(None, [hint_for(run), *warned])),
             shown,
             gist=_gist_of(error) if error else "",
             place=error.place if error else None,
             check=guilty.property,
         )
+        failure.failure_kind = kind_of_run(run)
+        return failure
+
+    def _shortened(self, run: GradedRun, shrink: Shrink | None = None) -> tuple[GradedRun, str]:
+        if self._needs_evidence and not self.repair:
+            return shortened(run, self, shrink)
+        return run, ""
 
     # -- one run
 
@@ -319,13 +396,18 @@ def _run(
     else:  # all that is asked for holds: what fails elsewhere is the matter of another case
         about = [one for one in failures if _is_in(one, case.parts)]
     run.violations += [_as_violation(failure, run) for failure in about]
-    run.violations.sort(key=_moment)
+    run.violations.sort(key=order_in_run)
     missing = _missing(run, failures, case, repair)
     if missing:
         raise _not_yet(missing)
     if run.doubt is not None and not run.violations:
         raise run.doubt
     return run
+
+
+def _usefulness(run: GradedRun) -> tuple[FailureKind, int]:
+    """Return a key by which to choose the failing run that is shown: the lower, the better."""
+    return kind_of_run(run), prospect(run)
 
 
 def _name_of(judgement: Judgement) -> str:
@@ -438,17 +520,6 @@ def _is_in(failure: Failure, parts: Sequence[str]) -> bool:
     """Return whether a device failed in one of these methods, or at an unknown place."""
     place = failure.place
     return place is None or any(part.endswith(f".{place.function}") for part in parts)
-
-
-def _moment(violation: Violation) -> tuple[bool, float, bool]:
-    """Return a key that sorts violations by the time at which they are complete.
-
-    What is missing in the end may be so because a device has failed: the failure is told first. A
-    device that does not end waits for something: what that is, is told first.
-    """
-    time = max((event[1] for event in violation.events), default=float("inf"))
-    is_missing = violation.at_end or not violation.events
-    return is_missing, time, violation.property == "termination"
 
 
 def _counts(failure: Failure, run: GradedRun, judged_apart: str) -> bool:

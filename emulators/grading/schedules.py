@@ -16,6 +16,7 @@ from emulators.explore.search_options import SearchOptions
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
 from emulators.grading.evidence import replay_of
+from emulators.grading.failure_order import kind_of_property
 from emulators.grading.graded_run import FAILS
 from emulators.grading.outcome import CouldNotRun, Evidence, Failed
 from emulators.grading.run_execution import graded_run
@@ -72,13 +73,15 @@ class Schedules:
             violation = example.violation
             if violation.property == FAILS:
                 violation = replace(violation, sentence=NO_FAILURE)
-            raise Failed(
+            failure = Failed(
                 violation.reason,
                 violation.sentence,
                 violation.hint,
                 _evidence(example),
                 check=violation.property,
             )
+            failure.failure_kind = kind_of_property(violation.property)
+            raise failure
         self.coverage.note(_how_far(answer, self.config))
         with contextlib.suppress(UsageError):
             graded_run(replace(self.config, **_BRIEF))  # shows the variables that devices share

@@ -8,7 +8,8 @@ from functools import partial
 
 from emulators.base.errors import UsageError
 from emulators.base.phrases import listed
-from emulators.grading.graded_run import Judgement
+from emulators.grading.closeness import FurtherRuns
+from emulators.grading.graded_run import GradedRun, Judgement
 from emulators.grading.long_runs import CUT_SHORT, LongRuns
 from emulators.grading.outcome import CouldNotRun, Failed, NotYetImplemented
 from emulators.grading.runs import Runs
@@ -164,8 +165,21 @@ class Stress:
         run = self.plain.one(replace(config, checks=()), checks_that_detect(config.checks, flaw))
         return self.plain.blame(
             run,
-            f"run {found.run_number} against an adversary fails",
+            self._describe_closeness(found, run),
             None if run.violations else flaw.violation,
             share=(1, found.run_number),
             shrink=partial(shrink_failure, found, attacker),
         )
+
+    def _describe_closeness(self, found: FoundFailure, failed: GradedRun) -> str:
+        """Say in which run the adversary has succeeded, and whether the failure needs one."""
+        text = f"fails in run {found.run_number} against an adversary"
+        if not self.plain.shown:
+            return text
+        further = FurtherRuns(failed, partial(self.plain.one, judgements=failed.judgements))
+        ordinary = further.without_scenario(replace(found.model.config, checks=()))
+        if not ordinary:
+            return text
+        if any(run.has_failed for run in ordinary):
+            return f"{text}, and also without one"
+        return f"{text}, passes {len(ordinary)} runs without one"

@@ -138,7 +138,8 @@ def case(
     - `given`: the template provides the complete class. The class earns no points, but the student
       must not break it. It is tested only briefly unless the student has changed it.
     - `hint`: what to look at, without giving away the solution. It is shown if a part is not
-      implemented yet, or if there is no run that demonstrates the failure.
+      implemented yet, if there is no run that demonstrates the failure, or if the program fails on
+      the `network` of this case and passes without it.
     - `task`: the number of the task in the lecture's text, such as `"2"` or `"2b"`. `"2.1"` is a
       step of task 2.
     - `after`: test functions earlier in the file that this case builds on. If one of them fails,
@@ -163,7 +164,7 @@ def case(
     is then worth no points and is not run, and cases that need it run without it. Inside a case, a
     failed `assert` or a call to `pytest.skip` or `pytest.fail` is a *suite error*. So is any other
     exception, unless the submission caused it: if the reference solution passes the case, the
-    outcome is *could not run*.
+    outcome is *not tested*.
     """
     names = (of,) if isinstance(of, str) else tuple(of)
     preceding = tuple(after)

@@ -9,7 +9,7 @@ from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import SourceLocation
 from emulators.explanation.answer import Why
 from emulators.explanation.reporting import as_shown, names_in
-from emulators.grading.outcome import Evidence, Outcome, shown_text
+from emulators.grading.outcome import Evidence, FailureKind, Outcome, shown_text
 from emulators.grading.suites import Case
 
 SHARE_OF_GUARANTEES = 0.75
@@ -47,6 +47,7 @@ class Verdict:
     harness_misfits: bool = False
     """Whether the submission's changed harness was used, because the template's does not fit it."""
     notes: tuple[str, ...] = ()
+    failure_kind: FailureKind = field(default=FailureKind.VIOLATION, compare=False)
 
     def __post_init__(self) -> None:
         for name in ("happened", "expected", "hint", "looked_at", "gist"):

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
+from operator import itemgetter
 from typing import TYPE_CHECKING, Any
 
 from emulators.base.errors import DEADLOCK_PROBLEM, UsageError
@@ -510,17 +511,18 @@ def _recorded_violation(
 
 
 def _violated_properties(judgements: Sequence[PropertyVerdict]) -> list[PropertyVerdict]:
-    """Return the violated properties: first those violated during the run, then at its end."""
-    during_run = []
-    at_end = []
-    for judgement in judgements:
-        if judgement.violation is None:
-            continue
-        if judgement.violation.at_end:
-            at_end.append(judgement)
-        else:
-            during_run.append(judgement)
-    return during_run + at_end
+    """Return the violated properties, the most useful one first."""
+    violated = [
+        (violation_order(judgement.violation), judgement)
+        for judgement in judgements
+        if judgement.violation is not None
+    ]
+    return [judgement for _, judgement in sorted(violated, key=itemgetter(0))]
+
+
+def violation_order(violation: Violation) -> tuple[bool, bool]:
+    """Return a sort key: what happens in a run, then what its end lacks, then that it has none."""
+    return violation.at_end, violation.property == "termination"
 
 
 def _why_unchecked(config: RunConfig) -> str:

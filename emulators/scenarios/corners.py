@@ -7,6 +7,7 @@ from random import Random
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
+from emulators.base.phrases import listed
 from emulators.base.time_units import Limits
 
 LONG_BACKLOG = "long_backlog"
@@ -20,6 +21,14 @@ STANDARD_CORNERS = (LONG_BACKLOG, SHORT_BACKLOG, EQUAL_VALUES, EMPTY_VALUES, EQU
 NO_MIX = "none"
 """A mix that consists of just this name keeps runs from drawing a mix of their own."""
 _EMPTY_MAPPING: Mapping[str, Any] = MappingProxyType({})
+_PHRASES = {
+    LONG_BACKLOG: "many requests in a row",
+    SHORT_BACKLOG: "few requests",
+    EQUAL_TIMES: "actions at the same moment",
+    ONE_NODE: "all requests to one node",
+    "low_load": "one request at a time",
+}
+"""How a report words the corner cases whose names do not speak for themselves."""
 
 
 class Corner(NamedTuple):
@@ -67,10 +76,16 @@ def draw_mix(corners: Mapping[str, Corner], seed: object) -> tuple[str, ...]:
     return tuple(names)
 
 
+def describe_mix(mix: Iterable[str]) -> str:
+    """Return a phrase such as ``with many requests in a row``, which is empty for no mix."""
+    phrases = [_PHRASES.get(name, name.replace("_", " ")) for name in mix if name != NO_MIX]
+    return f"with {listed(phrases)}" if phrases else ""
+
+
 def format_mix(mix: Iterable[str]) -> str:
-    """Return a text such as ``workload: long backlog, equal values``, which is empty for no mix.
+    """Return a text such as ``corner cases: long backlog, equal values``, or "" for no mix.
 
     `mix` has the names of the corner cases of a run. `NO_MIX` stands for none, and is left out.
     """
     names = [name.replace("_", " ") for name in mix if name != NO_MIX]
-    return f"workload: {', '.join(names)}" if names else ""
+    return f"corner cases: {', '.join(names)}" if names else ""

@@ -42,7 +42,7 @@ _MIN_RECEIPTS = 12
 _SHOWN_RECEIPTS = 3
 """This many of them stay in the truncated run, so that the reader can see the pattern."""
 _MAX_REPETITIONS = 4
-REPETITION_NOTE = ", after which it repeats itself and the violation remains"
+REPETITION_NOTE = "; the rest of the run brings nothing new"
 """Follows the size of a truncated run in a report."""
 
 MessageField = tuple[type, str]

@@ -23,11 +23,11 @@ from emulators.base.phrases import listed
 from emulators.base.source_locations import SourceLocation
 from emulators.base.time_units import seconds
 from emulators.explanation.answer import Why
-from emulators.explanation.reporting import has_chain, indented, lacks_faults, names_in
+from emulators.explanation.reporting import has_chain, indented, names_in
 from emulators.runs.config import NO_CHECKS, RunConfig
 from emulators.runs.failure_model import FailureModel
 from emulators.scenarios.attack import Attack
-from emulators.scenarios.corners import NO_MIX, format_mix
+from emulators.scenarios.corners import NO_MIX, describe_mix, format_mix
 from emulators.stress.counterexamples import StressCounterexample
 from emulators.stress.narrative import LOCAL_WAIT_TEXT, RunNarrative
 from emulators.stress.repetition import REPETITION_NOTE
@@ -40,6 +40,7 @@ BROKEN = "broken"
 NOT_BROKEN = "not broken"
 UNKNOWN = UNDECIDED
 SEVERITY_BY_VERDICT = {BROKEN: BAD, NOT_BROKEN: GOOD, UNKNOWN: OPEN}
+_MAX_LISTED_FAULTS = 3
 
 
 class _PropertyCoverage(NamedTuple):
@@ -162,15 +163,16 @@ def describe_counterexample(
     in_full: bool = False,
     why: Why | None = None,
 ) -> Iterator[str]:
-    """Yield the lines that describe a counterexample: its run, its violation, and the cause.
+    """Yield the lines that describe a counterexample: its violation, the cause, and its run.
 
     `story` has the steps of the run, which is not described without it. `why` is the chain of
     causes that leads to the violation. If there is such a chain, it takes the place of the steps,
     unless `in_full` is set.
     """
     violation = find.run.defect.violation
-    if story is not None:
-        yield from _describe_run(find.run.config, story, in_full, why)
+    shows_steps = in_full or not has_chain(why)
+    if story is not None and shows_steps:
+        yield from _describe_run(find.run.config, story, in_full, shows_steps)
     if violation.property in (NO_FAILURE_PROPERTY, EFFORT_PROPERTY):
         yield "The run fails:"
     else:
@@ -182,18 +184,17 @@ def describe_counterexample(
         yield from indented(why.text())
     if violation.hint:
         yield f"  try: {with_names(violation.hint, names)}"
+    if story is not None and not shows_steps:
+        yield from _describe_run(find.run.config, story, in_full, shows_steps)
+        # Shrinking leaves only faults that matter, so a chain that names none would mislead.
+        if find.shrink_summary and why and not any(step.is_fault for step in why.steps):
+            yield from story.format_fault_lines()[:_MAX_LISTED_FAULTS]
 
 
 def _describe_run(
-    config: RunConfig, narrative: RunNarrative, in_full: bool, why: Why | None
+    config: RunConfig, narrative: RunNarrative, in_full: bool, shows_steps: bool
 ) -> Iterator[str]:
-    """Yield the setup and the steps of a run.
-
-    `why` may have a chain of causes, which the caller shows in place of the steps. The steps are
-    then left out, unless `in_full` is set. If the chain misses some faults, the steps with a fault
-    are still listed.
-    """
-    shows_steps = in_full or not has_chain(why)
+    """Yield the setup of a run, and its steps or only their number."""
     if shows_steps:
         yield f"The run, with {_format_setup(config)}:"
     else:
@@ -203,12 +204,8 @@ def _describe_run(
         yield "  (each device has its own clock, and a message may take any time)"
     yield from _describe_timing(config.attack or Attack())
 
-    fault_lines = narrative.format_fault_lines()
     if shows_steps:
         yield from narrative.format_lines(in_full)
-    elif lacks_faults(why, len(fault_lines)):
-        yield "  The steps with a fault:"
-        yield from fault_lines
 
     if config.has_own_clocks and any(LOCAL_WAIT_TEXT in line.text for line in narrative.lines):
         yield (
@@ -223,7 +220,7 @@ def _format_setup(config: RunConfig) -> str:
     """Return a run's number of devices, its constants, and the corner cases of its workload."""
     settings = [f"{name}={value!r}" for name, value in config.settings.items()]
     setup = listed([f"{config.devices} devices", *settings])
-    if mix := format_mix(config.mix):
+    if mix := describe_mix(config.mix):
         setup += f" ({mix})"
     return setup
 

@@ -435,7 +435,8 @@ class Delivery(Property):
         """Report the last event of a message that has not arrived."""
         kind, device, envelope = event.kind, event.device, event.envelope
         self.violated(
-            f"a message for device {self._last(envelope)} came as far as device {device}",
+            f"a message for device {self._last(envelope)} never arrives: "
+            f"it came as far as device {device}",
             event,
             about=about.ignored(event) if kind == "receive" else about.message(event),
         )

@@ -203,7 +203,10 @@ def all_data_arrives(run: GradedRun) -> Answer:
     missing = unexcused(run, late)
     for hop in missing:
         if hop.event.kind == "receive":
-            reason = f"a message for device {hop.last} came as far as device {hop.device}"
+            reason = (
+                f"a message for device {hop.last} never arrives: "
+                f"it came as far as device {hop.device}"
+            )
             return run.wrong(reason, hop.event, at_end=True, about=about_data(hop.event, hop.last))
     left = {(hop.device, hop.last) for hop in hops(run, "send", DATA)}
     firsts = {hop.first for hop in pieces}

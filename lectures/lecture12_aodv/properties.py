@@ -121,7 +121,7 @@ class DataArrives(Delivery):
         subjects = about_data(event, self.wanted[late[0]])
         if event.kind != "receive" and event.envelope.destination in self.crashed:
             subjects = [about.missing(late[0], "AodvRreqMessage"), *subjects[:1]]  # another way
-        reason = f"{data} came as far as device {event.device} ({count})"
+        reason = f"{data} never arrives: it came as far as device {event.device} ({count})"
         self.violated(reason, event, about=subjects)
 
     def requested(self, run: RunView) -> list[tuple[int, int, Any]]:
@@ -146,7 +146,10 @@ class DataArrives(Delivery):
                 self.violated(reason, about=about.missing(first, "DataMessage"))
             else:
                 event = (self._stuck[key] or [self._last_hop[key]])[-1]
-                reason = f"the data of device {first} for device {last} came as far as device"
+                reason = (
+                    f"the data of device {first} for device {last} never arrives: "
+                    "it came as far as device"
+                )
                 self.violated(f"{reason} {event.device}", event, about=about_data(event, last))
 
     def _excuse(self, run: RunView, late: list[int]) -> None:

@@ -243,7 +243,7 @@ def test_a_student_who_renames_what_the_lecture_reads_is_told_so(tmp_path):
     (tmp_path / "exercise42.py").write_text(SOLUTION.replace("self.largest", "self.best"))
     told = in_course("grade", "--lecture", 42, "--exercises", tmp_path).out
     assert "Largest has no attribute largest, which the grader reads" in told
-    assert "2 could not run" in told
+    assert "2 not tested" in told
 
 
 def test_suites_can_share_a_file_beside_them(course):

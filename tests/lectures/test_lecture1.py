@@ -13,6 +13,7 @@ from lectures.lecture01_gossip.properties import (
 )
 
 CHATTY = 300  # messages among 10 devices: task 1 allows that, but 50 devices would take too long
+RING = "the neighbors are index - 1 and index + 1, modulo the number of devices"
 BRIEF = {"max_time": 20, "max_messages": 3_000}
 
 
@@ -157,19 +158,32 @@ def untold(run, index, owner, secret):
 def never_received(run, index, missing, secret):
     """The violation of a device that the secrets of some devices have not reached."""
     reason = f"device {index} never received the secret of {words.devices(missing)}"
-    for event, message in run.messages("undeliverable"):
-        why = f"device {event.device} sends to a device that does not exist:"
-        return run.wrong(
-            f"{reason}; {why} {words.format_value(message.destination)}",
-            event,
-            at_end=True,
-            about=about.message(event, "destination"),
-        )
-    listens = any(event.device == index for event, _ in run.messages("receive"))
-    is_told = any(message.destination == index for _, message in run.messages())
-    why = "does not receive what is sent to it" if is_told else "is never sent a message"
-    hint = "" if listens else f"device {index} {why}"
+    hint = hint_on_spreading(run, index, missing[0], secret)
     return run.wrong(reason, hint=hint, at_end=True, about=untold(run, index, missing[0], secret))
+
+
+def hint_on_spreading(run, index, owner, secret):
+    """What the messages show of why the secret of `owner` has not reached a device."""
+    sends = carrying(run, "send", secret)
+    if any(event.envelope.destination == index for event in sends):
+        return ""  # it was not read, on which the grader has its own hint
+    messages = [event for event in run.trace.of("send") if event.envelope.destination == index]
+    if not messages:
+        return f"device {index} is never sent a message"
+    if not sends:
+        return ""
+    ended = {event.device for event in run.trace.of("end")}
+    senders = {event.device for event in messages}
+    learners = {event.device for event in carrying(run, "receive", secret)} - {owner}
+    silent = (learners & senders & ended) - {event.device for event in sends}
+    if silent:
+        return (
+            f"device {min(silent)} learns this secret after its last send, and returns: "
+            "pass on the last news before `run` ends"
+        )
+    if not learners & senders and owner not in senders:
+        return f"no device that knows this secret ever sends to device {index}"
+    return ""
 
 
 def every_secret_arrives(run):
@@ -187,10 +201,12 @@ def not_kept(run, index, lost, secret):
     whose = f"the secret of {words.devices(lost)}"
     if brought:
         reason = f"device {index} received {whose} but did not keep it in _secrets"
+        hint = "add the secrets of every message that you receive to those in self._secrets"
     else:
+        hint = ""
         reason = f"device {index} does not have {whose} in _secrets"
     subjects = [about.value(index, "secrets", lost[0]), *map(about.ignored, brought[-1:])]
-    return run.wrong(reason, about=subjects)
+    return run.wrong(reason, hint=hint, about=subjects)
 
 
 def everybody_learns_everything(run):
@@ -260,8 +276,12 @@ def between_devices(run):
 def only_neighbors_talk(run):
     """A device sends only to its left and right neighbors."""
     for event in run.trace.of("undeliverable"):
-        reason = f"device {event.device} sends to a device that does not exist"
-        return run.wrong(reason, event, about=about.message(event, "destination"))
+        destination = words.format_value(event.envelope.destination)
+        reason = (
+            f"device {event.device} sends to device {destination}, "
+            f"which does not exist: the devices are 0 to {run.config.devices - 1}"
+        )
+        return run.wrong(reason, event, hint=RING, about=about.message(event, "destination"))
     sends = between_devices(run)
     for event in sends:
         destination = event.envelope.destination
@@ -270,6 +290,7 @@ def only_neighbors_talk(run):
                 f"device {event.device} sends to device {destination}, "
                 "which is not its neighbor on the ring",
                 event,
+                hint=RING,
                 about=about.message(event, "destination"),
             )
     return None if sends else run.nothing_to_judge("no device sends to another one")
@@ -297,7 +318,8 @@ def as_few_as_possible(run):
     if run.is_original and original.has_fewest_calls(run):
         return None
     reason = f"{sent} messages were sent among {devices} devices; {2 * devices - 2} are enough"
-    return run.wrong(reason, about=superfluous(run))
+    hint = "all devices but one must send before any knows everything; what must happen next?"
+    return run.wrong(reason, hint=hint, about=superfluous(run))
 
 
 def fewest_between_devices(run):
@@ -319,7 +341,8 @@ def fewer_than_everybody_to_everybody(run):
     if sent < devices * (devices - 1):
         return None
     reason = f"{sent} messages were sent, at least as many as when everybody tells everybody"
-    return run.wrong(reason, about=superfluous(run))
+    hint = "one device could collect all secrets first"
+    return run.wrong(reason, hint=hint, about=superfluous(run))
 
 
 # -- the cases
@@ -439,7 +462,7 @@ def test_improved_is_optimal(submission):
 @case(
     "RingGossip",
     task="1b",
-    hint="the neighbors are index - 1 and index + 1, modulo the number of devices",
+    hint=RING,
 )
 def test_the_ring_is_respected(submission):
     """RingGossip: a device sends only to its left and right neighbors."""

@@ -241,7 +241,9 @@ def test_everybody_gets_in(submission):
         executed = sum(1 for _ in run.trace.of("enter"))
         if executed < tasks and not run.violations:  # or else somebody waits, which says more
             return run.wrong(
-                f"{executed} of {tasks} tasks are executed", at_end=True, about=about_the_token(run)
+                f"only {executed} of {tasks} tasks are executed",
+                at_end=True,
+                about=about_the_token(run),
             )
         return None
 
@@ -279,8 +281,11 @@ def nothing_twice(items):
         missing = [item for item in range(1, items + 1) if item not in received]
         twice = [item for item, count in received.items() if count > 1]
         takers = [device for device in run.devices if {*twice} & {*required(device, "received")}]
+        problems = [f"nobody consumes the items {missing}"] if missing else []
+        if twice:
+            problems.append(f"the items {twice} are consumed twice")
         return run.wrong(
-            f"missing items: {missing}; received twice: {twice}",
+            "; ".join(problems) or "items are consumed that nobody has produced",
             about=[
                 *map(about.ignored, last_of(run, "receive", "MonitorToken")),
                 *(about.value(index_of(device), "received") for device in takers[:2]),
@@ -478,7 +483,7 @@ def those_that_live_are_done(run):
         run.exempt(device, "crashed")
     for device in set(range(run.config.devices)) - failed:
         if entries[device] < 6:
-            reason = f"device {device} has executed {entries[device]} of 6 tasks"
+            reason = f"device {device} has executed only {entries[device]} of 6 tasks"
             return run.wrong(reason, about=[about.device(device), *about_the_token(run)])
     return None
 

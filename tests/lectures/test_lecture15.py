@@ -594,7 +594,7 @@ def share(least, since=0):
             if good < least * number or not number:
                 after = f" after round {since}" if since else ""
                 kind = "ClientReadRequest" if is_read else "ClientWriteRequest"
-                reason = f"{good} of {number} {name}{after} are answered"
+                reason = f"only {good} of {number} {name}{after} are answered"
                 return run.wrong(reason, about=about_unanswered(run, kind, since))
         return None
 
@@ -694,7 +694,8 @@ def every_request_goes_to_a_node(run):
                 requests[event.envelope.cls] = event
             if event.kind == "send" and not event.envelope.destination >= FIRST:
                 return run.wrong(
-                    f"the gateway sends a request to device {event.envelope.destination}",
+                    f"the gateway sends a request to device {event.envelope.destination}, "
+                    "which is not a node",
                     event,
                     about=about.message(event, "destination"),
                 )

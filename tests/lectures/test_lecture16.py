@@ -67,6 +67,7 @@ def the_network_is_not_flooded(run):
     more_work = max(1, entries[True] / max(1, entries[False]))
     if sent[True] > 2 * more_work * sent[False]:
         return run.wrong(
+            "the traffic keeps growing: "
             f"{sent[False]} messages are sent in the first half of the run, "
             f"and {sent[True]} in the second half",
             about=about_flood(run),

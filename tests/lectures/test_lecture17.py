@@ -78,7 +78,10 @@ def few_messages(run):
     if run.statistics.sent > clients * (4 * OPERATIONS + 2):
         kinds = Counter(event.envelope.cls for event in run.trace.of("send"))
         most = max(run.trace.of("send"), key=lambda event: (kinds[event.envelope.cls], event.time))
-        reason = f"{clients * OPERATIONS} operations cost {run.statistics.sent} messages"
+        reason = (
+            f"{clients * OPERATIONS} operations cost {run.statistics.sent} messages; "
+            f"{clients * (4 * OPERATIONS + 2)} are enough"
+        )
         return run.wrong(reason, about=about.message(most))
     return None
 
@@ -190,7 +193,7 @@ def a_retry_keeps_its_number(run):
         if retry.message.number != requests[0].message.number:
             return run.wrong(
                 f"device {retry.device} sends its first request again with the number "
-                f"{retry.message.number}",
+                f"{retry.message.number}, instead of {requests[0].message.number}",
                 requests[0],
                 retry,
                 about=about.message(retry, "number"),

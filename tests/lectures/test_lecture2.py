@@ -31,6 +31,7 @@ SHORT = {"max_rounds": 100, "max_time": 10, "max_messages": 4_000}
 LONG = {"max_rounds": 1000, "max_time": 100, "max_messages": 50_000}
 BRIEF = {**LONG, "max_messages": 5_000}
 INFINITY = 16
+WRAP_AROUND = "for the first and last devices, compute the neighbors modulo the number of devices"
 RING = ("RipCommunication.__init__",)
 TABLES = (*RING, "merge_tables")
 RULE = (*TABLES, "routing_table_complete")
@@ -206,8 +207,12 @@ def tables_go_around_the_ring(run):
     beside = ring(run.config.devices)
     heard = {device: set() for device in beside}
     for event in run.trace.of("undeliverable"):
-        reason = f"device {event.device} sends to a device that does not exist"
-        return run.wrong(reason, event, about=about.message(event, "destination"))
+        destination = words.format_value(event.envelope.destination)
+        reason = (
+            f"device {event.device} sends to device {destination}, "
+            f"which does not exist: the devices are 0 to {run.config.devices - 1}"
+        )
+        return run.wrong(reason, event, hint=WRAP_AROUND, about=about.message(event, "destination"))
     for event, message in run.messages(of="RipMessage"):
         if message.destination == event.device:
             continue
@@ -229,6 +234,7 @@ def leaves_the_ring(run, event, message):
         f"device {event.device} sends to device {message.destination}, "
         "which is not its neighbor on the ring",
         event,
+        hint="the neighbors are index - 1 and index + 1, modulo the number of devices",
         about=about.message(event, "destination"),
     )
 
@@ -241,7 +247,8 @@ def the_tables_come_to_rest(run):
         return None  # those that are on their way are few
     last = [event for event, _ in run.messages(of="RipMessage")][-1:]
     reason = "more and more tables are sent, although nothing can change anymore"
-    return run.wrong(reason, *last, about=map(about.message, last))
+    hint = "send a table only after a change: merge_tables must return None unless a row differs"
+    return run.wrong(reason, *last, hint=hint, about=map(about.message, last))
 
 
 def routes_are_learned_and_come_to_rest(run):
@@ -355,7 +362,7 @@ def complete_in_the_end(run):
         correct_table(run, device, read)
         if not says_complete(device, first_flags(device, says_complete)):
             return run.wrong(
-                f"device {index_of(device)}: its table is complete, "
+                f"the table of device {index_of(device)} is complete, "
                 "but routing_table_complete() returns False",
                 about=about.call(index_of(device), rule),
             )
@@ -605,7 +612,7 @@ def routes_too_early(config, repair):
     "RipCommunication",
     task="1",
     parts=RING,
-    hint="for the first and last devices, compute the neighbors modulo the number of devices",
+    hint=WRAP_AROUND,
 )
 def test_the_devices_form_a_ring(submission):
     """Every device talks to its two neighbors on the ring, and to no other device."""

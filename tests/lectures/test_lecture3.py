@@ -129,7 +129,8 @@ def close_to_the_true_time(run):
     """In the lecture's default network, no corrected clock is off by more than 0.15 s."""
     for reading, error in errors(run):
         if abs(error) > LARGEST_ERROR:
-            reason = f"the clock of device {reading.device} is {abs(error):.3f} s off"
+            off = f"the clock of device {reading.device} is {abs(error):.3f} s off"
+            reason = f"{off}, but at most {LARGEST_ERROR:g} s are allowed"
             return run.wrong(reason, reading, about=about.value(reading.device, "correction"))
     return None
 
@@ -139,7 +140,7 @@ def few_requests(run):
     for client in range(1, run.config.devices):
         sends = [event for event, _ in run.messages(of="Request") if event.device == client]
         if len(sends) > MOST_REQUESTS:
-            reason = f"device {client} sends {len(sends)} requests"
+            reason = f"device {client} sends {len(sends)} requests; {MOST_REQUESTS} are allowed"
             return run.wrong(reason, about=about.message(sends[-1]))
     return None
 

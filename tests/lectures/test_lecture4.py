@@ -190,6 +190,15 @@ def leader(run, device):
     return run.number_printed(device)
 
 
+def hint_on_leader(known, leaders, largest):
+    """What to look at if a device follows `known`, given whom each living device follows."""
+    if leaders[largest] != largest:
+        return f"device {largest} does not take itself for the leader: what keeps it from winning?"
+    if known is None:
+        return f"device {largest} has won: does its announcement reach every device?"
+    return ""
+
+
 def all_name_the_largest(run):
     """All devices that are alive name the same leader, the largest index among them."""
     failed = {event.device for event in run.trace.of("crash")}
@@ -202,7 +211,8 @@ def all_name_the_largest(run):
         if known != living[-1]:
             whom = "knows no leader" if known is None else f"follows device {known}"
             return run.wrong(
-                f"device {index} {whom}; the leader is device {living[-1]}",
+                f"device {index} {whom} in the end, but should follow device {living[-1]}",
+                hint=hint_on_leader(known, leaders, living[-1]),
                 at_end=True,
                 about=[about.value(device, "leader") for device in (index, living[-1])],
             )
@@ -565,7 +575,8 @@ def forms_a_ring(run):
         others = receivers.setdefault(event.device, set())
         others.update({event.envelope.destination} - {event.device})
         if len(others) > 2:
-            return run.wrong(f"device {event.device} sends to devices {sorted(others)}", event)
+            reason = f"device {event.device} sends to devices {sorted(others)}"
+            return run.wrong(f"{reason}, but on a ring it has only two neighbors", event)
     return None
 
 

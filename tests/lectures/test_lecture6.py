@@ -434,7 +434,8 @@ def device_0_lies(run):
         if len(set(words.values())) > 1 or len(words) < run.config.devices - 1:
             return None
     first = [about.message(event) for event in run.trace.of("send") if event.device == 0][:1]
-    return run.wrong("device 0 sends the same value to all devices", about=first or about.device(0))
+    reason = "device 0 sends the same value to all devices, although it is meant to lie"
+    return run.wrong(reason, about=first or about.device(0))
 
 
 @case(

@@ -122,20 +122,22 @@ def all_follow(run, living, leaders):
     found = {device: leader(run, device) for device in living}
     if set(found.values()) == {None} and not any(map(has_leader, run.devices)):
         raise Missing(type(run.devices[0]).__name__, "_leader")
+    wanted = " or ".join(map(str, sorted(leaders)))
     for event, vote in announcements(run):
         if vote in range(run.config.devices) and vote not in leaders:
             hint = (
                 f"which larger device was alive, and why did device {event.device} not wait for it?"
             )
-            reason = f"device {event.device} announces device {vote} as leader"
+            whom = "itself" if vote == event.device else f"device {vote}"
+            announcement = f"device {event.device} announces {whom} as leader"
+            reason = f"{announcement}, but the leader must be device {wanted}"
             subjects = about.message(event), unheeded(run, event.device)
             return run.wrong(reason, event, hint=hint * (vote == event.device), about=subjects)
     crashes = list(run.trace.of("crash"))
     for device in living:
         if found[device] not in leaders:
             whom = "knows no leader" if found[device] is None else f"follows device {found[device]}"
-            wanted = " or ".join(map(str, sorted(leaders)))
-            reason = f"device {device} {whom}; the leader is device {wanted}{waiting(run)}"
+            reason = f"device {device} {whom}, but should follow device {wanted}{waiting(run)}"
             subjects = unknown_leader(run, device, min(leaders))
             return run.wrong(reason, *crashes, at_end=True, about=subjects)
     if len(set(found.values())) > 1:

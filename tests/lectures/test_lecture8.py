@@ -785,9 +785,8 @@ def only_the_master_creates(run):
     """Only the first master asks chunk servers for space."""
     for event, _ in run.messages(of="AllocateChunkReqMessage"):
         if event.device != MASTER:
-            return run.wrong(
-                f"device {event.device} creates a chunk", event, about=about.message(event)
-            )
+            reason = f"device {event.device} creates a chunk, which only the first master may do"
+            return run.wrong(reason, event, about=about.message(event))
     if any(shadow_answers(run, client) for client in asked(run)):
         return None
     return run.nothing_to_judge("no shadow tells a client where a chunk is")
@@ -796,7 +795,7 @@ def only_the_master_creates(run):
 def there_is_a_shadow(run):
     """One device is neither the first master, nor a chunk server, nor a client."""
     others = {*range(run.config.devices)} - {MASTER, *servers(run), *asked(run)}
-    reason = "every device but the master is a chunk server or a client"
+    reason = "there is no shadow: every device but the master is a chunk server or a client"
     return None if others else run.wrong(reason, about=about.call(None, "__new__"))
 
 

@@ -176,7 +176,7 @@ def the_books_are_dealt_out(run):
         required(task, "my_partition") for task in told(run, "ReduceTaskMessage").values()
     )
     if not partitions or partitions != list(range(len(partitions))):
-        reason = f"reducers have the partitions {partitions}"
+        reason = f"reducers have the partitions {partitions}, not one each, counted from 0"
         return run.wrong(reason, about=field_of(run, "ReduceTaskMessage", "my_partition"))
     return None
 

@@ -17,7 +17,7 @@ from emulators.commands.grade_request import BACK, CLASS, LIMITS, OWN, ClassRequ
 from emulators.commands.result import CommandResult
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.grading.grader import Judging
-from emulators.grading.reports import text_and_json
+from emulators.grading.reports import terminal_layout, text_and_json
 from emulators.grading.reports.course_platforms import FOR_OTHERS, FORMS
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
@@ -40,7 +40,7 @@ def parser() -> Parser:
         "Runs the test suite of a lecture on your exercise files and awards points. With "
         "--submissions, it grades a whole class.",
         "0 no case failed (for a class: every student has a grade, even if it is 0); 1 a case "
-        "failed or could not run, or --require-all is not met (for a class: a student has no "
+        "failed or was not tested, or --require-all is not met (for a class: a student has no "
         "grade or is missing from the sheet)",
     )
     made.allow_abbrev = False
@@ -126,17 +126,16 @@ def _many(options: argparse.Namespace, request: ClassRequest) -> CommandResult |
 def _one(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
     is_for_platform = any(getattr(options, form) for form in FOR_OTHERS)
     request = replace(request, isolated=is_for_platform, pages=options.html is not None)
+    printer = _Printer(options)
     with contextlib.redirect_stdout(sys.stderr if options.json else sys.stdout):
         try:
-            result = grade(request, _Printer(options))
+            result = grade(request, printer)
         except NotGraded as trouble:  # a file would be taken for a grade
             sys.exit(f"{trouble}; no file was written: run the command again")
-        if result.note:
-            print(f"\n{result.note}")
-        for text in (
-            () if options.json else text_and_json.rest(result.graded, sys.stdout, options.show_all)
-        ):
-            print(text)
+        except KeyboardInterrupt:
+            printer.cut_off()
+            raise
+        printer.finish(result)
     if options.json:
         print(FORMS["json"](result.graded).rstrip())
     for form in FORMS:
@@ -146,14 +145,46 @@ def _one(options: argparse.Namespace, request: GradeRequest) -> GradeResult:
 
 
 class _Printer(Printer, GradeListener):
-    """Prints a line for each case: at once to a terminal, in the order of the suite to a file."""
+    """Prints a line for each case: at once to a terminal, in the order of the suite to a file.
 
-    _judging: Judging | None = None
+    With ``--algorithm``, the list waits until it is known how much room the failures leave for it.
+    """
+
+    def __init__(self, options: argparse.Namespace) -> None:
+        super().__init__(options)
+        self._judging: Judging | None = None
+        self._is_one_screen = bool(options.algorithm) and not (options.show_all or options.json)
+        self._held_back: list[Verdict] = []
+        self._printed_lines = 0
 
     def announce(self, line: str) -> None:
         """Print a line, unless ``--quiet`` is given."""
         if not self.options.quiet:
-            print(line, flush=True)
+            self._write(line)
+
+    def cut_off(self) -> None:
+        """Print the verdicts that were held back."""
+        while self._held_back:
+            self.announce(text_and_json.line(self._held_back.pop(0), sys.stdout))
+
+    def finish(self, result: GradeResult) -> None:
+        """Print the failures and the points."""
+        options = self.options
+        if result.note:
+            self._write(f"\n{result.note}")
+        if options.json:
+            return
+        if self._is_one_screen:
+            lines = terminal_layout.fit_to_screen(
+                result.graded, sys.stdout, self._printed_lines, with_list=not options.quiet
+            )
+        else:
+            lines = list(terminal_layout.rest(result.graded, sys.stdout, options.show_all))
+        print(*lines, sep="\n")
+
+    def _write(self, text: str) -> None:
+        self._printed_lines += len(text.splitlines())
+        print(text, flush=True)
 
     def begin(self, judging: Judging, cases: Sequence[Case]) -> None:
         """Print by which template the file is judged; with --quiet only if that is not ours."""
@@ -162,9 +193,9 @@ class _Printer(Printer, GradeListener):
         if template == ORIGINAL or (template and not self.options.quiet):
             other = CURRENT_TEMPLATE if template == ORIGINAL else ORIGINAL
             advice = "" if self.options.template else f" (if not: --template {other})"
-            print(f"{text_and_json.about_template(template)}{advice}")
+            self._write(f"{text_and_json.about_template(template)}{advice}")
         if remark := judging.submission.remark:
-            print(remark)
+            self._write(remark)
 
     def judged(self, verdict: Verdict) -> None:
         """Print the lines that are due."""
@@ -175,4 +206,7 @@ class _Printer(Printer, GradeListener):
             self._print(self._judging.known[self._unprinted.pop(0)])
 
     def _print(self, verdict: Verdict) -> None:
-        self.announce(text_and_json.line(verdict, sys.stdout, self.options.show_all))
+        if self._is_one_screen:
+            self._held_back.append(verdict)
+        else:
+            self.announce(text_and_json.line(verdict, sys.stdout, self.options.show_all))

@@ -32,9 +32,7 @@ def table(lecture: int, seeds: int | None) -> int:
     chosen = _of(lecture)
     for number, case in enumerate(cases, start=1):
         print(f"{number:>4}  {case.name}")
-    print(
-        "\n  X failed, - could not run, t not implemented yet, . passed; [X] is meant to catch it\n"
-    )
+    print("\n  X failed, - not tested, t not implemented yet, . passed; [X] is meant to catch it\n")
     survivors = []
     with Progress("Grading", len(chosen), "mutants") as progress:
         for mutant in chosen:

@@ -43,7 +43,8 @@ def announce(config: RunConfig, recorded: Recorded | None) -> None:
 def print_report(result: RunResult, show_all: bool = False) -> None:
     """Print all that comes before the verdict of a run; failures go to standard error.
 
-    `show_all` lists every property with what it examined, even if nothing is wrong with it.
+    `show_all` lists every property with what it examined, even if nothing is wrong with it, and
+    tells every failure in full.
     """
     print(colorize("Results", "bold", sys.stdout), *result.result_lines(), sep="\n")
     print(colorize("Statistics", "bold", sys.stdout))
@@ -54,25 +55,27 @@ def print_report(result: RunResult, show_all: bool = False) -> None:
     if lines := result.property_lines(show_all):
         print(colorize("Properties", "bold", sys.stdout), *lines, sep="\n")
     sys.stdout.flush()
-    _print_failures(result)
-    for line in [*result.why_without_end(), *result.limit_lines()]:
-        print(line, flush=True)
-    stream = sys.stderr
-    for cause in reversed(result.causes):  # the first one stays on the screen
-        stream = sys.stderr if cause.failure else sys.stdout
-        print("", *cause.lines(result.run), sep="\n", file=stream, flush=True)
-    for line in result.how_to_repeat():
-        print(line, file=stream)
-
-
-def _print_failures(result: RunResult) -> None:
     for departure in result.departure_lines():
         print(colorize(departure, "red", sys.stderr), file=sys.stderr)
-    for report in format_grouped_failures(result.run.emulator.warnings):
-        print(f"\n{report}", file=sys.stderr)
-    if reports := result.failure_reports():
+    for warning in format_grouped_failures(result.run.emulator.warnings):
+        print(f"\n{warning}", file=sys.stderr)
+    for line in [*result.why_without_end(), *result.limit_lines()]:
+        print(line, flush=True)
+    _print_failures(result, show_all)
+
+
+def _print_failures(result: RunResult, show_all: bool) -> None:
+    """Print the most useful failure, then the others, and how to see them again."""
+    is_violation = bool(result.causes) and not any(cause.failure for cause in result.causes)
+    stream = sys.stdout if is_violation else sys.stderr
+    for line in result.cause_lines(show_all):
+        print(line, file=stream, flush=True)
+    reports = result.failure_reports(show_all)
+    if reports and (show_all or not any(cause.failure for cause in result.causes)):
         print(file=sys.stderr)
-        if (count := len(format_grouped_failures(result.failures))) > 1:
-            print(colorize(f"{count} failures", "red", sys.stderr), file=sys.stderr)
-        for report in reports:
-            print(report, file=sys.stderr)
+        if len(reports) > 1 and not result.causes:
+            print(colorize(f"{len(reports)} failures", "red", sys.stderr), file=sys.stderr)
+    for report in reports:
+        print(report, file=sys.stderr, flush=True)
+    for line in result.how_to_repeat():
+        print(line, file=stream)

@@ -15,7 +15,7 @@ from emulators.explanation.answer import Why
 from emulators.grading.batch.received_explanation import received_why
 from emulators.grading.error_verdicts import REPORT
 from emulators.grading.grader import Report
-from emulators.grading.outcome import Evidence, Outcome
+from emulators.grading.outcome import Evidence, FailureKind, Outcome
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.grading.verdict import Verdict
@@ -23,6 +23,7 @@ from emulators.grading.verdict import Verdict
 VERSION = 1
 FILES = "submission"
 """The folder beside recordings that has the files of the submission, to run them again."""
+_FAILURE_KINDS = {kind.name.lower(): kind for kind in FailureKind}
 
 
 @dataclass
@@ -99,6 +100,7 @@ class Record:
             notes=tuple(map(str, known.get("notes", ()))),
             blocker=str(known.get("follows", "")),
             only_rule=outcome is Outcome.FAILED and bool(known.get("only_rule")),
+            failure_kind=_FAILURE_KINDS.get(str(known.get("failure_kind")), FailureKind.VIOLATION),
         )
 
 

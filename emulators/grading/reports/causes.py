@@ -33,10 +33,16 @@ class Cause:
 
 
 def causes(verdicts: Iterable[Verdict]) -> list[Cause]:
-    """Return why cases did not pass, in the order of the suite; what costs only a bonus is last."""
+    """Return why cases did not pass, the most useful cause first.
+
+    Tasks keep the order of the suite, and what costs only a bonus is last. Within a task, the
+    failure that points most directly at its bug is first.
+    """
+    task_positions: dict[str, int] = {}
     found: dict[tuple[object, ...], Cause] = {}
     of_case: dict[str, Cause] = {}
     for verdict in verdicts:
+        task_positions.setdefault(task_of(verdict), len(task_positions))
         if verdict.outcome in FINE:
             continue
         key = identity(verdict)
@@ -45,7 +51,17 @@ def causes(verdicts: Iterable[Verdict]) -> list[Cause]:
         else:
             cause = found[key] = Cause(verdict)
         of_case[verdict.case.name] = cause
-    return sorted(found.values(), key=lambda cause: cause.is_about_bonus)
+
+    def usefulness(cause: Cause) -> tuple[bool, int, int]:
+        verdict = cause.verdict
+        return cause.is_about_bonus, task_positions[task_of(verdict)], verdict.failure_kind
+
+    return sorted(found.values(), key=usefulness)
+
+
+def task_of(verdict: Verdict) -> str:
+    """Return the task of a case. In a suite without tasks, each algorithm is one."""
+    return verdict.case.task or verdict.case.algorithm
 
 
 def _earlier_cause(verdict: Verdict, of_case: dict[str, Cause]) -> Cause | None:
@@ -67,7 +83,10 @@ def identity(verdict: Verdict) -> tuple[object, ...]:
         return (verdict.shortcut,)
     if is_exception(verdict):
         return kind_of(verdict.happened), _PLACE.findall(verdict.happened)[-1]
-    return verdict.only_rule, shown_lines(verdict.why) or (verdict.expected, verdict.happened)
+    # Different mistakes often pass through the same lines, so the sentences must agree too.
+    if lines := shown_lines(verdict.why):
+        return verdict.only_rule, kind_of(verdict.happened), lines
+    return verdict.only_rule, verdict.expected, verdict.happened
 
 
 _PLACE = re.compile(r", at [^,]+, line \d+(?:, in \S+)?$")

@@ -154,10 +154,12 @@ def _reason(verdict: Verdict) -> str:
 
 
 def _lines(verdict: Verdict) -> str:
-    """Return the lines that a report marks, or else the line of its exception, in words."""
-    numbers = [number for _, number in shown_lines(verdict.why)]
-    if not numbers and verdict.place is not None:
-        numbers = [verdict.place.line]
+    """Return in words the line of an exception, or else the lines that the report shows."""
+    if verdict.place is not None:
+        return f"line {verdict.place.line}"
+    lines = verdict.why.lines if verdict.why else ()
+    marked = [line.line for line in lines if line.is_marked]
+    numbers = sorted(set(marked)) or [number for _, number in shown_lines(verdict.why)]
     if not numbers:
         return ""
     return f"line {numbers[0]}" if len(numbers) == 1 else f"lines {listed(numbers)}"

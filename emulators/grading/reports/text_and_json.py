@@ -9,53 +9,66 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Any, TextIO
 
-from emulators.base.outcomes import NOT_IMPLEMENTED, TERMINAL_COLORS
+from emulators.base.outcomes import TERMINAL_COLORS
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
 from emulators.events.text_output import colorize
 from emulators.explanation.reporting import has_chain, indented
 from emulators.grading.grader import Report
 from emulators.grading.outcome import Evidence, Outcome
-from emulators.grading.reports.causes import Cause, causes
 from emulators.grading.suites import left_out_of
 from emulators.grading.verdict import Verdict
 from emulators.runs.replay_hint import format_stepping_hint
 
-_WIDTH = 96
+WIDTH = 96
 _INDENT = " " * 12
+_MAX_BRIEF_LINES = 2
 
 
-def details(verdict: Verdict, stream: TextIO | None = None) -> Iterator[str]:
-    """Return the result and the sentence of a case that did not pass, and the explanation."""
+def details(
+    verdict: Verdict, stream: TextIO | None = None, is_brief: bool = False
+) -> Iterator[str]:
+    """Return the result and the sentence of a case that did not pass, and the explanation.
+
+    `is_brief` leaves out tables and remarks, and shortens what has to stay.
+    """
     word = verdict.outcome.label.upper()
     result = f"{word} {points_of(verdict)}  "
-    first, *others = wrapped(verdict.case.sentence, result, " " * len(result)) or [result]
+    max_lines = 1 if is_brief else None
+    heading = wrapped(verdict.case.sentence, result, " " * len(result), max_lines)
+    first, *others = heading or [result]
     shown = colorize(word, TERMINAL_COLORS[verdict.outcome.tone], stream) if stream else word
     yield from (first.replace(word, shown, 1), *others)
-    yield from _explanation(verdict)
+    yield from _explanation(verdict, is_brief)
 
 
-def _explanation(verdict: Verdict) -> Iterator[str]:
+def _explanation(verdict: Verdict, is_brief: bool = False) -> Iterator[str]:
     """Return what has happened in one sentence, the chain that leads to it, and its run."""
     happened, *table = verdict.named_happened.splitlines() or [""]
-    yield from wrapped(happened, "  ", "  ")
-    yield from (f"    {row}" for row in table)
+    yield from wrapped(happened, "  ", "  ", _MAX_BRIEF_LINES if is_brief else None)
+    # A single row goes on with the sentence, for example with the rule that is broken.
+    if not is_brief or len(table) == 1:
+        yield from (f"    {row}" for row in table)
     evidence = verdict.evidence
     yield from indented(evidence.lines if evidence else ())
     is_told = verdict.expected == verdict.case.sentence or bool(
         evidence and has_chain(evidence.why)
     )
-    parts = {
-        "expected": "" if is_told else verdict.expected,
-        "look at": verdict.name_devices_in(verdict.hint),
-        "in": evidence.run if evidence else "",
-        "exempt": verdict.name_devices_in(evidence.exempt) if evidence else "",
-    }
-    for name, words in parts.items():
-        yield from wrapped(words, f"  {name}:".ljust(len(_INDENT)), _INDENT)
+    yield from _labeled("expected", "" if is_told else verdict.expected)
+    hint = verdict.name_devices_in(verdict.hint)
+    yield from _labeled("look at", hint, _MAX_BRIEF_LINES if is_brief else None)
+    if evidence:
+        yield from _labeled("in", evidence.run, 1 if is_brief else None)
+    if evidence and not is_brief:
+        yield from _labeled("exempt", verdict.name_devices_in(evidence.exempt))
     if evidence and evidence.replay:
         yield f"  {format_stepping_hint(evidence.replay)}"
-    yield from (f"    {text}" for part in verdict.details for text in part.splitlines())
+    if not is_brief:
+        yield from (f"    {text}" for part in verdict.details for text in part.splitlines())
+
+
+def _labeled(label: str, text: str, max_lines: int | None = None) -> list[str]:
+    return wrapped(text, f"  {label}:".ljust(len(_INDENT)), _INDENT, max_lines)
 
 
 def text_of(verdict: Verdict) -> str:
@@ -65,15 +78,17 @@ def text_of(verdict: Verdict) -> str:
     return "\n".join([*wrapped(verdict.case.sentence, "", ""), *_explanation(verdict)])
 
 
-def wrapped(text: str, first: str, others: str) -> list[str]:
+def wrapped(text: str, first: str, others: str, max_lines: int | None = None) -> list[str]:
     """Break a text into lines that fit the terminal."""
     return textwrap.wrap(
         " ".join(text.split()),
-        _WIDTH,
+        WIDTH,
         initial_indent=first,
         subsequent_indent=others,
         break_long_words=False,
         break_on_hyphens=False,
+        max_lines=max_lines,
+        placeholder=" …",
     )
 
 
@@ -119,18 +134,6 @@ def total(report: Report) -> str:
     return ", ".join(parts)
 
 
-_BEFORE_FAILURES = {
-    Outcome.NOT_ASKED: ": this costs no points, and earns no bonus",
-    Outcome.NOT_YET_IMPLEMENTED: "",
-    Outcome.COULD_NOT_RUN: "",
-}
-"""What follows the word for an outcome in its heading."""
-_AFTER_FAILURES = {
-    Outcome.FRAMEWORK_ERROR: (
-        ": a bug in the framework, not in the submission or the suite; please report it"
-    ),
-    Outcome.SUITE_ERROR: ": a bug in the suite, not in the submission",
-}
 _RESULT = max(len(outcome.label) for outcome in Outcome) + len(" +0/10")
 """Width of the outcome and the points of a case together."""
 _SENTENCE = " " * (_RESULT + 4)
@@ -160,79 +163,10 @@ def _in_one_line(sentence: str, stream: TextIO) -> str:
     return textwrap.shorten(sentence, room, placeholder=" …") if stream.isatty() else sentence
 
 
-def rest(report: Report, stream: TextIO, in_full: bool = False) -> Iterator[str]:
-    """Return the lines below the list of cases: explanations, and the sum of points.
-
-    The first failure comes last, so that it stays on the screen. Unless the report is `in_full`,
-    the cases that follow from a failure are only counted.
-    """
-    failures = [
-        cause for cause in causes(report.verdicts) if cause.verdict.outcome is Outcome.FAILED
-    ]
-    explained = {verdict.case.name for cause in failures for verdict in cause.verdicts}
-    others = [verdict for verdict in report.verdicts if verdict.case.name not in explained]
-    yield from _sections(others, _BEFORE_FAILURES, stream)
-    for cause in reversed(failures):
-        repeated = (verdict for verdict in cause.consequences if verdict.outcome is Outcome.FAILED)
-        yield from _one_by_one([*(repeated if in_full else ()), cause.verdict], stream)
-        yield from _consequences(cause, in_full)
-    yield from _sections(others, _AFTER_FAILURES, stream)
-    if report.notes:
-        yield ""
-        yield from note_lines(report)
-    yield ""
-    yield colorize(summary(report), "bold", stream)
-    if undone := sum(v.fails(report.require_all) > v.fails() for v in report.verdicts):
-        cases = "1 required case is" if undone == 1 else f"{undone} required cases are"
-        yield f"Failed, because of --require-all: {cases} {NOT_IMPLEMENTED}"
-    if words := not_judged(report):
-        yield words
-    yield from wrapped(report.note, "", "  ")
-
-
 def note_lines(report: Report) -> Iterator[str]:
     """Return the lines that show the notes of a report."""
     for note in report.notes:
         yield from wrapped(note, "Note: ", "  ")
-
-
-def _sections(
-    verdicts: list[Verdict], headings: dict[Outcome, str], stream: TextIO
-) -> Iterator[str]:
-    for outcome, heading in headings.items():
-        if found := [verdict for verdict in verdicts if verdict.outcome is outcome]:
-            yield ""
-            yield colorize(f"{outcome.label.capitalize()}{heading}", "bold", stream)
-            is_ours = outcome is Outcome.FRAMEWORK_ERROR
-            yield from _one_by_one(found, stream) if is_ours else by_cause(found)
-
-
-def _one_by_one(verdicts: Iterable[Verdict], stream: TextIO) -> Iterator[str]:
-    for verdict in verdicts:
-        yield ""
-        yield from details(verdict, stream)
-
-
-def _consequences(cause: Cause, in_full: bool = False) -> Iterator[str]:
-    """Return the line that counts the cases which fail in the same way, or wait for this one.
-
-    A report `in_full` has shown those that fail, so they are not counted.
-    """
-    failed = [verdict for verdict in cause.consequences if verdict.outcome is Outcome.FAILED]
-    counted = [] if in_full else failed
-    following = sum(1 for verdict in counted if verdict.blocker)
-    counts = {
-        ("fails", "fail", "in the same way"): len(counted) - following,
-        ("builds", "build", "on this one and failed too"): following,
-        ("waits", "wait", "for this one"): len(cause.consequences) - len(failed),
-    }
-    parts = [
-        f"1 more case {one} {how}" if count == 1 else f"{count} more cases {many} {how}"
-        for (one, many, how), count in counts.items()
-        if count
-    ]
-    if parts:
-        yield f"  {', and '.join(parts)}."
 
 
 def by_cause(verdicts: Iterable[Verdict]) -> Iterator[str]:
@@ -281,6 +215,7 @@ def _counts(report: Report) -> dict[str, int]:
 def as_case(verdict: Verdict) -> dict[str, Any]:
     """Convert one verdict to a dictionary for JSON."""
     case = verdict.case
+    has_failed = verdict.outcome is Outcome.FAILED
     return {
         "name": case.name,
         "sentence": case.sentence,
@@ -293,6 +228,7 @@ def as_case(verdict: Verdict) -> dict[str, Any]:
         "given": case.given,
         **({"hidden": True} if case.hidden else {}),
         **({"only_rule": True} if verdict.only_rule else {}),
+        **({"failure_kind": verdict.failure_kind.name.lower()} if has_failed else {}),
         **({"shortcut": verdict.shortcut} if verdict.shortcut else {}),
         **({"follows": verdict.blocker} if verdict.blocker else {}),
         "expected": verdict.expected,

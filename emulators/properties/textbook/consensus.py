@@ -407,7 +407,8 @@ class Validity(Consensus):
         for device, value in decided:
             if value not in proposed:
                 self.violated(
-                    f"device {device} decides {format_decision(value)}; the proposed values were "
+                    f"device {device} decides {format_decision(value)}, which nobody proposed; "
+                    "the proposed values were "
                     f"{listed(sorted(map(format_decision, proposed)))}",
                     *self.told((device, value)),
                     about=self.deciding(device),

@@ -254,6 +254,7 @@ class RightLeader(Election):
         for device, leader in leaders.items():
             if leader not in acceptable:
                 self.violated(
-                    f"device {device} thinks that the leader is {leader}; the largest is {largest}",
+                    f"device {device} thinks that the leader is {leader}, but it must be "
+                    f"{largest}, the largest",
                     about=self.leader_subjects(device),
                 )

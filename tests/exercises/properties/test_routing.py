@@ -51,7 +51,8 @@ def hop(kind, sender, to, serial):
 def test_a_message_that_stays_on_the_way_is_named():
     history = [hop("send", 0, 1, 1), hop("receive", 0, 1, 1)]
     one = asked("delivery", 2)
-    assert verdict(one, history) == "a message for device 2 came as far as device 1"
+    reason = "a message for device 2 never arrives: it came as far as device 1"
+    assert verdict(one, history) == reason
     assert guilty(one) == ["receive 1"]
     assert not verdict(
         asked("delivery", 2), [*history, hop("send", 1, 2, 2), hop("receive", 1, 2, 2)]

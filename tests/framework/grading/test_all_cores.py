@@ -87,7 +87,7 @@ def test_verdicts_and_recordings_are_those_of_one_process(tmp_path, forks):
         return done.returncode, done.stdout, done.stderr, recorded
 
     together = result()
-    assert "3 passed, 1 failed, 1 could not run" in together[1]
+    assert "3 passed, 1 failed, 1 not tested" in together[1]
     assert together == result("--jobs", "1")
 
 
@@ -96,7 +96,7 @@ def test_verdicts_and_recordings_are_those_of_one_process(tmp_path, forks):
 def test_a_worker_that_dies_costs_one_case(tmp_path, forks):
     done = process(*grade(tmp_path, forks, first="os._exit(3)"))
     assert "its process exited with status 3" in done.stdout
-    assert "2 passed, 1 failed, 2 could not run" in done.stdout
+    assert "2 passed, 1 failed, 2 not tested" in done.stdout
 
 
 @on_linux
@@ -107,7 +107,7 @@ def test_a_loop_that_cannot_be_interrupted_fails_its_case(tmp_path):
     hasty = "watchdog.reduce_patience(0.1)"
     done = process(*grade(tmp_path, then=loop, more=hasty))
     assert "does not end and cannot be interrupted" in " ".join(done.stdout.split())
-    assert "2 passed, 2 failed, 1 could not run" in done.stdout
+    assert "2 passed, 2 failed, 1 not tested" in done.stdout
 
 
 @pytest.mark.slow
@@ -185,4 +185,4 @@ def test_a_case_finds_what_an_earlier_one_has_left_in_a_variable_of_the_suite(tm
     head = '@case("PingPong")\ndef test_last'
     needing = head.replace(")", ", needs=[test_first])")
     suite.write_text(suite.read_text(encoding="utf-8").replace(head, needing), encoding="utf-8")
-    assert "3 passed, 1 failed, 1 could not run" in process(*arguments).stdout
+    assert "3 passed, 1 failed, 1 not tested" in process(*arguments).stdout

@@ -11,7 +11,8 @@ from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.grading import Submission
 from emulators.grading.batch.record import Record
 from emulators.grading.grader import Report
-from emulators.grading.outcome import Evidence, Outcome
+from emulators.grading.outcome import Evidence, FailureKind, Outcome
+from emulators.grading.reports import terminal_layout
 from emulators.grading.reports import text_and_json as words
 from emulators.grading.reports.course_platforms import FORMS
 from emulators.grading.verdict import Verdict
@@ -37,7 +38,7 @@ def report_of(*verdicts):
 
 
 def ending(*verdicts, in_full=False):
-    return "\n".join(words.rest(report_of(*verdicts), io.StringIO(), in_full))
+    return "\n".join(terminal_layout.rest(report_of(*verdicts), io.StringIO(), in_full))
 
 
 class Terminal(io.StringIO):
@@ -57,20 +58,53 @@ def test_in_full_a_passed_case_says_what_was_checked():
     assert "(7 runs)" in words.line(PASSED, io.StringIO(), in_full=True)
 
 
-def test_the_first_failure_is_told_last():
+def test_the_first_failure_is_told_first_and_alone_in_full():
     text = ending(failed(FIRST, 5), failed(SECOND, 9))
-    assert text.index("second is wrong") < text.index(f"{FIRST.name} is wrong")
+    assert text.index(f"{FIRST.name} is wrong") < text.index("second is wrong")
+    assert text.count("self.best") == 1
+
+
+def test_each_failing_task_gets_its_explanation():
+    text = ending(failed(FIRST, 5), failed(replace(SECOND, task="2"), 9))
+    assert text.count("self.best") == 2
+
+
+def test_a_different_failure_in_the_same_lines_is_not_hidden():
+    assert "second is wrong" in ending(failed(FIRST, 5), failed(SECOND, 5))
+
+
+@pytest.mark.parametrize(("task", "is_second_first"), [(FIRST.task, True), ("later", False)])
+def test_a_broken_rule_comes_before_a_run_without_end_of_the_same_task(task, is_second_first):
+    endless = replace(failed(FIRST, 5), failure_kind=FailureKind.NO_END)
+    text = ending(endless, failed(replace(SECOND, task=task), 9))
+    assert (text.index("second is wrong") < text.index(endless.happened)) == is_second_first
+
+
+def test_the_report_on_one_algorithm_fits_on_a_screen_however_many_cases_it_has():
+    first = failed(FIRST, 5)
+    rows = tuple(f"row {number}" for number in range(16))
+    evidence = replace(first.evidence, lines=rows, exempt="device 0 (it lies)")
+    first = replace(first, happened="word " * 60, hint="word " * 60, evidence=evidence)
+    others = [failed(replace(FIRST, name=f"case_{letter}"), 9) for letter in "abcdef"]
+    undone = Verdict(replace(FIRST, name="undone"), Outcome.NOT_YET_IMPLEMENTED, "write it")
+    many = report_of(first, *others, *[PASSED] * 10, undone)
+    lines = terminal_layout.fit_to_screen(many, io.StringIO(), used=3, with_list=True)
+    assert 3 + len(lines) <= terminal_layout.SCREEN_HEIGHT
+    assert {f"  {row}" for row in rows} <= set(lines)
+    assert "7 failed" in lines[-1]
 
 
 def test_the_consequences_of_a_cause_are_only_counted():
-    text = ending(failed(FIRST, 5), failed(SECOND, 5), BLOCKED)
+    first = failed(FIRST, 5)
+    text = ending(first, replace(first, case=SECOND), BLOCKED)
     assert (text.count("self.best"), text.count("Step through it: again --gui")) == (1, 1)
     assert "1 more case fails in the same way, and 1 more case waits for this one." in text
     assert "has to pass first" not in text
 
 
 def test_in_full_a_case_that_is_shown_is_not_counted_as_one_more():
-    text = ending(failed(FIRST, 5), failed(SECOND, 5), BLOCKED, in_full=True)
+    first = failed(FIRST, 5)
+    text = ending(first, replace(first, case=SECOND), BLOCKED, in_full=True)
     assert "  1 more case waits for this one." in text
 
 

@@ -83,7 +83,7 @@ def test_what_only_a_cut_run_does_wrong_costs_no_point(tmp_path):
 def test_a_mistake_at_the_beginning_of_a_later_run_is_still_found(tmp_path):
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
     error = failed(asked, lambda run: "bad luck" if run.config.seed == 7 else None)
-    assert error.evidence.run.endswith("seed 7; 1 of 7 such runs fail")
+    assert error.evidence.run.endswith("seed 7; fails in 1 of 7 runs with 2 devices")
 
 
 def test_runs_against_the_adversary_are_cut_short_too(tmp_path, done):
@@ -105,7 +105,7 @@ def test_a_run_that_has_failed_for_good_is_stopped_and_so_is_its_repetition(tmp_
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=50_000)
     error = failed(asked, Quiet, lambda run: pytest.fail("what is not over is not judged"))
     assert error.happened == "somebody sends"
-    assert error.evidence.run.endswith("3 of 3 such runs fail")
+    assert error.evidence.run.endswith("fails in every run with 2 devices")
     assert max(sent(done)) < 300
 
 

@@ -10,7 +10,8 @@ from emulators.grading.batch.record import Record
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.causes import causes
 from emulators.grading.reports.course_platforms import classroom50_values
-from emulators.grading.reports.text_and_json import as_case, rest
+from emulators.grading.reports.terminal_layout import rest
+from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.suites import cases_of
 from tests.framework.grading.submitting import handed_in, report, verdicts
 

@@ -31,7 +31,7 @@ def failing(folder, then="pass", says="self.index", **options):
 def test_the_fewest_devices_that_fail_are_reported(tmp_path):
     run = failing(tmp_path, says="self.index if self.number_of_devices == 3 else 7").run
     assert "3 devices" in run
-    assert run.endswith("4 of 4 such runs fail")
+    assert run.endswith("fails with 3 devices, passes with 2 and 4 to 8")
 
 
 @pytest.mark.slow
@@ -40,7 +40,7 @@ def test_one_flood_of_messages_is_enough_to_fail(tmp_path):
     submission = handed_in(tmp_path, flood).judged_by(CASES[0])
     with pytest.raises(Failed) as error:
         submission.runs(max_messages=10_000).satisfy(lambda run: "too many")
-    assert error.value.evidence.run.endswith("1 of 1 such runs fail")
+    assert error.value.evidence.run.endswith("fails in the first run with 2 devices")
 
 
 def test_the_shortest_run_is_reported(tmp_path):

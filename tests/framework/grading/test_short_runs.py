@@ -85,7 +85,7 @@ def never_counts_to(number, **options):
 def test_the_run_of_a_function_ends_at_its_last_event(tmp_path):
     found = verdict(tmp_path, never_counts_to(5), max_time=10)
     assert events(found)["receive"] <= 10
-    assert "seed 1; 1 of 1 such runs fail; shrunk from" in found.evidence.run
+    assert "seed 1; fails in the first run with 2 devices; shrunk from" in found.evidence.run
     assert replayed(found, tmp_path) == [found.happened] == ["it says 5"]
 
 
@@ -110,7 +110,7 @@ def all_are_done(run):
 def test_an_endless_run_ends_where_it_repeats_itself(tmp_path):
     found = verdict(tmp_path, all_are_done, max_time=20)
     assert events(found)["receive"] < 12
-    assert found.evidence.run.endswith("repeats itself and the violation remains")
+    assert found.evidence.run.endswith("the rest of the run brings nothing new")
     assert replayed(found, tmp_path) == ["nobody is done"]
 
 

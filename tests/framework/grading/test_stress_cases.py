@@ -1,5 +1,6 @@
 """A case can attack a submission, and the evidence of a broken promise is short."""
 
+import re
 from pathlib import Path
 
 import pytest
@@ -45,7 +46,7 @@ def test_the_evidence_of_a_find_is_short_and_recorded(tmp_path):
         submission.stress(runs=40, settings=busy).satisfy("channel_states")
 
     evidence = verdict(13, "Bank", judge, out=tmp_path).evidence
-    assert "against an adversary fails; shrunk from" in evidence.run
+    assert re.search(r"fails in run \d+ against an adversary.*; shrunk from", evidence.run)
     assert evidence.recording.is_file()
 
 

@@ -162,7 +162,7 @@ Agreement(): decide 0 7*; decide 2 7; decide 1 8*
 Agreement(): decide 0 7*; decide 0 8*
     device 0 decides 8
 Validity(of_correct=True): propose 0 3; propose 1 2 4; decide 1 0
-    device 1 decides 0; the proposed values were 3 and 4
+    device 1 decides 0, which nobody proposed; the proposed values were 3 and 4
 ByzantineIntegrity(): propose 0 1 2 4; decide 1 0
     device 1 decides 0, although devices 0, 1 and 2 proposed 4
 ByzantineIntegrity(): propose 1 1; decide 1 0; propose 0 2 1 |
@@ -281,7 +281,7 @@ KIND = SimpleNamespace(**NAMES)
             KIND.RightLeader(),
             ALL,
             (1, 1, 1),
-            "device 0 thinks that the leader is 1; the largest is 2",
+            "device 0 thinks that the leader is 1, but it must be 2, the largest",
         ),
         *(
             (kind(), f"{GONE} crash 2", (1, 1, None), "")

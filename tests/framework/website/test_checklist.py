@@ -128,7 +128,7 @@ def test_an_exception_has_its_line_its_run_and_its_share_of_the_runs(write):
     checked = check("first")
     result = checked.results["first"]
     assert result["happened"] == "Device 0 fails: ZeroDivisionError: division by zero."
-    assert (result["place"], result["runs"]) == ({"file": FILE, "line": 9}, "all 2 runs fail")
+    assert (result["place"], result["runs"]) == ({"file": FILE, "line": 9}, "all 5 runs fail")
     assert result["run"]["step"] > 0
     assert (checked.verdict, checked.run) == (None, None)
 
