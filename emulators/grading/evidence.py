@@ -18,6 +18,7 @@ from emulators.events.recording_reader import Recorded
 from emulators.explanation.answer import Why
 from emulators.grading.coverage import in_words
 from emulators.grading.graded_run import FAILS, GradedRun, Judgement
+from emulators.grading.idle_limits import without_idle_limits
 from emulators.grading.outcome import Evidence
 from emulators.grading.run_execution import Repair, graded_run
 from emulators.properties import subjects
@@ -49,7 +50,7 @@ def evidence(run: GradedRun, context: str, recording: Path | None, page: bool = 
         recording, played = _recorded(run, run.length if page else None, recording)
     replay = replay_of(recording, run.config) if recording is not None else ""
     if (is_costly(run) or (wanted and not replay)) and _shows_itself(run):
-        replay = _same_run(run.config)
+        replay = _same_run(without_idle_limits(run))
     return Evidence(
         run=f"{described(run.config)}; {context}",
         recording=recording,

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager
 from functools import cache, partial
 from importlib import import_module
-from types import ModuleType
+from types import CodeType, ModuleType
 from typing import Any
 
 from emulators.base.source_locations import SourceLocation, location_of_frame
@@ -84,6 +84,14 @@ _REPLACEMENTS: dict[str, dict[str, object]] = {
     "IPython.core.debugger": {"set_trace": skip_debugger, "Pdb": _Pdb},
 }
 """For each module, the names that open a prompt. A grader need not have it installed."""
+
+
+def may_call_debugger(code: CodeType) -> bool:
+    """Return whether some code, or a function within it, uses the name of any debugger."""
+    if any(name == "breakpoint" or name in _REPLACEMENTS for name in code.co_names):
+        return True
+    inner = (constant for constant in code.co_consts if isinstance(constant, CodeType))
+    return any(map(may_call_debugger, inner))
 
 
 def stand_in(name: str) -> ModuleType | None:

@@ -58,8 +58,8 @@ def _run_in_window(request: RunRequest, options: argparse.Namespace) -> int | No
     config = _config(request, options)
     if not options.replay:
         run_summary.announce(config, None)
-    elif sys.stdin is not None and sys.stdin.isatty():  # else nobody could answer a debugger
-        replay_for_debugger(options.replay, config.exercises, options.quiet, "the window opens")
+    if sys.stdin is not None and sys.stdin.isatty():  # else nobody could answer a debugger
+        replay_for_debugger(config, options.replay, options.quiet, "the window opens")
     warn_of_ignored(options, ("record",), "in the window, where Save writes the run to a file")
     warn_of_ignored(options, ("remote",), "in the window, where F9 switches the remote on")
     warn_of_ignored(options, ("pace", "show_all"), "in the window")

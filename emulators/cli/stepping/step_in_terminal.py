@@ -125,7 +125,7 @@ def _begun(options: argparse.Namespace, config: RunConfig) -> tuple[RunConfig, S
     if not options.replay:
         run_summary.announce(config, None)
         return in_steps(config, quiet=options.quiet, operations=True)
-    replay_for_debugger(options.replay, config.exercises, options.quiet, "stepping begins")
+    replay_for_debugger(config, options.replay, options.quiet, "stepping begins")
     config, stepper = open_recording(
         options.replay,
         options.exercises,

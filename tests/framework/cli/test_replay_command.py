@@ -5,9 +5,11 @@ import re
 
 import pytest
 
+from emulators.cli.stepping.debugger_replay import replay_for_debugger
 from emulators.course.catalog import current_course
 from emulators.grading.recording_names import recording_name
 from emulators.grading.suites import suite
+from emulators.runs.config import RunConfig
 from tests.framework.command_line import command, process, words_of
 from tests.framework.offers import FAILS, OFFERS, STORES, TESTS
 
@@ -75,3 +77,17 @@ def test_stepping_stops_at_a_breakpoint_that_was_added_since_and_then_opens(tmp_
     assert "(device 1) 5\n" in done.stdout
     assert "(device 2) 6\n" in done.stdout
     assert "Stopped at the failure" in done.stdout
+
+
+@pytest.mark.parametrize("network", ["sync", "async", "stepping"])
+@pytest.mark.parametrize(("condition", "stops"), [("self.index == 2", [2]), ("False", [])])
+def test_a_run_is_shown_in_the_terminal_only_if_it_reaches_a_breakpoint(
+    tmp_path, monkeypatch, capsys, network, condition, stops
+):
+    source = OFFERS.replace(TESTS, f"if {condition}: breakpoint(self.index)\n        {TESTS}")
+    (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
+    seen = []
+    monkeypatch.setattr("sys.breakpointhook", seen.append)
+    config = RunConfig(1, "Talker", network, 3, seed=1, exercises=tmp_path, fifo=True)
+    replay_for_debugger(config, None, is_quiet=False, afterward="the window opens")
+    assert (seen, bool(capsys.readouterr().out)) == (stops, bool(stops))

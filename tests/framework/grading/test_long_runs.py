@@ -156,3 +156,11 @@ def test_a_state_that_grows_without_any_event_is_stopped(tmp_path, monkeypatch):
     monkeypatch.setattr(resource_limits, "_LOOK", 1e9)
     asked = submitted(tmp_path, STAYS).runs(types=("async",), devices=(2,), seeds=1, max_time=1e9)
     assert "MB of memory" in failed(asked).happened
+
+
+def test_the_command_of_a_run_leaves_out_limits_that_it_has_not_reached(tmp_path, monkeypatch):
+    monkeypatch.setattr("emulators.grading.evidence.MOST_REPEATED", -1)
+    source = FLOOD.replace("self.medium.send(", "{}[0]; self.medium.send(")
+    asked = submitted(tmp_path, source).runs(**TEN, max_messages=600)
+    replay = failed(asked, "termination").evidence.replay
+    assert ("--seed 1" in replay, "--max" in replay) == (True, False)
