@@ -32,6 +32,7 @@ NAMES = (
     "grading",
     "wrong_solutions",
     "why",
+    "locate",
     "short_runs",
     "large_class",
     "transports",

@@ -10,8 +10,9 @@ from emulators.base.errors import UsageError
 from emulators.base.outcomes import GOOD
 from emulators.base.phrases import listed
 from emulators.checklists.case_results import result_of
-from emulators.checklists.results import CaseNews, CaseResult, Verdict
+from emulators.checklists.results import CaseNews, CaseResult, Located, Place, Verdict
 from emulators.checklists.verdicts import refusal
+from emulators.course.catalog import current_course
 from emulators.grading import outcome as graded
 from emulators.grading.grader import Judging, prepare_data
 from emulators.grading.outcome import Evidence
@@ -75,6 +76,21 @@ class Checklist:
                 results[case.name] = CaseResult("passed", happened=_NOT_THEIRS)
                 tell(CaseNews(case.name, results[case.name]))
         return results
+
+    def locate(self, name: str, shown_lines: Sequence[int]) -> Located:
+        """Search for the line that makes a case fail, first among those of its explanation."""
+        from emulators.grading.locating.search import locate
+
+        if not current_course().allows_locate:
+            return Located(name, "The search for a line is turned off in this course.")
+        if name not in self.cases:
+            return Located(name, "The lecture no longer has this check.")
+        findings = locate(self._judging, {name: shown_lines})
+        if not findings.located:
+            return Located(name, findings.why_nothing)
+        found = findings.located[0]
+        text = f"{found.sentence} {found.remark}".strip()
+        return Located(name, text, Place(found.file, found.line), found.listing)
 
     def _try_ahead(self, case: Case, tell: Tell) -> None:
         """Test a case that would have to wait for others, and report a failure at once."""

@@ -19,7 +19,7 @@ from msgspec import Struct
 
 from emulators.bootstrap.file_locations import JOB_VARIABLE
 from emulators.bootstrap.progress import current_progress
-from emulators.checklists.results import CaseNews, ProgressNews, Verdict
+from emulators.checklists.results import CaseNews, Located, ProgressNews, Verdict
 from emulators.explanation.answer import Why
 from emulators.simulation.memory import load_psutil
 
@@ -67,7 +67,7 @@ class Finished(Struct, tag_field="kind", tag="finished"):
     """News that a command has come to its end: no program has ended Python before that."""
 
 
-News = CaseNews | ProgressNews | Explanation | Concluded | PassedAhead | Finished
+News = CaseNews | ProgressNews | Explanation | Concluded | PassedAhead | Located | Finished
 
 
 class Job:

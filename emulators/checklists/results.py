@@ -49,6 +49,18 @@ class CaseResult(Struct, rename="camel"):
     chain: str = ""
 
 
+class Located(Struct, tag_field="kind", tag="located"):
+    """The result of a search for the line that makes a `case` fail.
+
+    Only if a line was found, there is a `place`, and a `listing` that shows the line.
+    """
+
+    case: str
+    text: str
+    place: Place | None = None
+    listing: str = ""
+
+
 class CaseNews(Struct, tag_field="kind", tag="case"):
     """News that a case is begun, or that it has a result."""
 

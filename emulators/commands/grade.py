@@ -55,6 +55,9 @@ class GradeResult(CommandResult):
         and `points`, and says what was `expected` and what `happened`. The verdict of a failed case
         also has a `hint`, and its own explanation in `why`.
         """
+        located = graded.findings.located if graded.findings else ()
+        self.located: list[tuple[str, int]] = [(found.file, found.line) for found in located]
+        """The file and the number of each line that `locate=True` has found."""
         rows = [_row(verdict, program) for verdict in graded.verdicts]
         table = Table(("Case", "Result", "Points", "What happened"), rows)
         super().__init__(
@@ -154,7 +157,12 @@ def _tested(request: GradeRequest, program: Path, listener: GradeListener) -> Re
             progress.update()
             listener.judged(verdict)
     final = tuple(map(judging.verdict, chosen))
-    return Report(submission, final, judging.template, request.require_all, judging.note)
+    report = Report(submission, final, judging.template, request.require_all, judging.note)
+    if request.locate:
+        from emulators.grading.locating.located_report import with_located_lines
+
+        return with_located_lines(report, judging)
+    return report
 
 
 def _isolated(request: GradeRequest, program: Path, listener: GradeListener) -> GradeResult:

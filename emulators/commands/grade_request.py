@@ -127,6 +127,12 @@ class GradeRequest(_GradingOptions):
         "fail if a required task is not implemented yet (bonus tasks do not count); use this in CI",
         group=OWN,
     )
+    locate: bool = option(
+        False,
+        "if a case fails, try small changes to your lines for about 25 seconds, and name a line "
+        "whose change makes all cases pass",
+        group=OWN,
+    )
     record: PathOption = option(
         None,
         "the folder for recordings of failing runs (default: grading)",
@@ -148,6 +154,10 @@ class GradeRequest(_GradingOptions):
     def check(self) -> None:
         """Raise `UsageError` for what the lecture lacks; warn of options without an effect."""
         super().check()
+        if self.locate and not current_course().allows_locate:
+            raise UsageError("--locate is turned off in this course")
+        if self.locate and self.isolated:
+            raise UsageError("--locate cannot be used for a platform, which grades in a sandbox")
         if self.isolated:
             self.warn_of(["record"], "for a platform, which gets no recordings")
             self.warn_of(["jobs"], "for a platform, where a submission has one process")

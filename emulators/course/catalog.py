@@ -88,6 +88,11 @@ class Course(Mapping[int, Lecture]):
         """The title from the course's settings, or an empty string."""
         return self._settings.title if self._settings else ""
 
+    @property
+    def allows_locate(self) -> bool:
+        """Whether students may search for a faulty line with ``grade --locate``."""
+        return self._settings is None or self._settings.locate
+
     # -- files
 
     @property

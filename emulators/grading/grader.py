@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.device_names import with_names
@@ -51,6 +52,9 @@ from emulators.runs.shared_memory.detection import watch_shared_variables
 from emulators.simulation.watchdog import SuiteWatchdog
 from emulators.stand_ins.debuggers import skipping_debuggers
 
+if TYPE_CHECKING:
+    from emulators.grading.locating.findings import Findings
+
 
 @dataclass(frozen=True)
 class Report:
@@ -66,6 +70,8 @@ class Report:
     require_all: bool = False
     note: str = ""
     """Which provided code the submission has changed, if any."""
+    findings: Findings | None = None
+    """The result of ``--locate``, if that was asked for."""
 
     @property
     def points(self) -> float:

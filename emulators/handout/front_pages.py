@@ -48,10 +48,11 @@ def front_pages(
         manual=manual.CONTENTS_PAGE,
     )
     named = f"title = {json.dumps(course.title, ensure_ascii=False)}\n" if course.title else ""
+    locate = "" if course.allows_locate else "locate = false\n"
     return {
         "README.md": _FOR_A_GRADER * with_hidden + readme,
         INDEX: "\n".join(_index(course, numbers, files)) + "\n",
-        COURSE_SETTINGS_FILE: f"{named}lectures = {list(numbers)}\n",
+        COURSE_SETTINGS_FILE: f"{named}lectures = {list(numbers)}\n{locate}",
         "pytest.ini": _PYTEST,
         ".gitignore": _IGNORED,
     }

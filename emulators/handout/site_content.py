@@ -85,6 +85,7 @@ class _SiteLecture(msgspec.Struct):
     given: dict[str, str]
     watch: str
     hidden: str
+    locate: bool
 
 
 def content_files(
@@ -136,6 +137,7 @@ def _lecture(number: int, files: Mapping[str, bytes], watch: str) -> _SiteLectur
         given=_given_code(template, _text(number), files),
         watch=watch,
         hidden=str(hidden) if hidden.cases else "",
+        locate=course.allows_locate,
     )
 
 

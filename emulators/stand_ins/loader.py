@@ -23,8 +23,8 @@ import copy
 import importlib
 import os
 import sys
-from collections.abc import Callable, Iterable, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from functools import cache, lru_cache, partial
 from importlib.util import find_spec, module_from_spec, resolve_name, spec_from_file_location
 from pathlib import Path
@@ -77,6 +77,29 @@ class RewrittenProgram(ProgramCode):
         self.built_ins = built_ins
 
 
+_substitute: RewrittenProgram | None = None
+
+
+@contextmanager
+def substituting(program: RewrittenProgram) -> Iterator[None]:
+    """Within the block, every run compiles its files as `program` does.
+
+    This also reaches the runs of a test case, which their caller has no means to configure.
+    """
+    global _substitute
+    previous = _substitute
+    _substitute = program
+    try:
+        yield
+    finally:
+        _substitute = previous
+
+
+def is_substituting() -> bool:
+    """Return whether the running code is not the student's, so that nothing of it may be shown."""
+    return _substitute is not None
+
+
 class ProgramRewriter:
     """Base class of observers that need a run to execute its program in a rewritten form."""
 
@@ -119,9 +142,10 @@ class Loader:
         self._builtins["input"] = BuiltIns.input
         self._builtins["breakpoint"] = BuiltIns.breakpoint
         self._compile: Compiler = compile_program_file
-        if isinstance(program, RewrittenProgram):
-            self._compile = program.compiler
-            self._builtins |= program.built_ins
+        rewritten = program if isinstance(program, RewrittenProgram) else _substitute
+        if rewritten is not None:
+            self._compile = rewritten.compiler
+            self._builtins |= rewritten.built_ins
         self._packages: dict[str, ModuleType] = {}
         """Modules without a file: ``exercises``, ``importlib``, and namespace packages."""
         self._merged_modules: dict[Path, ModuleType] = {}
@@ -163,7 +187,7 @@ class Loader:
         if path not in self._program:
             self._program[path] = self._compile(path, None)  # no tree replaces the file's own
         code = self._program[path]
-        if on_load is not None:
+        if on_load is not None and not is_substituting():
             on_load(code)
         search_path = [str(path.parent)] if is_package else None
         spec = spec_from_file_location(name, path, submodule_search_locations=search_path)

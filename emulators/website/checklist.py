@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Sequence
+from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -16,11 +17,12 @@ from emulators.checklists.checklist import Checklist
 from emulators.checklists.results import CaseResult, Verdict
 from emulators.checklists.wording import sentence
 from emulators.course.catalog import default_exercises_folder
+from emulators.explanation.reporting import shown_lines
 from emulators.grading.outcome import Evidence
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case
 from emulators.website.failed_runs import evidence_of, with_run
-from emulators.website.messages import Check, Outcome, Tell
+from emulators.website.messages import Check, Locate, Outcome, Tell
 from emulators.website.sample_runs import SampleRuns
 
 
@@ -37,6 +39,17 @@ def check(request: Check, tell: Tell) -> Outcome:
     if not request.cases:
         return Outcome(Verdict("There is nothing to check here.", OPEN))
     return checklist.outcome([checklist.cases[name] for name in dict.fromkeys(request.cases)], tell)
+
+
+def locate(request: Locate) -> Outcome:
+    """Search for the line that makes a case fail."""
+    folder = default_exercises_folder()
+    try:
+        checklist = _checklist(request.lecture, folder, _digest(folder))
+    except UsageError as error:
+        return Outcome(Verdict(sentence(str(error)), OPEN, OF_COURSE))
+    lines = checklist.shown_lines.get(request.case, [])
+    return Outcome(located=checklist.locate(request.case, lines))
 
 
 @lru_cache(maxsize=1)
@@ -56,12 +69,16 @@ class _Checklist(Checklist):
 
     def __init__(self, lecture: int, folder: Path) -> None:
         self._samples = SampleRuns()
+        self.shown_lines: dict[str, list[int]] = {}
+        """The lines in the explanation of each case that has failed."""
         submission = Submission(lecture, folder, evidence_of=evidence_of, on_run=self._samples.add)
         super().__init__(submission)
 
     def explained(self, case: Case, result: CaseResult, evidence: Evidence) -> CaseResult:
         """Return a failed result with its run and its chain."""
-        return with_run(result, evidence, self.submission.file)
+        why = evidence.trace() if evidence.trace else evidence.why
+        self.shown_lines[case.name] = [line for _, line in shown_lines(why)]
+        return with_run(result, replace(evidence, why=why, trace=None), self.submission.file)
 
     def outcome(self, asked: Sequence[Case], tell: Tell) -> Outcome:
         """Report some cases; return the verdict on them all, and a run unless one has failed."""

@@ -15,6 +15,7 @@ from emulators.checklists.results import Place, ProgressNews, Verdict
 from emulators.cli.terminal.folded_output import FoldedOutput
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.simulation import watchdog
+from emulators.stand_ins.loader import is_substituting
 from emulators.website.messages import Ended, IfStopped
 
 _STANDSTILL = 0.4
@@ -52,7 +53,8 @@ class Heartbeat:
             raise
         if not seconds:
             self._interrupts = 0
-        self._stands_at(_own_line(frame) if seconds >= _STANDSTILL else None)
+        is_stuck = seconds >= _STANDSTILL and not is_substituting()
+        self._stands_at(_own_line(frame) if is_stuck else None)
 
     def _stands_at(self, loop: SourceLocation | None) -> None:
         """Tell the line of a loop that makes no progress, and show what was printed before."""

@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 from msgspec import Struct
 
-from emulators.checklists.results import CaseNews, Place, Run, Verdict
+from emulators.checklists.results import CaseNews, Located, Place, Run, Verdict
 from emulators.explanation.answer import Why
 
 
@@ -56,6 +56,13 @@ class Check(Struct, tag_field="kind", tag="check"):
 
     lecture: int
     cases: list[str]
+
+
+class Locate(Struct, tag_field="kind", tag="locate"):
+    """Request to search for the line that makes a case fail."""
+
+    lecture: int
+    case: str
 
 
 class Act(Struct, tag_field="kind", tag="act"):
@@ -123,7 +130,8 @@ class Outcome(Struct, rename="camel"):
     table: Table | None = None
     answer: Answer | None = None
     is_refusal: bool = False
+    located: Located | None = None
 
 
-Request = Command | Options | Check | Act | Ask
+Request = Command | Options | Check | Locate | Act | Ask
 Tell = Callable[[CaseNews | CommandNews | Judged], object]

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import msgspec
 
-from emulators.website.messages import Act, Ask, Check, Outcome, Request, Tell
+from emulators.website.messages import Act, Ask, Check, Locate, Outcome, Request, Tell
 
 
 def answer(request: str, tell: Callable[[str], object]) -> str:
@@ -26,6 +26,10 @@ def outcome_of(asked: str, tell: Tell) -> Outcome:
         from emulators.website.checklist import check
 
         return check(request, tell)
+    if isinstance(request, Locate):
+        from emulators.website.checklist import locate
+
+        return locate(request)
     if isinstance(request, Act):
         from emulators.website.interactive_runs import act
 

@@ -13,6 +13,10 @@ const TEMPLATE = inProject("exercises/exercise1.py");
 const ENDS_EARLY = TEMPLATE.replace(/todo\(".*/, `while len(self._secrets) < self.number_of_devices:
             self.medium.send(GossipMessage(self.index, right, self._secrets))
             self._secrets.update(self.medium.wait_for_message().secrets)`);
+/** A device stops waiting one secret too early. */
+const OFF_BY_ONE = TEMPLATE.replace(/todo\(".*/, `self.medium.broadcast(GossipMessage(self.index, None, self._secrets))
+        while len(self._secrets) < self.number_of_devices - 1:
+            self._secrets.update(self.medium.wait_for_message().secrets)`);
 
 let browser: Browser, context: BrowserContext, server: Server, student: Student, page: Page;
 
@@ -184,6 +188,18 @@ describe("a student of lecture 1", () => {
       assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${size.width} px are too few`);
     }
     await page.click("#show-options");
+  });
+
+  test("can stop the search for the faulty line, and is shown that line by the next", async () => {
+    await student.write(OFF_BY_ONE);
+    await student.press("#main");
+    await page.click("#next-task");
+    await student.press("#stop");
+    assert.match(await student.text("#located"), /the search was stopped/);
+    await student.press("#next-task");
+    assert.match(await student.text("#located"), /^With one small change to line \d+, and nothing else.*number_of_devices - 1:$/);
+    await page.locator(".marked-line", { hasText: "number_of_devices - 1" }).waitFor();
+    assert.equal((await states())[0], "failed");
   });
 
   test("is shown the line of a syntax error", async () => {

@@ -103,6 +103,10 @@ def _check_together(options: argparse.Namespace, many: ClassRequest) -> None:
                 f"{options.typed[name]} is for grading a class: --submissions DIR is missing"
             )
         return
+    if options.locate:
+        raise UsageError(
+            "--locate is for your own program: it runs outside the sandbox that --submissions uses"
+        )
     typed = {**options.typed, "json": "--json"}
     for name in ("algorithm", "full", "require_all", *FORMS, "json_file"):
         if getattr(options, name):

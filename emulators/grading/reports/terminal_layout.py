@@ -103,7 +103,10 @@ class _Layout:
         failures = [cause for cause in causes(verdicts) if cause.verdict.outcome is Outcome.FAILED]
         explained = {verdict.case.name for cause in failures for verdict in cause.verdicts}
         others = [verdict for verdict in verdicts if verdict.case.name not in explained]
-        blocks = [*self._failures(failures), *self._sections(others), self._notes(), self._sum()]
+        findings = self._report.findings
+        located = findings.paragraphs(WIDTH) if findings else []
+        blocks = [*self._failures(failures), *located, *self._sections(others)]
+        blocks += [self._notes(), self._sum()]
         for block in filter(None, blocks):
             if self._density < _Density.EMPTY_LINES:
                 yield ""

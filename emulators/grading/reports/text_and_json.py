@@ -201,6 +201,7 @@ def as_dict(report: Report) -> dict[str, Any]:
         "counts": _counts(report),
         "cases": [as_case(verdict) for verdict in report.verdicts],
         **({"hidden": hidden._asdict()} if hidden.cases else {}),
+        **(report.findings.as_dict() if report.findings else {}),
     }
 
 

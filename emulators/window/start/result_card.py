@@ -104,6 +104,10 @@ class ResultCard(QWidget):
         self._column.addLayout(self.top)
         self._column.addWidget(self.body)
 
+    def add_footer(self, footer: QWidget) -> None:
+        """Put a widget below the body."""
+        self._column.addWidget(footer)
+
     def show_finding(self, finding: Finding, theme: Theme, is_unfolded: bool = True) -> None:
         """Show a finding, or only its title."""
         self.finding, self._theme, self.is_unfolded = finding, theme, is_unfolded

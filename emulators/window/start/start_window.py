@@ -82,6 +82,7 @@ class StartWindow(WindowLayout):
         self._editor.failed.connect(self._say_no_editor)
         self.page.run_asked.connect(self.tabs.open_run)
         self.checker.changed.connect(self._refresh)
+        self.page.locator.changed.connect(self._refresh)
         self._watcher.saved.connect(self._on_saved)
         self._lecture_timer.timeout.connect(self._poll_lecture)
         for text in (self.page.text, self.text):
@@ -247,6 +248,7 @@ class StartWindow(WindowLayout):
             work.in_order(names),
             [case for case in work.outline.cases if case not in names],
         )
+        self.page.locator.close()
         self.page.follow()
         if is_all and (first or others):
             self.checker.check(work, [*first, *others])
@@ -363,6 +365,8 @@ class StartWindow(WindowLayout):
             view.stop()
         elif self.pages.currentWidget() is not self.page:
             self.show_page(self.page)
+        elif self.page.locator.is_running:
+            self.page.locator.stop()
         else:
             self.checker.stop()
 
@@ -478,6 +482,7 @@ class StartWindow(WindowLayout):
         self._watcher.watch(None)
         self._lecture_timer.stop()
         self.checker.close()
+        self.page.locator.close()
         for view in self.tabs.views:
             view.end_now()
         super().closeEvent(event)

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+from msgspec import structs
 from PyQt6.QtCore import QPoint, Qt, QTimer
 from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QBoxLayout, QScrollArea, QVBoxLayout, QWidget
 
 from emulators.base.device_names import with_names
 from emulators.base.outcomes import BAD, GOOD, NOT_IMPLEMENTED, OPEN
+from emulators.checklists.job import Explanation
 from emulators.checklists.results import CaseResult
 from emulators.course.catalog import current_course
 from emulators.explanation.reporting import names_in
+from emulators.grading.locating.findings import with_marked_line
 from emulators.handout.site_tasks import SiteTask
 from emulators.window.start.checker import Checker
+from emulators.window.start.locate_row import LocateRow
+from emulators.window.start.locator import Locator
 from emulators.window.start.markdown_html import details, plain
 from emulators.window.start.result_card import Finding, ResultCard
 from emulators.window.start.student_work import Origin, StudentWork, names_of
@@ -50,6 +55,8 @@ class TaskPage(QScrollArea):
         self._chosen: str | None = None
         self._follows = self.is_last = False
         self.cards: dict[str, ResultCard] = {}
+        self.locator = Locator(self)
+        self.locate_rows: dict[str, LocateRow] = {}
         self.text = CourseText("The task", theme, is_task=True)
         self.summary = ResultCard(theme)
         self.next_button = button("&Go to the next task", "Ctrl+Page Down", self.next_asked.emit)
@@ -119,6 +126,8 @@ class TaskPage(QScrollArea):
         unfolded = self._urgent(work) if self._chosen is None else self._chosen
         for name, card in self.cards.items():
             card.show_finding(self._finding(work, name), theme, name == unfolded)
+            self.locate_rows[name].setVisible(name == unfolded and self._can_locate(work, name))
+            self.locate_rows[name].show_work(work)
         self._summarize(work)
         self.remark.setText(work.outline.remark or ("" if names else _UNCHECKED))
         self._scrolling.start()
@@ -136,18 +145,45 @@ class TaskPage(QScrollArea):
             card.hide()
             card.deleteLater()
         self.cards = {}
+        self.locate_rows = {}
 
     def _new_card(self, name: str) -> ResultCard:
         card = ResultCard(self._theme, folds=True)
         card.pressed.connect(lambda: self._toggle(name))
         card.run_asked.connect(self.run_asked)
+        self.locate_rows[name] = row = LocateRow(self.locator, name)
+        row.asked.connect(lambda: self._locate(name))
+        card.add_footer(row)
         self._checks.addWidget(card)
         return card
 
+    def _can_locate(self, work: StudentWork, name: str) -> bool:
+        """Return whether a case fails with the program as it is now, and a search is allowed."""
+        result = work.result(name)
+        is_current = not work.is_stale(name) and not self._doing(work, name)
+        has_failed = result is not None and result.state == "failed"
+        return has_failed and is_current and current_course().allows_locate
+
+    def _locate(self, name: str) -> None:
+        assert self._work is not None
+        self._chosen = name
+        self._follows = True
+        self.locator.start(self._work, name)
+
+    def _explanation(self, work: StudentWork, name: str) -> Explanation | None:
+        """Return why a case fails, with a mark on the line that a search has found."""
+        explanation = work.explanations.get(name)
+        located = self.locator.result(work, name)
+        if not (explanation and explanation.why and located and located.place):
+            return explanation
+        why = with_marked_line(explanation.why, located.place.file, located.place.line)
+        return structs.replace(explanation, why=why)
+
     def _order_keys(self) -> None:
         before: QWidget = self.lecture_button
-        for card in self.cards.values():
-            for widget in (card, card.open_button):
+        for name, card in self.cards.items():
+            row = self.locate_rows[name]
+            for widget in (card, card.open_button, row.find_button, row.stop_button):
                 self.setTabOrder(before, widget)
                 before = widget
 
@@ -177,7 +213,7 @@ class TaskPage(QScrollArea):
             tone, aside = "", doing or (f"{aside} before your edit" if was_tested else _UNKNOWN)
         elif case.points and result.state in ("passed", "failed"):
             aside = f"{result.points:g}/{case.points:g}{' bonus' * case.bonus}"
-        explanation = work.explanations.get(name)
+        explanation = self._explanation(work, name)
         names = names_in(explanation.why if explanation else None)
         happened = with_names(result.happened, names)
         hint = with_names(result.hint, names)

@@ -21,10 +21,10 @@ export interface Task {
  * and `parts` those that cannot; those `in_rounds` are made for the synchronous network.
  * `given` has the code that the template builds on, by path.
  * `watch` is the address of a page with its captioned run or another right one, if there is any.
- * `hidden` says in words which cases students do not get. */
+ * `hidden` says in words which cases students do not get, and `locate` whether they may search for a faulty line. */
 export interface Lecture {
   number: number; title: string; text: string; file: string; source: string; algorithm: string; controls: Controls;
-  algorithms: string[]; parts: string[]; in_rounds: string[]; tasks: Task[]; given: Record<string, string>; watch: string; hidden: string;
+  algorithms: string[]; parts: string[]; in_rounds: string[]; tasks: Task[]; given: Record<string, string>; watch: string; hidden: string; locate: boolean;
 }
 
 /** A lecture in the list of all. `points` are the most that its cases give, without bonus. */

@@ -35,10 +35,15 @@ export interface CaseResult {
   place: Place | null; run: Run | null; chain: string;
 }
 
+/** The result of a search for the line that makes a case fail. Only if one was found, there is a `place`, and a `listing` that shows it. */
+export interface Located { text: string; place: Place | null; listing: string }
+
 export type Request =
   | Command
   /** Test some cases of a suite, by their names, and those that they need. */
   | { kind: "check"; lecture: number; cases: string[] }
+  /** Search for the line that makes a case fail. */
+  | { kind: "locate"; lecture: number; case: string }
   /** The same run, in which something is done after so many steps; what was done later is forgotten. */
   | { kind: "act"; handle: string; step: number; action: Action }
   /** Why something is as it is at a step of a run. The player has written the `question`. */
@@ -58,7 +63,7 @@ export type News =
 export interface Answer { question: string; why: Why }
 
 /** What Python says at the end. After what `isRefusal`, the run stays as it is. */
-export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null; answer?: Answer | null; isRefusal?: boolean }
+export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null; answer?: Answer | null; isRefusal?: boolean; located?: Located | null }
 
 /** What the worker says to the page, beside news. `if stopped` is the verdict that Stop would deserve from now on;
  * `judged` is that of the job, which Stop does not lose.

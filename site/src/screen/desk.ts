@@ -32,6 +32,8 @@ export class Desk {
   #shown: { run: Run; files: Files } | null = null;
   /** The mark of a verdict that has no run: the older run in the picture does not take it away. */
   #kept: Mark[] = [];
+  /** The line that a search has found. It stays marked at every step of the run. */
+  #located: Mark | null = null;
   #isBusy = false;
 
   constructor(private readonly course: Course) {
@@ -52,6 +54,10 @@ export class Desk {
     get("stop").onclick = ({ detail }) => { if (detail < 2) this.#python?.stop(); }; // not the rest of a double click on the main button
   }
 
+  get isBusy(): boolean {
+    return this.#isBusy;
+  }
+
   /** The student's files as they are now. */
   get files(): Files {
     const { code } = this;
@@ -70,7 +76,7 @@ export class Desk {
   /** Play the example of the lecture. */
   watch(): void {
     const { watch } = this.#lecture;
-    this.#shown = null;
+    this.#shown = this.#located = null;
     this.#mark([], {});
     showTable(null, () => undefined);
     get("stage").style.visibility = watch ? "" : "hidden";
@@ -104,7 +110,7 @@ export class Desk {
   async ask(request: Request, files: Files, title: string, hear: (news: News) => void = () => undefined): Promise<Outcome | null> {
     const lecture = this.#lecture;
     this.#isBusy = this.#stage.busy = true;
-    get("stage").classList.toggle("outdated", this.#shown !== null && request.kind !== "act");
+    get("stage").classList.toggle("outdated", this.#shown !== null && request.kind !== "act" && request.kind !== "locate");
     say(`${title} …`, null);
     showWorking(document.body.dataset.python === "loading" ? "Starting as soon as Python has loaded" : "");
     if (request.kind !== "act") this.#log.begin(request.kind === "command" ? request.words : []);
@@ -132,6 +138,7 @@ export class Desk {
     if (!name || !this.isFree()) return;
     const { files } = this;
     const title = { explore: "Exploring", stress: "Stress testing" }[name] ?? "Running";
+    this.#located = null;
     this.#mark([], files);
     const outcome = await this.ask(command, files, title);
     if (!outcome) return;
@@ -149,8 +156,9 @@ export class Desk {
   }
 
   /** Show a run, if there is one, and mark a line; return words that say what else the picture shows.
-   * With `saysFailure` the caller says what has gone wrong in it. */
-  draw(run: Run | null, mark: Mark | null, files: Files, saysFailure: boolean): Node | string {
+   * With `saysFailure` the caller says what has gone wrong in it. `located` is the line that a search has found. */
+  draw(run: Run | null, mark: Mark | null, files: Files, saysFailure: boolean, located: Mark | null = null): Node | string {
+    this.#located = located;
     const marks = mark ? [mark] : [];
     this.#kept = run ? [] : marks;
     if (run) {
@@ -189,6 +197,8 @@ export class Desk {
   }
 
   #mark(marks: Mark[], files: Files): void {
-    this.code?.mark(marks, files[`exercises/${this.#lecture.file}`] ?? "");
+    const located = this.#located;
+    const all = located ? [located, ...marks.filter(({ place }) => place.line !== located.place.line)] : marks;
+    this.code?.mark(all, files[`exercises/${this.#lecture.file}`] ?? "");
   }
 }

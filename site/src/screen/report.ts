@@ -2,7 +2,7 @@
 
 import { SIGNS } from "../../../player/src/names.js";
 import { get, make } from "../elements.js";
-import type { Table, Tone, WithOptions } from "../python/messages.js";
+import type { Located, Table, Tone, WithOptions } from "../python/messages.js";
 import "./report.css";
 
 /** Say something, in the colour and with the sign of its tone. A `remark` follows it in grey. */
@@ -25,6 +25,11 @@ export function sentence(text: string): string {
 /** Return what to try as a part of the advice. */
 export function hintOf(text: string): string | Node {
   return text && make("span", { className: "aside" }, `Hint: ${sentence(text)}`);
+}
+
+/** Return the result of a search for a line as a part of the advice. */
+export function locatedOf({ text, listing }: Located): Node {
+  return make("span", { id: "located" }, text, listing && make("code", {}, listing));
 }
 
 /** Offer a button beside what was said. */

@@ -4,10 +4,10 @@ import { COMMANDS, OUTCOMES } from "../../../player/src/names.js";
 import type { Case, Lecture, Task } from "../course/course.js";
 import { inline, type TextActions } from "../course/text.js";
 import { get } from "../elements.js";
-import type { CaseResult, Outcome } from "../python/messages.js";
+import type { CaseResult, Located, Outcome } from "../python/messages.js";
 import { type Desk, type Files, STOPS } from "./desk.js";
 import { fingerprint, Progress } from "./progress.js";
-import { capitalized, hintOf, offer, say, showChain, showTable } from "./report.js";
+import { capitalized, hintOf, locatedOf, offer, say, showChain, showTable } from "./report.js";
 import { listTasks, showTaskBar } from "./task_bar.js";
 import { foldText, showChecklist, showOpenedRow, showTask, type Activity } from "./task_card.js";
 import { isPhone, revealRun } from "./views.js";
@@ -15,12 +15,13 @@ import { isPhone, revealRun } from "./views.js";
 export interface TaskEvents { chosen(task: Task): void; progressed(): void }
 
 const HANDING_IN = "To hand in your program, choose “Save as file” in the File menu.";
+const LOCATED = "one small change here makes the cases pass";
 
 export class Tasks {
   task!: Task;
   readonly #progress: Progress;
-  /** The results since the page was opened, with the files that had them. */
-  readonly #results = new Map<string, { result: CaseResult; files: Files }>();
+  /** The results since the page was opened, with the files that had them, and what a search for the line has found. */
+  readonly #results = new Map<string, { result: CaseResult; files: Files; located?: Located }>();
   readonly #activity: Activity = { waiting: new Set(), testing: "", opened: "", runs: (name) => this.#results.get(name)?.result.runs ?? "" };
   /** Whether the page shows this lecture: a check goes on when the student leaves. */
   isShown = false;
@@ -126,6 +127,7 @@ export class Tasks {
     const wrong = first("failed") ?? first("could not run") ?? first("to do") ?? first("blocked");
     if (wrong && isWhole && !outcome.verdict) {
       if (this.#activity.opened !== wrong) this.#explain(wrong, outcome.run);
+      else this.#offerToLocate(wrong);
       return;
     }
     this.#activity.opened = "";
@@ -150,9 +152,28 @@ export class Tasks {
     this.#explain(this.#results.has(known.result.blocker) ? known.result.blocker : name);
   }
 
+  #offerToLocate(name: string): void {
+    const { result, files, located } = this.#results.get(name)!;
+    const isOpen = result.state === "failed" && !located?.place && !this.#remarkOnAge(files);
+    if (isOpen && this.lecture.locate && !this.desk.isBusy) offer("Find the line", () => this.#locate(name));
+  }
+
+  /** Search for the line that makes a case fail, and show its result again with what was found. */
+  async #locate(name: string): Promise<void> {
+    const known = this.#results.get(name);
+    if (!known || !this.desk.isFree()) return;
+    const request = { kind: "locate", lecture: this.lecture.number, case: name } as const;
+    const outcome = await this.desk.ask(request, known.files, "Trying small changes to your lines");
+    if (!outcome) return;
+    const { located, verdict } = outcome;
+    const reason = verdict?.tone === "bad" ? verdict.text : "the search was stopped";
+    known.located = located ?? { text: `No line was found: ${reason}.`, place: null, listing: "" };
+    this.#explain(name);
+  }
+
   /** Show the result of a case, with its run or else another one of the same program. */
   #explain(name: string, otherRun: Outcome["run"] = null): void {
-    const { result: { state, happened, hint, lookedAt, place, run, chain }, files } = this.#results.get(name)!;
+    const { result: { state, happened, hint, lookedAt, place, run, chain }, files, located } = this.#results.get(name)!;
     const [own, task] = [this.#case(name), this.#progress.taskOf(name)];
     const rule = inline(own?.sentence ?? "The given code still works.");
     const ofOther = task === this.task ? "" : task ? `Task ${task.label}: ` : "Given code: ";
@@ -163,9 +184,11 @@ export class Tasks {
     const isOld = this.#remarkOnAge(files);
     if (state === "passed") return say(ofOther + rule.textContent, "good", [lookedAt && `Checked: ${lookedAt}.`, happened], isOld);
     const mark = place && { place, note: state === "to do" ? OUTCOMES[state] : STOPS, isFailure: state !== "to do" };
-    const aside = this.desk.draw(run ?? otherRun, mark, files, run !== null);
+    const found = located?.place ? { place: located.place, note: LOCATED, isFailure: true } : null;
+    const aside = this.desk.draw(run ?? otherRun, mark, files, run !== null, found);
     if (state === "to do") return say(`${ofOther}${capitalized(OUTCOMES[state])}: ${happened}`, "open", [hint, aside], isOld);
     const remark = [ofOther && `The check: ${rule.textContent}`, isOld].filter(Boolean).join(" ");
-    say(ofOther + happened, state === "blocked" ? "open" : "bad", [hintOf(hint), aside], remark);
+    say(ofOther + happened, state === "blocked" ? "open" : "bad", [located ? locatedOf(located) : "", hintOf(hint), aside], remark);
+    this.#offerToLocate(name);
   }
 }

@@ -15,7 +15,7 @@ from emulators.grading.submission import Submission
 from emulators.grading.suites import suite
 from emulators.website import answer
 from tests.framework.command_line import ROOT, command
-from tests.framework.website.page import data_of, lines_of, story
+from tests.framework.website.page import ask, data_of, lines_of, story
 
 SUITE = '''
 from emulators.grading import case
@@ -299,3 +299,13 @@ def test_the_run_of_a_program_that_passes_is_judged_by_its_promises(course):
     shutil.copy("tests/solutions/exercise42.py", "exercises")
     end = story({"run": check("all_learn_the_largest").run}).steps[-1]
     assert (end.tone, end.detail) == ("good", "all 3 properties hold")
+
+
+def test_the_faulty_line_of_a_failed_case_is_located(course):
+    suite_text = SUITE[: SUITE.index('@case("Listener")')]
+    Path("tests/lectures/test_lecture42.py").write_text(suite_text)
+    Path(FILE).write_text(PROGRAM.replace(LAST, "self.medium.receive()"))
+    assert check("second").results["second"]["state"] == "failed"
+    located = ask(kind="locate", lecture=42, case="second")["located"]
+    assert located["place"] == {"file": FILE, "line": 9}
+    assert located["listing"] == ">    9  self.medium.receive()"

@@ -1,0 +1,228 @@
+"""``grade --locate``: which line it names, when it stays silent, and what it leaves alone."""
+
+import ast
+import json
+import signal
+import textwrap
+import time
+
+import pytest
+
+from emulators.api.scripts import grade
+from emulators.base.usage_error import UsageError
+from emulators.cli.main import main
+from emulators.course.catalog import using_course
+from emulators.grading.grader import Judging
+from emulators.grading.locating import edits, search
+from emulators.grading.locating.edited_program import EditableProgram, Meter
+from emulators.grading.locating.judge import EditJudge
+from emulators.grading.submission import Submission
+from emulators.grading.suites import suite
+from emulators.simulation import watchdog
+
+TEMPLATE = """from emulators.api.students import Device, MessageStub, todo
+
+class Counter(Device):
+    def greet(self):
+        for other in self.medium.ids:
+            if other != self.index:
+                self.medium.send(MessageStub(self.index, other))
+
+    def run(self):
+        todo("count")
+
+class Sleeper(Device):
+    def run(self):
+        todo("sleep")
+"""
+COUNTING = """self.greet()
+        self.heard = 0
+        while self.heard < self.number_of_devices - 1:
+            self.medium.wait_for_message()
+            self.heard += 1"""
+RIGHT = TEMPLATE.replace('todo("count")', COUNTING)
+LOOP = "while self.heard < self.number_of_devices - 1:"
+TOO_FEW = RIGHT.replace(LOOP, "while self.heard < self.number_of_devices - 2:")
+SUITE = '''from emulators.api.suites import case
+
+def counts_all(run):
+    """Every device counts the others."""
+    if any(device.heard != len(run.devices) - 1 for device in run.devices):
+        return "a device has miscounted"
+    if len(list(run.messages("receive"))) != len(run.devices) * (len(run.devices) - 1):
+        return "a greeting was not received"
+
+@case("Counter")
+def test_two(submission):
+    """Two devices count."""
+    submission.runs(devices=(2,), seeds=1).satisfy(counts_all, "termination")
+
+@case("Counter")
+def test_five(submission):
+    """Five devices count."""
+    submission.runs(devices=(5,), seeds=1).satisfy(counts_all, "termination")
+
+@case("Sleeper", needs=[test_two])
+def test_sleeps(submission):
+    """It sleeps."""
+    submission.runs(devices=(2,), seeds=1).satisfy()
+'''
+
+
+@pytest.fixture
+def program(tmp_path, monkeypatch):
+    """The student's file, in a course with one lecture."""
+    for name, text in {
+        "course.toml": "lectures = [42]\n",
+        "exercises/exercise42.py": TEMPLATE,
+        "tests/lectures/test_lecture42.py": SUITE,
+        "mine/exercise42.py": RIGHT,
+    }.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text, encoding="utf-8")
+    monkeypatch.chdir(tmp_path)
+    with using_course(tmp_path):
+        yield tmp_path / "mine" / "exercise42.py"
+
+
+def written(program, source):
+    program.write_text(source, encoding="utf-8")
+    return program
+
+
+def graded(program, source, locate=True):
+    return grade(42, exercises=written(program, source).parent, locate=locate, jobs=1)
+
+
+def located_code(program, source):
+    lines = source.splitlines()
+    return [lines[line - 1].strip() for _, line in graded(program, source).located]
+
+
+def test_the_report_names_the_line_but_not_the_edit(program):
+    result = graded(program, TOO_FEW)
+    report = "\n".join(result.report)
+    assert (
+        "With one small change to line 12, and nothing else, all cases pass. Look there first, "
+        "although the mistake may be elsewhere.\n"
+        ">   12  while self.heard < self.number_of_devices - 2:\n"
+        "This does not count 1 case that is not implemented yet."
+    ) in report
+    assert result.as_dict()["located"] == [{"file": "mine/exercise42.py", "line": 12}]
+    for repaired in ("<= self.number", "devices - 1"):
+        assert repaired not in report + json.dumps(result.as_dict())
+
+
+def test_the_grade_the_file_and_the_recordings_stay_as_they_are(program, tmp_path):
+    def state(locate):
+        result = graded(program, TOO_FEW, locate)
+        cases = [(case.outcome, case.points, case.happened) for case in result.cases.values()]
+        files = [path for path in tmp_path.rglob("*.*") if "__pycache__" not in path.parts]
+        return result.status, cases, {path: path.read_bytes() for path in files if path.is_file()}
+
+    assert state(locate=False) == state(locate=True)
+    assert "located" not in graded(program, TOO_FEW, locate=False).as_dict()
+
+
+def test_the_located_line_is_marked_in_the_explanation(program):
+    source = RIGHT.replace("self.heard += 1", "self.heard += 2")
+    why = graded(program, source).cases["two"].why
+    assert {line.line for line in why.lines if line.is_marked} >= {14}
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "line"),
+    [
+        ("while self", "if self", "if self.heard < self.number_of_devices - 1:"),
+        ("    self.heard += 1", "self.heard += 1", "self.heard += 1"),
+    ],
+)
+def test_a_typical_slip_is_located(program, old, new, line):
+    assert located_code(program, RIGHT.replace(old, new)) == [line]
+
+
+def test_an_endless_loop_is_located_long_before_the_watchdog_would_notice_it(program):
+    endless = RIGHT.replace("self.heard = 0", "self.heard = 0\n        while True: pass")
+    judging = Judging(suite(42), Submission(42, written(program, endless).parent))
+    began = time.process_time()
+    assert [found.line for found in search.locate(judging, {"two": []}).located] == [12]
+    assert time.process_time() - began < watchdog.STALL_TIMEOUT
+
+
+def test_an_edit_that_repairs_only_one_case_is_not_reported(program):
+    result = graded(program, RIGHT.replace(LOOP, "while self.heard < 0:"))
+    assert result.as_dict()["located"] == []
+    assert "No line was found: no small change to" in "\n".join(result.report)
+
+
+def test_provided_lines_are_never_edited(program):
+    template = program.parent.parent / "exercises" / "exercise42.py"
+    template.write_text(TEMPLATE.replace("other != self", "other > self"), encoding="utf-8")
+    assert located_code(program, RIGHT.replace("other != self", "other > self")) == []
+
+
+def test_each_algorithm_that_fails_for_its_own_reason_gets_a_line(program):
+    sleeping = "self.medium.send(MessageStub(self.index, [1, 0][self.index + 1]))"
+    source = RIGHT.replace("while self", "if self").replace('todo("sleep")', sleeping)
+    result = graded(program, source)
+    assert [line for _, line in result.located] == [12, 18]
+    assert "nothing else, all cases of Counter pass" in "\n".join(result.report)
+
+
+def test_a_program_that_passes_is_not_searched(program):
+    result = graded(program, RIGHT)
+    assert result.as_dict()["located"] == []
+    assert "No case has failed, so there is no line to look for." in result.report
+
+
+def test_a_file_that_does_not_parse_has_no_line(program):
+    assert graded(program, "class (").located == []
+
+
+def test_the_report_says_that_the_time_ran_out(program, monkeypatch):
+    monkeypatch.setattr(search, "BUDGET", 0)
+    assert "the time ran out" in "\n".join(graded(program, TOO_FEW).report)
+
+
+def test_ctrl_c_keeps_the_report(program, monkeypatch):
+    monkeypatch.setattr(EditJudge, "test", lambda *_: signal.raise_signal(signal.SIGINT))
+    result = graded(program, TOO_FEW)
+    assert (result.status, result.as_dict()["locating"]["ended"]) == (1, "stopped")
+
+
+def test_nothing_that_an_edited_program_prints_is_shown(program, capfd):
+    graded(program, f"LIMIT = 0\nprint('limit', LIMIT)\n{TOO_FEW}")
+    assert "limit 1" not in "".join(capfd.readouterr())
+
+
+def test_a_course_can_turn_it_off(program, tmp_path):
+    (tmp_path / "course.toml").write_text("locate = false\n", encoding="utf-8")
+    with using_course(tmp_path), pytest.raises(UsageError, match="turned off in this course"):
+        graded(program, TOO_FEW)
+
+
+@pytest.mark.parametrize("option", ["--submissions", "--gradescope"])
+def test_it_is_refused_where_programs_need_a_sandbox(program, option, capsys):
+    assert main(["grade", "--lecture", "42", "--locate", option, "mine"]) == 2
+    assert "sandbox" in capsys.readouterr().err
+
+
+def test_every_kind_of_edit_is_ranked_and_compiles_somewhere(tmp_path):
+    source = """
+        def run(self, items):
+            for item in items:
+                if not item and item.source < min(1, 2):
+                    self.total = self.medium.receive() + 1
+                    self.total -= f(item, items)
+                    continue
+                if self.ready(items.pop()):
+                    self.copy = items
+            return items == []
+    """
+    file = written(tmp_path / "program.py", textwrap.dedent(source))
+    program = EditableProgram(file, Meter(0))
+    before = ast.dump(program.tree)
+    nodes = [node for _, node in edits.editable_nodes(program.tree)]
+    possible = [edit for node in nodes for edit in edits.edits_of(node)]
+    assert {edit.kind for edit in possible if program.can_compile(edit)} == set(edits.RARITY)
+    assert ast.dump(program.tree) == before
