@@ -299,7 +299,7 @@ def test_king_agrees(submission):
     "King",
     task="1.4",
     after=[test_king_agrees],
-    hint="n - f equal votes are more than n/2 + f",
+    hint="are there f + 1 phases, and does a value with more than n/2 + f votes always stay?",
 )
 def test_king_keeps_what_all_propose(submission):
     """King: if all honest devices propose the same value, they decide it despite the liars.

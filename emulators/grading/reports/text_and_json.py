@@ -57,9 +57,12 @@ def _explanation(verdict: Verdict, is_brief: bool = False) -> Iterator[str]:
     yield from _labeled("expected", "" if is_told else verdict.expected)
     hint = verdict.name_devices_in(verdict.hint)
     yield from _labeled("look at", hint, _MAX_BRIEF_LINES if is_brief else None)
-    if evidence:
-        yield from _labeled("in", evidence.run, 1 if is_brief else None)
-    if evidence and not is_brief:
+    if evidence and is_brief:
+        # How close the program is says more than the name of the run, which comes before it.
+        _, _, closeness = evidence.run.partition("; ")
+        yield from wrapped(closeness or evidence.run, "  ", "  ", max_lines=1)
+    elif evidence:
+        yield from _labeled("in", evidence.run)
         yield from _labeled("exempt", verdict.name_devices_in(evidence.exempt))
     if evidence and evidence.replay:
         yield f"  {format_stepping_hint(evidence.replay)}"

@@ -158,7 +158,7 @@ def test_messages_that_double_are_stopped(tmp_path):
     assert first.outcome is Outcome.FAILED
     assert first.happened.endswith("10,000,000 are enough for a whole run")
     assert first.hint == "does the content of a message keep doubling?"
-    assert "1 of " in first.evidence.run
+    assert "fails in the first run" in first.evidence.run
 
 
 @pytest.mark.slow
