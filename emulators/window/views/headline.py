@@ -105,19 +105,20 @@ class Headline(QWidget):
         if below.size < small:  # it would be no headline any more
             below = fitted(headline, small, self.font(), width, 3 * _LINE * small)
         self.blocks.append(below)
-        printed = self._printed_blocks(width)
-        self.blocks += printed
-        height = max(height, taken + below.height) + sum(block.height for block in printed)
+        height = max(height, taken + below.height)
+        if printed := self._printed_spans():
+            self.blocks.append(TextBlock(printed, self.font(), width))
+            height += self.blocks[-1].height
         self.setFixedHeight(ceil(height))
         self.update()
 
-    def _printed_blocks(self, width: float) -> list[TextBlock]:
-        theme = self._session.theme
-        blocks = []
+    def _printed_spans(self) -> list[Span]:
+        """Return the last lines of output side by side, which leaves room for the explanation."""
+        parts: list[Part] = []
         for label, text in printed_before_failure(self._step):
-            spans = spans_of([label, Part(text)], theme, LEAST_TYPE, theme.text)
-            blocks.append(TextBlock(spans, self.font(), width))
-        return blocks
+            parts += [label, Part(f"{text}     ")]
+        theme = self._session.theme
+        return spans_of(parts, theme, LEAST_TYPE, theme.text)
 
     def event(self, event: QEvent | None) -> bool:
         """Adapt the letters to another width or type."""

@@ -105,9 +105,10 @@ class WhyHtml:
         return Row(self._monospaced(_colored(label, self.theme.muted) + escape(text), len(label)))
 
     def _monospaced(self, html: str, hanging_columns: int) -> str:
-        style = f"font-family:&quot;{escape(monospaced(self.font).family())}&quot;, monospace"
+        family = monospaced(self.font).family()
+        html = f"<span style=\"font-family:'{family}', monospace\">{html}</span>"
         width = self._column_width
-        return paragraph(html, _CODE_INDENT * width, hanging_columns * width, style)
+        return paragraph(html, _CODE_INDENT * width, hanging_columns * width)
 
 
 def name_of_step(step: int, end: int) -> str:

@@ -29,6 +29,16 @@ def test_each_step_has_its_lines_and_its_output():
     ]
 
 
+def test_code_is_indented_below_its_step_without_a_gap():
+    document = QTextDocument()
+    step = WhyStep("It fails.", lines=(0, 1))
+    rows = WhyHtml(theme("light"), QFont(), 1000).rows(Why(steps=(step,), lines=LINES))
+    document.setHtml("".join(row.html for row in rows))
+    heading, code = (document.findBlockByNumber(number).blockFormat() for number in (0, 1))
+    assert code.leftMargin() + code.textIndent() > heading.leftMargin() + heading.textIndent()
+    assert code.topMargin() == 0
+
+
 def test_an_explanation_of_an_earlier_release_has_its_lines_after_the_steps():
     why = Why(steps=(WhyStep("It fails.", step=5),), lines=LINES)
     assert rows_of(why) == ["1. Step 5 It fails.", "9 x = 1 # x = 1", "4▸ x // 0"]
