@@ -380,6 +380,7 @@ def test_a_broken_declaration_stops_no_other_lecture(course):
         ("lectures = 42", "lectures must be a list of numbers"),
         ("lectures = [45]", "lecture 45 has no file exercises/exercise45.py"),
         ("title = 1", "title must be a string"),
+        ('locate = "no"', "locate must be true or false"),
     ],
 )
 def test_a_mistake_in_the_settings_is_one_line(text, words, course):

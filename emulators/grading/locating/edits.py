@@ -40,6 +40,8 @@ RARITY = {
     "update": 2.0,
     "other-comparison": 2.5,
     "other-attribute": 2.5,
+    "wrap-around": 2.5,
+    "no-effect": 2.5,
     "no-statement": 3.0,
     "negation": 3.0,
     "if-elif": 3.0,
@@ -53,6 +55,7 @@ RARITY = {
     "missing-wait": 4.0,
     "fixed-answer": 4.0,
     "move": 5.0,
+    "repeat": 5.0,
     "other-value": 6.0,
 }
 """The kinds of edits. The higher its number, the less likely it is that a kind undoes the mistake.
@@ -113,6 +116,7 @@ _SIMILAR_METHODS = {
     ),
     "appendleft": "append",
     "remove": "discard",
+    "get": "pop",
     "union": "update",
     "intersection": "union",
 }
@@ -157,18 +161,23 @@ def edits_of(node: ast.AST) -> Iterator[Edit]:
     for replacements in (
         _comparisons,
         _operators,
+        _formulas,
         _constants,
         _conditions,
         _calls,
+        _swapped_values,
         _neighboring_values,
         _copies,
         _assignments,
+        _statements_without_effect,
         _control_flow,
     ):
         for kind, old, new in replacements(node):
             yield Edit(kind, [old], [new])
     if isinstance(node, ast.If):
         yield from _separated_branch(node)
+    if isinstance(node, ast.While):
+        yield from _repetitions(node)
     if not isinstance(node, (ast.Module, ast.ClassDef)):
         for block in blocks_of(node):
             yield from _reorderings(block)
@@ -249,12 +258,20 @@ def _operators(node: ast.AST) -> _Replacements:
             yield "arithmetic", node, changed(node, op=opposite())
         if similar := _SIMILAR_OPERATORS.get(type(node.op)):
             yield "other-arithmetic", node, changed(node, op=similar())
-    if isinstance(node, ast.BinOp):
-        kind = "no-term" if isinstance(node.right, ast.Constant) else "other-arithmetic"
-        yield kind, node, node.left
-        yield "other-arithmetic", node, node.right
-        if isinstance(node.op, ast.Sub):
-            yield "swapped-values", node, changed(node, left=node.right, right=node.left)
+
+
+def _formulas(node: ast.AST) -> _Replacements:
+    if not isinstance(node, ast.BinOp):
+        return
+    has_constant = isinstance(node.right, ast.Constant)
+    yield "no-term" if has_constant else "other-arithmetic", node, node.left
+    yield "other-arithmetic", node, node.right
+    if isinstance(node.op, ast.Sub):
+        yield "swapped-values", node, changed(node, left=node.right, right=node.left)
+    if isinstance(node.op, ast.Add) and not has_constant:
+        yield "other-arithmetic", node, _call("max", node.left, node.right)
+    if isinstance(node.op, (ast.Add, ast.Sub)) and has_constant:
+        yield "wrap-around", node, ast.BinOp(node, ast.Mod(), _of_self("number_of_devices"))
 
 
 def _constants(node: ast.AST) -> _Replacements:
@@ -311,12 +328,18 @@ def _calls(node: ast.AST) -> _Replacements:
             yield from _method_calls(node, method)
         case ast.For(iter=items):
             yield "other-value", items, _call("sorted", items)
+            yield "other-value", items, _call("reversed", items)
+        case ast.Subscript(owner, ast.Constant() as index, ast.Load()):
+            yield "other-value", node, changed(_call_method(owner, "pop"), args=[index])
+
+
+def _swapped_values(node: ast.AST) -> _Replacements:
     if isinstance(node, ast.Call):
         for arguments in _with_neighbors_swapped(node.args):
             yield "swapped-values", node, changed(node, args=arguments)
     if isinstance(node, ast.Tuple):
-        for items_swapped in _with_neighbors_swapped(node.elts):
-            yield "swapped-values", node, changed(node, elts=items_swapped)
+        for items in _with_neighbors_swapped(node.elts):
+            yield "swapped-values", node, changed(node, elts=items)
 
 
 def _function_calls(call: ast.Call, function: ast.Name) -> _Replacements:
@@ -406,6 +429,18 @@ def _assignments(node: ast.AST) -> _Replacements:
                 yield kind, value, _call(extreme, old_value, value)
 
 
+def _statements_without_effect(node: ast.AST) -> _Replacements:
+    """Undo ``==`` for ``=``, a call without parentheses, and a forgotten ``self.``."""
+    match node:
+        case ast.Expr(ast.Compare(target, [ast.Eq()], [value])) if isinstance(target, _VARIABLES):
+            yield "no-effect", node, ast.Assign([changed(target, ctx=ast.Store())], value)
+        case ast.Expr(ast.Attribute() as method):
+            yield "no-effect", method, ast.Call(method, [], [])
+        case ast.Assign([ast.Name(name) as local]):
+            for attribute in (name, f"_{name}"):
+                yield "other-value", local, changed(_of_self(attribute), ctx=ast.Store())
+
+
 def _control_flow(node: ast.AST) -> _Replacements:
     if isinstance(node, _SIMPLE_STATEMENTS):
         yield "no-statement", node, ast.Pass()
@@ -421,6 +456,10 @@ def _control_flow(node: ast.AST) -> _Replacements:
                     yield "other-exit", node, other()
         case ast.Expr(ast.Call() | ast.Compare() | ast.BinOp() | ast.Name() as value):
             yield "other-value", node, ast.Return(value)
+
+
+def _of_self(attribute: str) -> ast.Attribute:
+    return ast.Attribute(ast.Name("self", ast.Load()), attribute, ast.Load())
 
 
 def _call(function: str, *arguments: ast.expr) -> ast.Call:
@@ -439,6 +478,13 @@ def _separated_branch(branching: ast.If) -> Iterator[Edit]:
     if branching.orelse:
         new = [changed(branching, orelse=[]), *branching.orelse]
         yield Edit("if-elif", [branching], new, branching.orelse[:1])
+
+
+def _repetitions(loop: ast.While) -> Iterator[Edit]:
+    """Do a part of a loop once more after it, because the loop ends half a turn too early."""
+    for statement in loop.body:
+        if isinstance(statement, (ast.Expr, ast.For)) and not _only_shows(statement):
+            yield Edit("repeat", [loop], [loop, statement])
 
 
 def _reorderings(block: list[ast.stmt]) -> Iterator[Edit]:

@@ -18,6 +18,7 @@ from emulators.grading.locating.edited_program import EditableProgram, Meter
 from emulators.grading.locating.judge import EditJudge
 from emulators.grading.submission import Submission
 from emulators.grading.suites import suite
+from emulators.handout.front_pages import front_pages
 from emulators.simulation import watchdog
 
 TEMPLATE = """from emulators.api.students import Device, MessageStub, todo
@@ -195,6 +196,12 @@ def test_nothing_that_an_edited_program_prints_is_shown(program, capfd):
     assert "limit 1" not in "".join(capfd.readouterr())
 
 
+def test_a_handout_keeps_it_turned_off(program, tmp_path):
+    (tmp_path / "course.toml").write_text("locate = false\n", encoding="utf-8")
+    with using_course(tmp_path) as course:
+        assert "locate = false" in front_pages(course, [42], {}, False)["course.toml"]
+
+
 def test_a_course_can_turn_it_off(program, tmp_path):
     (tmp_path / "course.toml").write_text("locate = false\n", encoding="utf-8")
     with using_course(tmp_path), pytest.raises(UsageError, match="turned off in this course"):
@@ -217,6 +224,8 @@ def test_every_kind_of_edit_is_ranked_and_compiles_somewhere(tmp_path):
                     continue
                 if self.ready(items.pop()):
                     self.copy = items
+            while self.ready:
+                self.done == 1
             return items == []
     """
     file = written(tmp_path / "program.py", textwrap.dedent(source))
