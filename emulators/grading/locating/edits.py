@@ -445,10 +445,11 @@ def _control_flow(node: ast.AST) -> _Replacements:
     if isinstance(node, _SIMPLE_STATEMENTS):
         yield "no-statement", node, ast.Pass()
     match node:
-        case ast.If(test, body, []):
+        case ast.If(test, body, []) if not _leaves_loop(body):
             yield "if-while", node, ast.While(test, body, [])
         case ast.While(test, body, []):
-            yield "if-while", node, ast.If(test, body, [])
+            if not _leaves_loop(body):
+                yield "if-while", node, ast.If(test, body, [])
             yield "fixed-answer", test, ast.Constant(value=False)
         case ast.Break() | ast.Continue() | ast.Return(None):
             for other in _EXITS:
@@ -456,6 +457,19 @@ def _control_flow(node: ast.AST) -> _Replacements:
                     yield "other-exit", node, other()
         case ast.Expr(ast.Call() | ast.Compare() | ast.BinOp() | ast.Name() as value):
             yield "other-value", node, ast.Return(value)
+
+
+def _leaves_loop(block: list[ast.stmt]) -> bool:
+    """Return whether a block has a ``break`` or ``continue`` for the loop around it.
+
+    Adding or removing a loop would change the meaning of that line, while another one is blamed.
+    """
+    for statement in block:
+        if isinstance(statement, (ast.Break, ast.Continue)):
+            return True
+        if not isinstance(statement, _LOOPS) and any(map(_leaves_loop, blocks_of(statement))):
+            return True
+    return False
 
 
 def _of_self(attribute: str) -> ast.Attribute:

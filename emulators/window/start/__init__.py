@@ -6,6 +6,7 @@ start_window    handles the user's actions
 window_layout   arranges the parts of the window
 student_work    a lecture's tasks, with the results of one program
 checker         checks a program in a process that was started in advance
+locator         searches for a faulty line in another process; locate_row has its button
 file_watcher    notices when a program has been saved
 job_process     a process for one job, which is ended together with its children
 lecture_list    the lectures with their points

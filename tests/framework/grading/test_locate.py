@@ -142,6 +142,11 @@ def test_a_typical_slip_is_located(program, old, new, line):
     assert located_code(program, RIGHT.replace(old, new)) == [line]
 
 
+def test_no_edit_gives_a_break_to_another_loop():
+    (branch,) = ast.parse("if done:\n    break").body
+    assert "if-while" not in {edit.kind for edit in edits.edits_of(branch)}
+
+
 def test_an_endless_loop_is_located_long_before_the_watchdog_would_notice_it(program):
     endless = RIGHT.replace("self.heard = 0", "self.heard = 0\n        while True: pass")
     judging = Judging(suite(42), Submission(42, written(program, endless).parent))
