@@ -9,9 +9,8 @@ from typing import Any
 
 import msgspec
 
-MOST_LINES, MOST_FUNCTIONS, MOST_STEPS = 12, 3, 6
-MOST_ROWS = 27
-"""The room of an answer in a report that fits one screen."""
+MOST_LINES = 12
+"""No list in an explanation is longer than this, in any release."""
 _WIDTH = 98
 _VALUE_INDENT = " " * 9
 

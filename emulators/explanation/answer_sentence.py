@@ -10,7 +10,8 @@ from emulators.events.value_text import format_message
 from emulators.explanation.dependences import Graph
 from emulators.explanation.line_text import values_of
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.step_text import describer_at, fate_of, how_it_stands, name_of
+from emulators.explanation.status_text import fate_of, how_it_stands
+from emulators.explanation.step_text import describer_at, name_of
 from emulators.properties import subjects
 
 

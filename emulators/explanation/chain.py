@@ -3,24 +3,36 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-
-from msgspec import structs
+from dataclasses import dataclass
 
 from emulators.base.phrases import replace_unprintable
-from emulators.explanation.answer import MOST_LINES, Why
+from emulators.explanation.answer import Why
 from emulators.explanation.answer_sentence import sentence_on
 from emulators.explanation.dependences import Graph, IsGiven, Link, may_have_effect
-from emulators.explanation.executions import OUTSIDE
+from emulators.explanation.effects_of_steps import effects_by_cause
+from emulators.explanation.executions import OUTSIDE, Execution
+from emulators.explanation.faults import fault_steps
 from emulators.explanation.history import History
-from emulators.explanation.listing import listing_of, on_one_screen
+from emulators.explanation.omissions.early_returns import find_early_return
+from emulators.explanation.omissions.lost_state import find_loss_in_restart, find_loss_in_transfer
+from emulators.explanation.omissions.missed_messages import find_dropped_message, find_early_read
+from emulators.explanation.omissions.waiting import find_waiting_devices
 from emulators.explanation.reporting import with_device_names
-from emulators.explanation.slicing import FARTHEST, Reached, Shown, chosen, nearest
+from emulators.explanation.selection import select_executions
+from emulators.explanation.slicing import Reached, nearest
 from emulators.explanation.slicing_criteria import Lead, Leads
-from emulators.explanation.statements import Function
-from emulators.explanation.step_text import Steps, notes_on
+from emulators.explanation.status_text import notes_on
+from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.timeline import Timeline
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
 
+MAX_ROWS = 16
+"""The rows of an explanation in a terminal, apart from what the program has printed."""
+_MAX_STEPS = 6
+_MAX_STEPS_WITHOUT_LINES = 2
+_MIN_SELECTED = 3
+"""So many statements stay even if the explanation then has too many rows."""
 _MOST_FOLLOWED = 8
 """Subjects whose chains are followed."""
 _OF_ONE_STEP = {
@@ -31,6 +43,23 @@ _OF_ONE_STEP = {
 """The links that the answer to a question follows, with their lengths. For more, one asks again."""
 _UNNAMED, _OF_VALUE = 1.7, 0.6
 """How much farther a mere event of a violation is than its subjects, and nearer a value."""
+_OF_OMISSION = 0.8
+"""The distance of the lines that show what did not happen."""
+
+
+@dataclass
+class _Parts:
+    """What was chosen for an explanation."""
+
+    leads: Sequence[Lead]
+    selected: list[Execution]
+    """The executions to show, the most important first."""
+    omissions: Sequence[StepDraft]
+    marked: Collection[Execution]
+    clock: int
+    """Faults after so many executions have no part in it."""
+    sentence: str = ""
+    notes: Sequence[str] = ()
 
 
 def chain(
@@ -42,44 +71,79 @@ def chain(
     """
     graph = _graph(history, about, is_given)
     finder = Leads(graph, about, history.moment)
-    leads = [*map(finder.of, about[:_MOST_FOLLOWED]), *map(Lead, about[_MOST_FOLLOWED:])]
-    reached = nearest(graph, starts_of(leads, named))
-    decisive = (lead.decisive for lead in leads if lead.decisive)
-    first = next((execution for execution in decisive if not is_given(execution.statement)), None)
-    return _told(graph, leads, reached, chosen(graph, reached, first), history.moment)
+    followed = [finder.of(subject) for subject in about[:_MOST_FOLLOWED]]
+    leads = followed + [Lead(subject) for subject in about[_MOST_FOLLOWED:]]
+    central = [lead for lead in leads if lead.subject in named] or leads
+    central += [
+        lead for lead in leads if lead.subject.kind == subjects.DEVICE and lead not in central
+    ]
+
+    early_return = find_early_return(graph, central)
+    dropped = find_dropped_message(graph, central)
+    waiting = find_waiting_devices(graph, leads, early_return is not None)
+    omissions = list(filter(None, [early_return, dropped, waiting]))
+    reached = nearest(graph, [*starts_of(leads, named), *_starts_in(omissions)])
+
+    # These omissions count only if the slice has come to them.
+    early_read = find_early_read(graph, reached)
+    omissions += filter(None, [early_read, find_loss_in_restart(graph, leads, reached)])
+    omissions += find_loss_in_transfer(graph, reached)
+
+    raising = _raising_executions(leads)
+    decisive = [lead.decisive for lead in leads if lead.decisive]
+    own_decisive = [execution for execution in decisive if not is_given(execution.statement)]
+    evidence = [omission.evidence[0] for omission in omissions if omission.evidence]
+    has_clear_cause = bool(raising or early_return or early_read or _is_misaddressed(leads))
+    parts = _Parts(
+        leads=followed,
+        selected=select_executions(
+            graph, reached, [*raising, *evidence, *own_decisive[:1]], has_clear_cause
+        ),
+        omissions=omissions,
+        marked=raising,
+        clock=history.moment,
+        notes=list(notes_on(graph, leads, early_return is not None)),
+    )
+    return _fit(graph, parts)
 
 
 def answer_to(history: History, subject: Subject, step: int | None) -> Why:
     """Return the step that has made a subject as it is at a step, or at the end, with its lines."""
     graph = _graph(history, [subject], lambda statement: False)
     lead = Leads(graph, [subject], history.moment, step).of(subject)
-    waiting = [edge.execution for edge in lead.starts if edge.link is Link.WAITS]
-    first = [*waiting, *filter(None, [lead.decisive])] or [
-        edge.execution for edge in lead.starts[:1] if edge.link is not Link.LATELY
-    ]
-    if subject.kind == subjects.IGNORED and lead.handled and graph.has_had_effect(lead.handled[0]):
-        lead.refusal = None
-        first = [*filter(may_have_effect, graph.done_for(lead.handled[0]))][:MOST_LINES] or first
-    starts = [Reached(0, execution) for execution in first]
-    reached = nearest(graph, starts, _OF_ONE_STEP)
+    first = _answering_executions(graph, lead)
     causes = {execution.cause for execution in first}
-    reached = [entry for entry in reached if entry.execution.cause in causes]
-    shown = [
-        line
-        for line in chosen(graph, reached, first[0] if first else None)
-        if (line.execution in first and line.has_run is not None) or _is_telling(line)
+    reached = [
+        entry
+        for entry in nearest(graph, [Reached(0, execution) for execution in first], _OF_ONE_STEP)
+        if entry.execution.cause in causes and not entry.execution.statement.is_dispatch
     ]
     clock = first[0].number + 1 if first and subject.kind != subjects.DEVICE else history.moment
-    why = _told(
-        graph, [lead], reached, shown, max([clock, *(change.clock for change in lead.changes)])
+    restart = find_loss_in_restart(graph, [lead], ())
+    parts = _Parts(
+        leads=[lead],
+        selected=select_executions(graph, reached, first),
+        omissions=[restart] if restart else [],
+        marked=[lead.decisive] if lead.decisive else [],
+        clock=max([clock, *(change.clock for change in lead.changes)]),
+        sentence=sentence_on(graph, lead),
     )
-    return structs.replace(why, sentence=replace_unprintable(sentence_on(graph, lead)), notes=())
+    return _fit(graph, parts)
 
 
-def _is_telling(line: Shown) -> bool:
-    """Return whether a line is more than the surroundings of those that answer a question."""
-    is_near = line.has_run is True and line.distance < FARTHEST
-    return is_near and not line.execution.statement.is_dispatch
+def _answering_executions(graph: Graph, lead: Lead) -> list[Execution]:
+    """Return the executions that answer a question by themselves."""
+    executions = [edge.execution for edge in lead.starts if edge.link is Link.WAITS]
+    if lead.decisive is not None:
+        executions.append(lead.decisive)
+    if not executions:
+        executions = [edge.execution for edge in lead.starts[:1] if edge.link is not Link.LATELY]
+
+    is_about_receipt = lead.subject.kind == subjects.IGNORED and bool(lead.handled)
+    if is_about_receipt and graph.has_had_effect(lead.handled[0]):
+        lead.refusal = None
+        return list(filter(may_have_effect, graph.done_for(lead.handled[0]))) or executions
+    return executions
 
 
 def _graph(history: History, about: Sequence[Subject], is_given: IsGiven) -> Graph:
@@ -93,41 +157,65 @@ def starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterato
         offset = Link.SUBJECT.length(place) + _UNNAMED * (lead.subject not in named)
         offset -= _OF_VALUE * (lead.subject.kind == subjects.VALUE)
         for execution, link, rank in lead.starts:
-            yield Reached(offset + link.length(rank), execution)
+            yield Reached(offset + link.length(rank), execution, link)
 
 
-def _told(
-    graph: Graph, leads: list[Lead], reached: list[Reached], shown: list[Shown], clock: int
-) -> Why:
-    """Return the words for some leads and lines."""
-    steps = Steps(graph, clock).of(
-        leads[:_MOST_FOLLOWED], [line.execution for line in shown if line.distance < FARTHEST]
-    )
-    places = {cause: place for place, cause in enumerate(steps, start=1)}
-    marked = {lead.decisive.statement for lead in leads[:2] if lead.decisive}
-    if graph.history.is_stuck:  # the line of an endless loop
-        marked |= {
-            edge.execution.statement
-            for lead in leads[:1]
-            for edge in lead.starts
-            if edge.link is Link.WAITS
-        }
-    filters = [entry.execution for entry in reached if entry.execution.outer]
-    functions: dict[Function, list[Shown]] = {}
-    for line in shown:
-        functions.setdefault(line.execution.statement.function.shown, []).append(line)
-    lines = {
-        line: told
-        for function, own in functions.items()
-        for line, told in listing_of(function, own, filters, marked, places, graph.history.names)
-    }
-    why = Why(
-        steps=tuple(steps.values()),
-        notes=tuple(map(replace_unprintable, notes_on(graph, leads))),
-        step=_step_of(graph.history, leads[0]) if leads else None,
-        message=_message_behind(leads[0]) if leads else 0,
-    )
-    return on_one_screen(with_device_names(why, graph.history.names, lines.values()), lines)
+def _starts_in(omissions: Sequence[StepDraft]) -> list[Reached]:
+    return [
+        Reached(_OF_OMISSION, execution)
+        for omission in omissions
+        for execution in omission.evidence
+    ]
+
+
+def _raising_executions(leads: Sequence[Lead]) -> list[Execution]:
+    """Return the execution that has raised an exception, if the violation is one."""
+    for lead in leads:
+        if lead.happening and lead.happening.event[0] == "fail" and lead.decisive:
+            return [lead.decisive]
+    return []
+
+
+def _is_misaddressed(leads: Sequence[Lead]) -> bool:
+    return any(lead.happening and lead.happening.event[0] == "undeliverable" for lead in leads)
+
+
+def _fit(graph: Graph, parts: _Parts) -> Why:
+    """Return the explanation, without its least important parts if it would be too long."""
+    history = graph.history
+    effects = effects_by_cause(graph, parts.leads)
+    timeline = Timeline(history, effects, parts.marked)
+    selected = list(parts.selected)
+    with_lines = {execution.cause for execution in selected}
+    # A step without lines is worth its room if it has an effect, or if it is the subject itself.
+    of_subject = parts.leads[0].handled if parts.leads else []
+    context = [
+        cause
+        for cause, own_effects in effects.items()
+        if cause not in with_lines and (own_effects or cause in of_subject)
+    ][:_MAX_STEPS_WITHOUT_LINES]
+    while True:
+        drafts = timeline.drafts_of(selected, context, parts.omissions)
+        faults = fault_steps(history, parts.leads, drafts, parts.clock)
+        steps, lines = timeline.build(selected, context, [*parts.omissions, *faults])
+        why = Why(
+            sentence=replace_unprintable(parts.sentence),
+            steps=steps,
+            lines=lines,
+            notes=tuple(map(replace_unprintable, parts.notes)),
+            step=_step_of(history, parts.leads[0]) if parts.leads else None,
+            message=_message_behind(parts.leads[0]) if parts.leads else 0,
+        )
+        why = with_device_names(why, history.names, lines)
+        rows = len(why.text()) - sum(len(step.printed) for step in steps)
+        if rows <= MAX_ROWS and len(steps) <= _MAX_STEPS:
+            return why
+        if len(context) > 1 or (context and len(selected) <= _MIN_SELECTED):
+            context.pop()
+        elif len(selected) > _MIN_SELECTED:
+            selected.pop()
+        else:
+            return why
 
 
 def _step_of(history: History, lead: Lead) -> int | None:

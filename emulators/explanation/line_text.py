@@ -122,6 +122,9 @@ class _Line:
     def _compared(self, test: ast.Compare, holds: bool) -> str:
         """Return a comparison with the values of its operands; unless it `holds`, its opposite."""
         operands = [test.left, *test.comparators]
+        if _is_test_for_none(test) and (value := self._shown(test.left, 30)):
+            self._said.add(test.left)
+            return f"{_short(test.left)} is {value}"
         shown = [self._shown(operand, 30) for operand in operands]
         values = [
             self._values.get(operand, getattr(operand, "value", OPAQUE)) for operand in operands
@@ -293,12 +296,21 @@ def _difference(old: Any, new: Any) -> str:
     )
 
 
+def _is_test_for_none(test: ast.Compare) -> bool:
+    match test:
+        case ast.Compare(ops=[ast.Is() | ast.IsNot()], comparators=[ast.Constant(value=None)]):
+            return True
+    return False
+
+
 def _because(facts: Iterator[str]) -> str:
     text = ", ".join(filter(None, facts))
     return f", as {text}" if text else ""
 
 
 def _short(node: ast.AST) -> str:
+    if isinstance(node, ast.NamedExpr):
+        node = node.target
     text = ast.unparse(node).removeprefix("self.")
     if len(text) > 30 and isinstance(node, ast.Call):
         return f"{called_name(node)}(…)"

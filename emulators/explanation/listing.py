@@ -1,139 +1,82 @@
-"""Listing: the chosen lines of a function with their code and values, fitted to one screen."""
+"""The lines of code of one step, each with the values that it had in that step."""
 
 from __future__ import annotations
 
 import contextlib
 import io
 import tokenize
-from collections.abc import Iterator
+from collections.abc import Collection, Sequence
 
-from msgspec import structs
-
-from emulators.base.device_names import NO_NAMES, Names, device_name
+from emulators.base.device_names import Names
 from emulators.base.phrases import replace_unprintable
 from emulators.base.source_locations import display_path
-from emulators.explanation.answer import MOST_ROWS, Why, WhyLine
-from emulators.explanation.executions import Cause, Execution
+from emulators.events.scalar_text import cut_text
+from emulators.explanation.answer import WhyLine
+from emulators.explanation.executions import Execution
 from emulators.explanation.line_text import effect_of, values_of
-from emulators.explanation.slicing import Shown
-from emulators.explanation.statements import Function, Kind, Statement
+from emulators.explanation.statements import Statement
 
-_LONGEST_LINE = 160
-
-
-def on_one_screen(why: Why, lines: dict[Shown, WhyLine]) -> Why:
-    """Return an answer with its lines; the farthest lose values that need a row of their own."""
-    for shown in [*sorted(lines, key=_dispensable), None]:
-        why = structs.replace(why, lines=tuple(lines.values()))
-        rows = len(why.text())
-        if rows <= MOST_ROWS or shown is None:
-            break
-        line, whose = lines[shown], _whose(shown.execution.cause, why.device_names)
-        for rest in () if line.is_marked else (whose * line.values.startswith(whose), ""):
-            bare = {**lines, shown: structs.replace(line, values=rest)}
-            if len(structs.replace(why, lines=tuple(bare.values())).text()) < rows:
-                lines = bare
-                break
-    return why
+MAX_LINES_PER_STEP = 3
+_MAX_CODE_LENGTH = 160
 
 
-def _dispensable(line: Shown) -> tuple[bool, float]:
-    return line.execution.statement.kind is Kind.TEST, -line.distance
+def code_lines_of(statement: Statement) -> list[int]:
+    """Return the lines of a statement that have more than brackets; of a long one, the first."""
+    source = statement.function.source
+    lines = [
+        line for line in statement.lines if source[line - 1].partition("#")[0].strip(" \t()[]{}:,")
+    ]
+    return lines[:MAX_LINES_PER_STEP] or [statement.lines[0]]
 
 
-def listing_of(
-    function: Function,
-    shown: list[Shown],
-    filters: list[Execution],
-    marked: set[Statement],
-    places: dict[object, int],
-    names: Names = NO_NAMES,
-) -> Iterator[tuple[Shown, WhyLine]]:
-    """Return the lines of a function in order. Values of another step say of which.
+def list_lines(
+    executions: Sequence[Execution], marked: Collection[Execution], names: Names
+) -> list[WhyLine]:
+    """Return the lines of some executions, which are in order of time.
 
-    If several devices have run the lines, each line says whose it is.
+    The values stand beside the last line of a statement. A line that has several executions, such
+    as a comprehension and its condition, is listed once.
     """
-    anchor, homes = shown[0].execution.cause, _homes_of_values(shown, filters)
-    devices = {line.execution.cause.device for line in shown if line.has_run is not None}
-    for line in sorted(shown, key=_number):
-        execution = line.execution
-        inner = [
-            other
-            for other in filters
-            if other.outer is execution and other.statement.lines[-1] == line.line
-        ]
-        told = (
-            [*inner[:1], *[execution] * (homes.get(execution) == line.line)] if line.has_run else []
-        )
-        texts = [values_of(first, names) for first in told[:1]]
-        texts += [effect_of(later, names) for later in told[1:]]
-        values = "; ".join(filter(None, texts)) or _skipped(line, shown)
-        if values and (when := _when(execution.cause, anchor, places)):
-            values += f" ({when})"
-        if len(devices) > 1 and (values or homes.get(execution) == line.line):
-            values = ": ".join(filter(None, (_whose(execution.cause, names), values)))
-        is_marked = any(other.statement in marked for other in told)
-        file, code = display_path(function.file), _code_of(function.source[line.line - 1])
-        yield (
-            line,
+    by_line: dict[tuple[str, int], list[Execution]] = {}
+    for execution in executions:
+        for line in code_lines_of(execution.statement):
+            by_line.setdefault((execution.statement.function.file, line), []).append(execution)
+
+    lines = []
+    for (file, line), sharing in by_line.items():
+        ending = [other for other in sharing if code_lines_of(other.statement)[-1] == line]
+        first = sharing[0]
+        function = first.statement.function.shown
+        is_marked = any(other in marked and other.statement.lines[0] == line for other in sharing)
+        lines.append(
             WhyLine(
-                file,
-                line.line,
+                display_path(file),
+                line,
                 function.title,
-                code,
-                replace_unprintable(values),
+                _without_comment(function.source[line - 1]),
+                replace_unprintable(_values_of_line(ending, names)),
                 is_marked,
-                execution.cause.device,
-                execution.step,
-            ),
+                first.cause.device,
+                first.step,
+            )
         )
+    return lines
 
 
-def _homes_of_values(shown: list[Shown], filters: list[Execution]) -> dict[Execution, int]:
-    """Return the line for the values of each execution: its last, or with a filter its first."""
-    lines: dict[Execution, list[int]] = {}
-    for line in shown:
-        if line.has_run and line.line in line.execution.statement.lines:
-            lines.setdefault(line.execution, []).append(line.line)
-    filtered = {other.outer for other in filters}
-    return {known: (min if known in filtered else max)(own) for known, own in lines.items()}
-
-
-def _skipped(line: Shown, shown: list[Shown]) -> str:
-    """Return the word for a line that was skipped, unless others of its branch have values."""
-    if line.has_run is not False:
+def _values_of_line(executions: Sequence[Execution], names: Names) -> str:
+    """Return the values of the innermost execution of a line, and the effects of the others."""
+    if not executions:
         return ""
-    end = line.execution.statement.branches[False][-1].end_lineno or line.line
-    return (
-        "" if any(other.has_run and line.line < other.line <= end for other in shown) else "skipped"
-    )
+    *outer, innermost = executions
+    texts = [values_of(innermost, names), *(effect_of(other, names) for other in reversed(outer))]
+    return "; ".join(filter(None, texts))
 
 
-def _number(line: Shown) -> int:
-    return line.line
-
-
-def _whose(cause: Cause, names: Names) -> str:
-    return "" if cause.device is None else device_name(cause.device, names)
-
-
-def _when(cause: Cause, anchor: Cause, places: dict[object, int]) -> str:
-    if cause is anchor:
-        return ""
-    if cause in places:
-        return f"see {places[cause]}."  # not "step": the stepper has other numbers
-    if cause.device != anchor.device and cause.device is not None:
-        return ""
-    return "earlier" if cause.number < anchor.number else "later"
-
-
-def _code_of(line: str) -> str:
-    """Return a line of the source without its comment."""
-    with contextlib.suppress(tokenize.TokenError, SyntaxError):  # it goes on in the next line
-        for token in tokenize.generate_tokens(io.StringIO(line).readline) if "#" in line else ():
-            if token.type == tokenize.COMMENT:
-                line = line[: token.start[1]]
-    code = line.rstrip().expandtabs(4)
-    return replace_unprintable(
-        code if len(code) <= _LONGEST_LINE else f"{code[: _LONGEST_LINE - 1]}…"
-    )
+def _without_comment(line: str) -> str:
+    if "#" in line:
+        # Tokenizing fails if the statement goes on in the next line.
+        with contextlib.suppress(tokenize.TokenError, SyntaxError):
+            for token in tokenize.generate_tokens(io.StringIO(line).readline):
+                if token.type == tokenize.COMMENT:
+                    line = line[: token.start[1]]
+    return replace_unprintable(cut_text(line.rstrip().expandtabs(4), _MAX_CODE_LENGTH))

@@ -1,0 +1,224 @@
+"""State that a device has lost: in a restart, or on the way through a snapshot or a message."""
+
+from __future__ import annotations
+
+import ast
+from collections.abc import Iterator, Sequence
+
+from emulators.base.device_names import capitalize_first, device_name
+from emulators.events.outlines import Collection
+from emulators.explanation.dependences import STABLE, Graph, lost_by
+from emulators.explanation.executions import Execution, Write
+from emulators.explanation.history import Happening, History
+from emulators.explanation.line_text import change_text
+from emulators.explanation.omissions.mailboxes import events_of
+from emulators.explanation.positions import position_of_event, position_of_execution
+from emulators.explanation.slicing import Reached
+from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.step_text import describe_change, when_of
+
+_MAX_DISTANCE = 5.0
+"""State that is read farther from the violation has too little to do with it."""
+_MAX_COPIES = 6
+"""How many copies of a value are followed back to the statement that has built it."""
+_MAX_LOOK_BACK = 200
+
+
+def find_loss_in_restart(
+    graph: Graph, leads: Sequence[Lead], reached: Sequence[Reached]
+) -> StepDraft | None:
+    """Return the restart in which a device has lost a value that the failure depends on."""
+    history = graph.history
+    restart, change = next(_losses_in_restarts(history, leads, reached), (None, ""))
+    if restart is None:
+        return None
+    _, _, device, _ = restart.event
+    declaration = graph.constant(STABLE, device)
+    name = capitalize_first(device_name(device, history.names))
+    return StepDraft(
+        position_of_event(restart),
+        f"{name} crashes and restarts.",
+        device,
+        restart.step,
+        evidence=[declaration] if declaration else [],
+        effect=f"{change}: lost in the restart",
+        is_fault=True,
+    )
+
+
+def _losses_in_restarts(
+    history: History, leads: Sequence[Lead], reached: Sequence[Reached]
+) -> Iterator[tuple[Happening, str]]:
+    for lead in leads:
+        for change in reversed(lead.changes[-2:]):
+            restarts = (
+                events_of(history, lead.subject.device, "restart") if change.is_restart else []
+            )
+            earlier = [restart for restart in restarts if restart.clock <= change.clock]
+            if earlier:
+                watched = history.values[lead.subject]
+                yield earlier[-1], describe_change(watched, change.old, change.new)
+    for execution in _near(reached):
+        for _, write in execution.reads:
+            loss = lost_by(write)
+            if loss is None:
+                continue
+            for restart in events_of(history, execution.cause.device, "restart"):
+                if restart.number == loss.restart:
+                    yield restart, change_text(loss.key, loss.old, loss.new)
+
+
+def _near(reached: Sequence[Reached]) -> list[Execution]:
+    return [execution for distance, execution, _ in reached if distance <= _MAX_DISTANCE]
+
+
+def find_loss_in_transfer(graph: Graph, reached: Sequence[Reached]) -> list[StepDraft]:
+    """Return the steps in which state was saved and taken over, if a part that matters got lost.
+
+    A part is lost if the device that saved the state had entries in a collection, and the device
+    that took the state over has none in its own collection of that name.
+    """
+    history = graph.history
+    if history.gaps:
+        return []
+    for device, names in _collections_read(reached).items():
+        for install in _replacements(history, device, names):
+            origin = _origin_of(graph, install)
+            if origin is None or origin.cause.device is None or origin.cause is install.cause:
+                continue
+            if origin.cause.device == device and not _has_restarted(history, origin, install):
+                continue
+            end_of_step = graph.done_for(install.cause)[-1].number + 1
+            for name in names:
+                saved = _size_of(history, origin.cause.device, name, origin.number)
+                if saved and not _size_of(history, device, name, end_of_step):
+                    return _describe_transfer(history, origin, install, name, saved)
+    return []
+
+
+def _collections_read(reached: Sequence[Reached]) -> dict[int, list[str]]:
+    """Return the collections that the lines near a violation read, by device, the nearest first."""
+    names: dict[int, list[str]] = {}
+    for execution in _near(reached):
+        device = execution.cause.device
+        for name, write in execution.reads:
+            is_collection = write is not None and write.is_attribute and _is_collection(write)
+            if device is not None and is_collection and name not in names.get(device, ()):
+                names.setdefault(device, []).append(name)
+    return names
+
+
+def _is_collection(write: Write) -> bool:
+    return isinstance(write.new, Collection)
+
+
+def _writes_of(history: History, device: int | None, before: int) -> Iterator[Write]:
+    """Yield the writes of a device before an execution, the latest first."""
+    for execution in reversed(history.executions[:before]):
+        if execution.writes and execution.cause.device == device:
+            yield from reversed(execution.writes)
+
+
+def _replacements(history: History, device: int, names: Sequence[str]) -> Iterator[Execution]:
+    """Yield the last execution that has replaced each of some collections of a device."""
+    remaining = set(names)
+    for write in _writes_of(history, device, history.moment):
+        if write.is_attribute and write.key in remaining:
+            remaining.remove(write.key)
+            yield write.execution
+        if not remaining:
+            return
+
+
+def _origin_of(graph: Graph, install: Execution) -> Execution | None:
+    """Follow a value back through variables, attributes and messages to where it was built."""
+    execution = install
+    for _ in range(_MAX_COPIES):
+        source = _source_of(graph, execution)
+        if source is None:
+            return None
+        if _reads_state_of_name(source, install):
+            return source
+        execution = source
+    return None
+
+
+def _reads_state_of_name(source: Execution, install: Execution) -> bool:
+    """Return whether an execution reads one of the attributes that a later step replaces."""
+    step = [other for other in install.call.executions if other.cause is install.cause]
+    replaced = {write.key for other in step for write in other.writes if write.is_attribute} - {
+        name for name, _ in install.reads
+    }
+    is_earlier_step = source.cause is not install.cause
+    return is_earlier_step and any(name in replaced for name, _ in source.reads)
+
+
+def _source_of(graph: Graph, execution: Execution) -> Execution | None:
+    """Return the execution from which another one has got the compound value that it passes on."""
+    for message in execution.messages:
+        if (send := graph.send_of(message)) is not None:
+            return send.execution
+    for _, write in execution.reads:
+        if write is not None and write.is_attribute and _is_collection(write):
+            return write.execution
+    earlier = [
+        other
+        for other in execution.call.executions[-_MAX_LOOK_BACK:]
+        if other.number < execution.number
+    ]
+    for other in reversed(earlier):
+        if not set(other.statement.binds).isdisjoint(execution.statement.reads):
+            return other
+    parameters = set(execution.call.function.parameters) - {"self"}
+    return None if parameters.isdisjoint(execution.statement.reads) else execution.call.caller
+
+
+def _has_restarted(history: History, origin: Execution, install: Execution) -> bool:
+    restarts = events_of(history, install.cause.device, "restart")
+    return any(origin.number < restart.clock for restart in restarts)
+
+
+def _size_of(history: History, device: int, name: str, before: int) -> int:
+    """Return how many entries a collection of a device has at least, going by its writes."""
+    keys = set()
+    for write in _writes_of(history, device, before):
+        is_whole = write.key == name if write.is_attribute else write.key is None
+        if not write.is_attribute and _attribute_name(write) != name:
+            continue
+        if is_whole:
+            return max(len(keys), write.new.length if _is_collection(write) else 0)
+        if not write.is_attribute:
+            keys.add(write.key)
+    return len(keys)
+
+
+def _attribute_name(write: Write) -> str:
+    """Return the attribute that holds the collection which a write changes, or else ""."""
+    owner = write.execution.statement.parts.get(write.target)
+    return owner.attr if isinstance(owner, ast.Attribute) else ""
+
+
+def _describe_transfer(
+    history: History, origin: Execution, install: Execution, name: str, size: int
+) -> list[StepDraft]:
+    entries = "1 entry" if size == 1 else f"{size} entries"
+    texts = {
+        origin: f"copies its state, while {name} has {entries}.",
+        install: f"takes over that copy, but {name} is empty afterward.",
+    }
+    drafts = []
+    for execution, text in texts.items():
+        cause = execution.cause
+        assert cause.device is not None
+        when = when_of(history, cause.time, cause.number)
+        drafts.append(
+            StepDraft(
+                position_of_execution(history, execution),
+                f"{when}, {device_name(cause.device, history.names)} {text}",
+                cause.device,
+                execution.step,
+                evidence=[execution],
+            )
+        )
+    return drafts

@@ -1,0 +1,41 @@
+"""What was sent to each device of a traced run, and what became of it."""
+
+from __future__ import annotations
+
+from emulators.events.envelopes import DESTINATION, SERIAL, RawEnvelope
+from emulators.explanation.history import Happening, History
+
+
+def envelope_of(happening: Happening) -> RawEnvelope:
+    """Return the message that an event is about."""
+    _, _, _, envelope = happening.event
+    message: RawEnvelope = envelope
+    return message
+
+
+def sends_to(history: History, device: int | None) -> list[Happening]:
+    """Return the sends of the messages to a device that the network has not lost, in order."""
+    lost = {envelope[SERIAL] for _, _, _, envelope in history.events("lose")}
+    return [
+        send
+        for serial, send in history.sends.items()
+        if envelope_of(send)[DESTINATION] == device and serial not in lost
+    ]
+
+
+def unread_by(history: History, device: int | None) -> list[Happening]:
+    """Return the sends of the messages that a device could have received, but did not."""
+    if history.gaps:  # the receipt may lie in a part of the run that was not traced
+        return []
+    received = {history.original_of(serial) for serial in history.receipts}
+    return [send for send in sends_to(history, device) if envelope_of(send)[SERIAL] not in received]
+
+
+def events_of(history: History, device: int | None, kind: str) -> list[Happening]:
+    """Return the events of one kind at a device, in order."""
+    own = []
+    for happening in history.happenings:
+        own_kind, _, own_device, _ = happening.event
+        if own_kind == kind and own_device == device:
+            own.append(happening)
+    return own

@@ -1,0 +1,137 @@
+"""Messages that a device has missed: it dropped them, or looked for them before they arrived."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from emulators.base.device_names import device_name
+from emulators.events.envelopes import ARRIVES, SENDER, SENT
+from emulators.events.value_text import format_message
+from emulators.explanation.dependences import Graph
+from emulators.explanation.executions import OUTSIDE, Cause, Execution
+from emulators.explanation.history import Happening, History
+from emulators.explanation.omissions.mailboxes import envelope_of, events_of, sends_to
+from emulators.explanation.positions import position_of_cause, position_of_execution
+from emulators.explanation.slicing import Reached
+from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.step_text import cause_text, when_of
+from emulators.properties import subjects
+
+_READS_WITHOUT_WAITING = frozenset({"receive()", "receive_all()", "receive_from()"})
+_MAX_DISTANCE = 6.0
+"""A read that is farther from the violation has too little to do with it."""
+
+
+def find_dropped_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
+    """Return the step in which a device has received a message that it needed, without effect."""
+    history = graph.history
+    for receipt, refusal in _needed_receipts(graph, leads):
+        has_written = any(execution.writes for execution in graph.done_for(receipt))
+        if has_written or graph.has_had_effect(receipt) or receipt.taken_by is None:
+            continue
+        evidence = refusal if refusal is not None and refusal.cause is receipt else None
+        if evidence is None and not receipt.is_used:
+            evidence = receipt.taken_by
+        return StepDraft(
+            position_of_cause(history, receipt),
+            f"{cause_text(history, receipt)}, and does nothing with it.",
+            receipt.device,
+            receipt.first_step,
+            cause=receipt,
+            evidence=[evidence] if evidence else [],
+        )
+    return None
+
+
+def _needed_receipts(
+    graph: Graph, leads: Sequence[Lead]
+) -> Iterator[tuple[Cause, Execution | None]]:
+    """Yield receipts that should have had an effect, each with the condition that prevented it."""
+    for lead in leads:
+        if lead.subject.kind == subjects.IGNORED and lead.handled:
+            yield lead.handled[0], lead.refusal
+    for lead in leads:
+        device = lead.subject.device
+        if lead.subject.kind != subjects.DEVICE or device not in graph.history.waiting:
+            continue
+        # A stuck device may be waiting for a message that it has thrown away unopened.
+        for happening in reversed(events_of(graph.history, device, "receive")):
+            if happening.cause is not None and not happening.cause.is_used:
+                yield happening.cause, None
+        if lead.handled:
+            yield lead.handled[0], lead.refusal
+
+
+def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | None:
+    """Return the step in which a device has found no mail, although some was on its way.
+
+    The failure must depend on that read, and the device must not simply have tried again.
+    """
+    history = graph.history
+    for distance, execution, _ in reached:
+        if distance > _MAX_DISTANCE or history.gaps:
+            break
+        if not _is_empty_read(execution) or graph.is_given(execution.statement):
+            continue
+        pending = _on_the_way(history, execution)
+        if pending and not _is_tried_again(history, execution):
+            return _describe_early_read(history, execution, pending)
+    return None
+
+
+def _is_empty_read(execution: Execution) -> bool:
+    return (
+        not execution.statement.effects.isdisjoint(_READS_WITHOUT_WAITING)
+        and not execution.messages
+        and execution.cause.kind != OUTSIDE
+        and any(name.lstrip("_") == "medium" for name, _ in execution.reads)
+    )
+
+
+def _on_the_way(history: History, read: Execution) -> list[Happening]:
+    """Return the sends to a device that were made by the time of a read, and arrive after it."""
+    time = read.cause.time
+    pending = []
+    for send in sends_to(history, read.cause.device):
+        envelope = envelope_of(send)
+        if envelope[SENT] <= time < envelope[ARRIVES]:
+            pending.append(send)
+    return pending
+
+
+def _is_tried_again(history: History, read: Execution) -> bool:
+    """Return whether the read is a poll: the same line takes the next message, or keeps asking."""
+    device = read.cause.device
+    for receipt in events_of(history, device, "receive"):
+        if receipt.clock > read.number:
+            taker = receipt.execution
+            return taker is None or _is_same_poll(read, taker)
+    return device in history.waiting and read.statement.loop is not None
+
+
+def _is_same_poll(read: Execution, taker: Execution) -> bool:
+    if taker.statement is read.statement:
+        return True
+    # As in `letter = receive()`, followed by a loop that asks again while `letter is None`.
+    return bool(read.statement.binds) and read.statement.binds == taker.statement.binds
+
+
+def _describe_early_read(history: History, read: Execution, pending: list[Happening]) -> StepDraft:
+    device = read.cause.device
+    assert device is not None
+    when = when_of(history, read.cause.time, read.cause.number)
+    text = f"{when}, {device_name(device, history.names)} reads its mail, and finds none."
+
+    envelope = envelope_of(pending[0])
+    if len(pending) == 1:
+        mail = f"{format_message(envelope)} from {device_name(envelope[SENDER], history.names)}"
+        text += f" The message {mail}"
+    else:
+        text += f" The {len(pending)} messages sent to it"
+    if history.run is not None and history.run.in_rounds:
+        text += " can be read only in the next round."
+    else:
+        text += " cannot have arrived yet."
+    position = position_of_execution(history, read)
+    return StepDraft(position, text, device, read.step, evidence=[read])

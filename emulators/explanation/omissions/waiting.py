@@ -1,0 +1,78 @@
+"""The devices that are still waiting, or still busy, when a run ends."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from emulators.base.device_names import capitalize_first, device_name, list_devices
+from emulators.base.phrases import wait_or_waits
+from emulators.explanation.dependences import Graph
+from emulators.explanation.executions import Execution
+from emulators.explanation.history import History
+from emulators.explanation.positions import Position
+from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.statements import Kind
+from emulators.explanation.status_text import is_busy, last_message_to, place_of
+from emulators.explanation.step_draft import StepDraft
+from emulators.properties import subjects
+
+_MAX_LOOK_BACK = 200
+
+
+def find_waiting_devices(
+    graph: Graph, leads: Sequence[Lead], has_early_return: bool
+) -> StepDraft | None:
+    """Return the last step of a run: who is still waiting, and on which condition.
+
+    Servers wait at the end of every run, so this tells only of the devices that the violation is
+    about, and of those that an early return has left behind.
+    """
+    history = graph.history
+    stuck = [
+        lead
+        for lead in leads
+        if lead.subject.kind == subjects.DEVICE and lead.subject.device in history.waiting
+    ]
+    devices = [lead.subject.device for lead in stuck if lead.subject.device is not None]
+    if not devices and has_early_return and not _is_stopped_early(history):
+        devices = list(history.waiting)
+    if not devices:
+        return None
+
+    first, *others = devices
+    waiting = history.waiting[first]
+    name = capitalize_first(device_name(first, history.names))
+    sentences = [f"{name} {place_of(history, first)} to the end."]
+    if others:
+        sentences.append(_describe_others(history, others))
+    if stuck and not has_early_return and not is_busy(history, first):
+        sentences.append(last_message_to(graph, stuck[0]))
+    return StepDraft(
+        Position(len(history.executions) + 1, False, 0),
+        " ".join(sentences),
+        first,
+        history.steps,
+        evidence=[_loop_condition(waiting) or waiting] if waiting and stuck else [],
+    )
+
+
+def _is_stopped_early(history: History) -> bool:
+    """Return whether the replay has ended at the violation, so that the devices could go on."""
+    return history.run is not None and history.run.stopped_by == "interrupted"
+
+
+def _describe_others(history: History, devices: list[int]) -> str:
+    names = capitalize_first(list_devices(devices, history.names))
+    return f"{names} {wait_or_waits(devices)} too."
+
+
+def _loop_condition(waiting: Execution) -> Execution | None:
+    """Return the condition that has last kept a device in the ``while`` loop in which it waits."""
+    for execution in waiting.with_callers():
+        line = execution.statement.lines[0]
+        for earlier in reversed(execution.call.executions[-_MAX_LOOK_BACK:]):
+            statement = earlier.statement
+            is_loop = statement.kind is Kind.TEST and statement.is_while
+            if is_loop and line in statement.block and not statement.is_endless:
+                return earlier
+    return None

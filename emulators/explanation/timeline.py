@@ -1,0 +1,296 @@
+"""Arranges an explanation in order of time: its steps, and the selected lines under each."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, field, replace
+
+from emulators.base.device_names import capitalize_first
+from emulators.base.phrases import replace_unprintable
+from emulators.events.envelopes import SERIAL
+from emulators.explanation.answer import WhyLine, WhyStep
+from emulators.explanation.effects_of_steps import StepEffect, effect_of_event
+from emulators.explanation.executions import (
+    MESSAGE,
+    OUTSIDE,
+    RESUME,
+    TIMER,
+    Call,
+    Cause,
+    Execution,
+)
+from emulators.explanation.history import History
+from emulators.explanation.line_text import effect_of
+from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of, list_lines
+from emulators.explanation.positions import Position, position_of_cause, position_of_execution
+from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.step_text import cause_text, describer_at, name_of, when_of
+
+_MAX_PRINTED_PER_STEP = 3
+_MAX_EFFECTS = 2
+
+
+@dataclass(eq=False)
+class _Entry:
+    """A step with the executions under it. Without a `draft`, they are constants of the program."""
+
+    position: Position
+    draft: StepDraft | None
+    executions: list[Execution] = field(default_factory=list)
+
+
+class Timeline:
+    """Builds the steps and lines of an explanation from the parts that were chosen for it.
+
+    `effects` has what each cause has done to the subjects. `marked` executions get the marker.
+    """
+
+    def __init__(
+        self,
+        history: History,
+        effects: dict[Cause, list[StepEffect]],
+        marked: Collection[Execution] = (),
+    ) -> None:
+        self._history = history
+        self._effects = effects
+        self._marked = marked
+
+    def drafts_of(
+        self, selected: Sequence[Execution], causes: Sequence[Cause], special: Sequence[StepDraft]
+    ) -> list[StepDraft]:
+        """Return the steps for some executions and `causes`, together with the `special` ones."""
+        return [entry.draft for entry in self._entries(selected, causes, special) if entry.draft]
+
+    def build(
+        self, selected: Sequence[Execution], causes: Sequence[Cause], special: Sequence[StepDraft]
+    ) -> tuple[tuple[WhyStep, ...], tuple[WhyLine, ...]]:
+        """Return the steps and the lines, in order of time."""
+        entries = self._entries(selected, causes, special)
+        steps: list[WhyStep] = []
+        lines: list[WhyLine] = []
+        printed = self._printed_under(entries)
+        for entry in entries:
+            first = len(lines)
+            lines += list_lines(entry.executions, self._marked, self._history.names)
+            if entry.draft is not None:
+                indices = tuple(range(first, len(lines)))
+                steps.append(self._finish(entry.draft, indices, printed.get(entry, [])))
+        return tuple(steps), tuple(lines)
+
+    # -- which execution goes under which step
+
+    def _entries(
+        self, selected: Sequence[Execution], causes: Sequence[Cause], special: Sequence[StepDraft]
+    ) -> list[_Entry]:
+        history = self._history
+        constants = _Entry(Position(-1, False, 0), None)
+        of_special = {draft: _Entry(draft.position, draft) for draft in special}
+        of_cause: dict[Cause, list[Execution]] = {cause: [] for cause in causes}
+        of_cause.update({draft.cause: [] for draft in special if draft.cause})
+
+        for execution in sorted(selected, key=lambda other: position_of_execution(history, other)):
+            owner = next((draft for draft in special if _belongs_to(execution, draft)), None)
+            if owner is not None and _has_room(of_special[owner].executions, execution):
+                of_special[owner].executions.append(execution)
+            elif execution.statement.function.is_body:
+                constants.executions.append(execution)
+            else:
+                of_cause.setdefault(execution.cause, []).append(execution)
+
+        entries = [constants]
+        entries += [entry for draft, entry in of_special.items() if draft.cause is None]
+        openings = {draft.cause: draft for draft in special}
+        for cause, executions in of_cause.items():
+            entries += self._entries_of(cause, executions, openings.get(cause), entries)
+        return sorted(entries, key=lambda entry: entry.position)
+
+    def _entries_of(
+        self,
+        cause: Cause,
+        executions: list[Execution],
+        opening: StepDraft | None,
+        others: Sequence[_Entry],
+    ) -> list[_Entry]:
+        """Return the steps of one cause. It takes several if it has many lines."""
+        interruptions = [entry.position for entry in others if entry.executions]
+        parts = list(self._split(executions, interruptions)) or [[]]
+        shown = [*executions, *(other for entry in others for other in entry.executions)]
+        effects = self._effects_to_tell(cause, shown)
+
+        entries = []
+        for index, part in enumerate(parts):
+            is_last = index == len(parts) - 1
+            end = None if is_last else parts[index + 1][0].number
+            own = [effect for effect in effects if end is None or effect.clock <= end]
+            effects = effects[len(own) :]
+            if index == 0 and opening is not None:
+                draft = replace(opening, effect=_join(own))
+            else:
+                draft = self._draft(cause, part, own, is_opening=index == 0)
+            if draft is not None:
+                entries.append(_Entry(draft.position, draft, part))
+        return entries
+
+    def _split(
+        self, executions: list[Execution], interruptions: Sequence[Position]
+    ) -> Iterator[list[Execution]]:
+        """Yield runs of executions that fit under one step, and that no other step interrupts."""
+        part: list[Execution] = []
+        for index, execution in enumerate(executions):
+            if part and not self._continues(part, executions[index:], interruptions):
+                yield part
+                part = []
+            part.append(execution)
+        if part:
+            yield part
+
+    def _continues(
+        self, part: list[Execution], rest: list[Execution], interruptions: Sequence[Position]
+    ) -> bool:
+        previous, execution = part[-1], rest[0]
+        if execution.outer is previous:
+            return True
+        start = position_of_execution(self._history, previous)
+        end = position_of_execution(self._history, execution)
+        if not _has_room(part, execution) or any(start < other < end for other in interruptions):
+            return False
+        if _root_call(execution) is not _root_call(previous):  # as a constructor and `run`
+            return False
+        # If the lines need two steps anyway, the second one begins with a new function.
+        is_new_function = execution.call is not previous.call
+        needs_two = _count_lines([*part, *rest]) > MAX_LINES_PER_STEP
+        return not (is_new_function and needs_two and _count_lines(rest) <= MAX_LINES_PER_STEP)
+
+    # -- the words of a step
+
+    def _effects_to_tell(self, cause: Cause, shown: Sequence[Execution]) -> list[StepEffect]:
+        """Return the effects of a cause, apart from the events that a line under it shows."""
+        history = self._history
+        effects = self._effects.get(cause, [])
+        sent = history.sent_for(cause)
+        if not effects and sent:
+            first = effect_of_event(history, history.sends[sent[0]])
+            more = f", and {len(sent) - 1} more" if len(sent) > 1 else ""
+            effects = [first._replace(text=first.text + more)]
+        return [effect for effect in effects if not _is_told_by_line(effect, shown)]
+
+    def _draft(
+        self, cause: Cause, part: list[Execution], effects: list[StepEffect], is_opening: bool
+    ) -> StepDraft | None:
+        history = self._history
+        if not part and not effects and cause.kind not in (MESSAGE, TIMER):
+            return None
+        if part and (not is_opening or cause.kind != MESSAGE):
+            position = position_of_execution(history, part[0])
+        else:
+            position = position_of_cause(history, cause)
+        step = cause.first_step if is_opening else part[0].step
+        device = part[0].call.owner if part and cause.device is None else cause.device
+
+        # That a device goes on says little, so the first thing that it does takes that place.
+        says_little = not is_opening or cause.kind == RESUME
+        event = effects[0].happening if effects and says_little else None
+        if event is not None and event.event[0] != "log":
+            clause = describer_at(history, event).clause(event.event)
+            text = f"{self._lead_in(cause, is_opening)}, {clause}"
+            effects = effects[1:]
+        else:
+            text = self._describe(cause, part, is_opening)
+        return StepDraft(position, f"{text}.", device, step, cause, effect=_join(effects))
+
+    def _lead_in(self, cause: Cause, is_opening: bool) -> str:
+        return when_of(self._history, cause.time, cause.number) if is_opening else "Then"
+
+    def _describe(self, cause: Cause, part: list[Execution], is_opening: bool) -> str:
+        """Return why a device runs the executions of a step, without a full stop."""
+        history = self._history
+        if not part:
+            return cause_text(history, cause)
+        root = _root_call(part[0])
+        name = name_of(root.owner, history.names)
+        if _is_constructing(part[0]) and is_opening:
+            return "At the start" if root.owner is None else f"{capitalize_first(name)} is created"
+        if cause.kind == OUTSIDE:
+            owner = "" if root.owner is None else f" on {name}"
+            return f"The check calls {root.function.shown.name}(){owner}"
+        if is_opening and cause.kind != RESUME:
+            return cause_text(history, cause)
+        function = part[0].statement.function.shown.name
+        return f"{self._lead_in(cause, is_opening)}, {name} continues in {function}()"
+
+    def _finish(self, draft: StepDraft, lines: tuple[int, ...], printed: list[str]) -> WhyStep:
+        event = draft.cause.event if draft.cause else None
+        if len(printed) > _MAX_PRINTED_PER_STEP:
+            kept = _MAX_PRINTED_PER_STEP - 1
+            printed = [*printed[:kept], f"… and {len(printed) - kept:,} more lines"]
+        return WhyStep(
+            replace_unprintable(draft.text),
+            replace_unprintable(draft.effect),
+            min(draft.step, self._history.steps + 1),
+            draft.device,
+            event[3][SERIAL] if event else 0,
+            draft.is_fault,
+            lines,
+            tuple(printed),
+        )
+
+    def _printed_under(self, entries: Sequence[_Entry]) -> dict[_Entry, list[str]]:
+        """Give each line that was printed for a shown cause to the step of that cause before it."""
+        of_cause: dict[Cause, list[_Entry]] = {}
+        for entry in entries:
+            if entry.draft is None or entry.draft.is_fault:
+                continue
+            causes = [entry.draft.cause, *(other.cause for other in entry.draft.evidence)]
+            for cause in dict.fromkeys(filter(None, causes)):
+                if cause.kind != OUTSIDE:
+                    of_cause.setdefault(cause, []).append(entry)
+
+        printed: dict[_Entry, list[str]] = {}
+        for line in self._history.printed.under(*of_cause):
+            position = position_of_execution(self._history, line.execution)
+            first, *later = of_cause[line.cause]
+            begun = [entry for entry in later if entry.position <= position]
+            printed.setdefault(begun[-1] if begun else first, []).append(line.text)
+        return printed
+
+
+def _belongs_to(execution: Execution, draft: StepDraft) -> bool:
+    """Return whether a step without a cause of its own has an execution among its evidence."""
+    if draft.cause is not None:
+        return False
+    if execution in draft.evidence:
+        return True
+    return any(
+        caller in draft.evidence and caller.cause is execution.cause
+        for caller in execution.with_callers()
+    )
+
+
+def _root_call(execution: Execution) -> Call:
+    *_, outermost = execution.with_callers()
+    return outermost.call
+
+
+def _is_constructing(execution: Execution) -> bool:
+    return _root_call(execution).function.name in ("__init__", "__new__")
+
+
+def _count_lines(executions: Sequence[Execution]) -> int:
+    return len({line for execution in executions for line in code_lines_of(execution.statement)})
+
+
+def _has_room(executions: Sequence[Execution], execution: Execution) -> bool:
+    return _count_lines([*executions, execution]) <= MAX_LINES_PER_STEP
+
+
+def _is_told_by_line(effect: StepEffect, shown: Sequence[Execution]) -> bool:
+    """Return whether the values beside a line already have an effect: a send, or a whole write."""
+    if effect.execution not in shown:
+        return False
+    if effect.happening is not None:
+        return effect.happening.event[0] in ("send", "undeliverable")
+    return effect.execution is not None and effect.text in effect_of(effect.execution)
+
+
+def _join(effects: Sequence[StepEffect]) -> str:
+    return "; ".join(effect.text for effect in effects[-_MAX_EFFECTS:])
