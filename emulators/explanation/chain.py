@@ -10,16 +10,20 @@ from emulators.explanation.answer import Why
 from emulators.explanation.answer_sentence import sentence_on
 from emulators.explanation.dependences import Graph, IsGiven, Link, may_have_effect
 from emulators.explanation.effects_of_steps import effects_by_cause
-from emulators.explanation.executions import OUTSIDE, Execution
+from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.faults import fault_steps
 from emulators.explanation.history import History
-from emulators.explanation.omissions.early_returns import find_early_return
-from emulators.explanation.omissions.lost_state import find_loss_in_restart, find_loss_in_transfer
-from emulators.explanation.omissions.missed_messages import find_dropped_message, find_early_read
-from emulators.explanation.omissions.waiting import find_waiting_devices
+from emulators.explanation.omissions.lost_state import find_loss_in_restart
+from emulators.explanation.omissions.search import find_omissions
 from emulators.explanation.reporting import with_device_names
 from emulators.explanation.selection import select_executions
-from emulators.explanation.slicing import Reached, nearest
+from emulators.explanation.slicing import (
+    BESIDE,
+    Reached,
+    length_along_values,
+    length_within_step,
+    nearest,
+)
 from emulators.explanation.slicing_criteria import Lead, Leads
 from emulators.explanation.status_text import notes_on
 from emulators.explanation.step_draft import StepDraft
@@ -35,16 +39,10 @@ _MIN_SELECTED = 3
 """So many statements stay even if the explanation then has too many rows."""
 _MOST_FOLLOWED = 8
 """Subjects whose chains are followed."""
-_OF_ONE_STEP = {
-    **dict.fromkeys((Link.CONTROL, Link.FILTER, Link.RESULT), 0.5),
-    **dict.fromkeys((Link.CALLER, Link.ARGUMENT), 1.5),
-    Link.VARIABLE: 2.0,
-}
-"""The links that the answer to a question follows, with their lengths. For more, one asks again."""
 _UNNAMED, _OF_VALUE = 1.7, 0.6
 """How much farther a mere event of a violation is than its subjects, and nearer a value."""
-_OF_OMISSION = 0.8
-"""The distance of the lines that show what did not happen."""
+_BESIDE_OMISSION, _OF_BYSTANDER = 1.5, 3.5
+"""How much farther the other lines are if an omission explains the failure, and other devices."""
 
 
 @dataclass
@@ -78,31 +76,27 @@ def chain(
         lead for lead in leads if lead.subject.kind == subjects.DEVICE and lead not in central
     ]
 
-    early_return = find_early_return(graph, central)
-    dropped = find_dropped_message(graph, central)
-    waiting = find_waiting_devices(graph, leads, early_return is not None)
-    omissions = list(filter(None, [early_return, dropped, waiting]))
-    reached = nearest(graph, [*starts_of(leads, named), *_starts_in(omissions)])
-
-    # These omissions count only if the slice has come to them.
-    early_read = find_early_read(graph, reached)
-    omissions += filter(None, [early_read, find_loss_in_restart(graph, leads, reached)])
-    omissions += find_loss_in_transfer(graph, reached)
+    starts = list(starts_of(leads, named))
+    omissions = find_omissions(graph, leads, central, starts)
 
     raising = _raising_executions(leads)
-    decisive = [lead.decisive for lead in leads if lead.decisive]
-    own_decisive = [execution for execution in decisive if not is_given(execution.statement)]
-    evidence = [omission.evidence[0] for omission in omissions if omission.evidence]
-    has_clear_cause = bool(raising or early_return or early_read or _is_misaddressed(leads))
+    required = raising + omissions.evidence
+    reached = omissions.reached
+    if omissions.certain or raising or _is_misaddressed(leads):
+        # The line at which things went wrong is known, so the rest of the run matters less.
+        starts = [_move_away(start, omissions.certain) for start in starts]
+        reached = nearest(graph, [*starts, *omissions.starts], length_along_values)
+    if omissions.certain is None:
+        decisive = [lead.decisive for lead in leads if lead.decisive]
+        required += [execution for execution in decisive if not is_given(execution.statement)][:1]
+
     parts = _Parts(
         leads=followed,
-        selected=select_executions(
-            graph, reached, [*raising, *evidence, *own_decisive[:1]], has_clear_cause
-        ),
-        omissions=omissions,
+        selected=select_executions(graph, reached, required, _central_causes(central)),
+        omissions=omissions.steps,
         marked=raising,
         clock=history.moment,
-        notes=list(notes_on(graph, leads, early_return is not None)),
+        notes=list(notes_on(graph, leads, omissions.has_return)),
     )
     return _fit(graph, parts)
 
@@ -115,7 +109,9 @@ def answer_to(history: History, subject: Subject, step: int | None) -> Why:
     causes = {execution.cause for execution in first}
     reached = [
         entry
-        for entry in nearest(graph, [Reached(0, execution) for execution in first], _OF_ONE_STEP)
+        for entry in nearest(
+            graph, [Reached(0, execution) for execution in first], length_within_step
+        )
         if entry.execution.cause in causes and not entry.execution.statement.is_dispatch
     ]
     clock = first[0].number + 1 if first and subject.kind != subjects.DEVICE else history.moment
@@ -160,12 +156,19 @@ def starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterato
             yield Reached(offset + link.length(rank), execution, link)
 
 
-def _starts_in(omissions: Sequence[StepDraft]) -> list[Reached]:
-    return [
-        Reached(_OF_OMISSION, execution)
-        for omission in omissions
-        for execution in omission.evidence
-    ]
+def _move_away(start: Reached, omission: StepDraft | None) -> Reached:
+    """Return a start that is farther away, unless it bears directly on a failure."""
+    if start.link in BESIDE or (omission and start.execution.cause.device != omission.device):
+        return start._replace(distance=start.distance + _OF_BYSTANDER)
+    if omission:
+        return start._replace(distance=start.distance + _BESIDE_OMISSION)
+    return start
+
+
+def _central_causes(leads: Sequence[Lead]) -> list[Cause]:
+    """Return the receipts of the messages that should have had another effect."""
+    ignored = (lead for lead in leads if lead.subject.kind == subjects.IGNORED)
+    return [cause for lead in ignored for cause in lead.handled]
 
 
 def _raising_executions(leads: Sequence[Lead]) -> list[Execution]:

@@ -48,13 +48,16 @@ def list_lines(
         first = sharing[0]
         function = first.statement.function.shown
         is_marked = any(other in marked and other.statement.lines[0] == line for other in sharing)
+        values = _values_of_line(ending, names)
+        if any(_leads_into_else(other, executions) for other in ending):
+            values += ", so the else branch runs"
         lines.append(
             WhyLine(
                 display_path(file),
                 line,
                 function.title,
                 _without_comment(function.source[line - 1]),
-                replace_unprintable(_values_of_line(ending, names)),
+                replace_unprintable(values),
                 is_marked,
                 first.cause.device,
                 first.step,
@@ -70,6 +73,22 @@ def _values_of_line(executions: Sequence[Execution], names: Names) -> str:
     *outer, innermost = executions
     texts = [values_of(innermost, names), *(effect_of(other, names) for other in reversed(outer))]
     return "; ".join(filter(None, texts))
+
+
+def _leads_into_else(condition: Execution, shown: Sequence[Execution]) -> bool:
+    """Return whether the next line is indented below a false condition, as if that were true."""
+    statement = condition.statement
+    later = shown[shown.index(condition) + 1 :]
+    if not later or condition.outcome is not False or statement.is_while:
+        return False
+    following = later[0].statement
+    is_inside = later[0].call is condition.call and following.lines[0] in statement.block
+    return is_inside and _indentation(following) > _indentation(statement)
+
+
+def _indentation(statement: Statement) -> int:
+    line = statement.function.source[statement.lines[0] - 1]
+    return len(line) - len(line.lstrip())
 
 
 def _without_comment(line: str) -> str:

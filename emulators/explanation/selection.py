@@ -5,10 +5,11 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 
-from emulators.explanation.dependences import Graph, Link, turn_of
-from emulators.explanation.executions import OUTSIDE, Execution
+from emulators.explanation.dependences import Graph
+from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of
-from emulators.explanation.slicing import Reached, role_of
+from emulators.explanation.same_turn import add_consistently
+from emulators.explanation.slicing import BESIDE, Reached, role_of
 
 _USUAL_LINES = 6
 _MAX_LINES = 8
@@ -17,25 +18,23 @@ _MAX_CAUSES = 4
 _MAX_SCORE = 5.5
 """A line with a higher score would only be padding."""
 _TO_TEXT = ("__str__", "__repr__")
-_BESIDE = frozenset({Link.BEFORE, Link.AFTER, Link.CALLEE, Link.LATELY, Link.SENDER})
-"""Links to lines on which nothing depends. They can still show where something is missing."""
 
 # What is added to the score of a line.
 _AFTER_VIOLATION = 2.5
-_BESIDE_CLEAR_CAUSE = 2.0
 _NEEDS_ANOTHER_STEP = 0.6
+_IN_CENTRAL_STEP = -0.6
 
 
 def select_executions(
     graph: Graph,
     reached: Sequence[Reached],
     required: Sequence[Execution],
-    has_clear_cause: bool = False,
+    central: Sequence[Cause] = (),
 ) -> list[Execution]:
     """Return the executions to show, the most important first, and each statement only once.
 
-    Given lines are shown only if none of the student's own is within reach. If a failure
-    `has_clear_cause`, such as an exception, lines that merely stand nearby are rarely shown.
+    Given lines are shown only if none of the student's own is within reach. The `central` causes
+    are those that the violation names, and their executions are preferred.
     """
     own = [entry for entry in reached if not graph.is_given(entry.execution.statement)]
     if all(entry.execution.statement.function.is_body for entry in own):
@@ -49,7 +48,7 @@ def select_executions(
             selected.append(execution)
 
     scores = {
-        entry.execution: _score(graph, entry, has_clear_cause)
+        entry.execution: _score(graph, entry, central)
         for entry in own
         if _is_informative(entry.execution)
     }
@@ -59,21 +58,22 @@ def select_executions(
         if totals[best] > _MAX_SCORE and selected:
             break
         del scores[best]
-        best = _in_selected_turn(best, selected)
-        if _is_new(best, selected) and _fits([*selected, best]):
-            selected.append(best)
+        if _is_new(best, selected):
+            extended = add_consistently(graph, best, selected, required, central)
+            if _fits(extended):
+                selected = extended
     return selected
 
 
-def _score(graph: Graph, entry: Reached, has_clear_cause: bool) -> float:
+def _score(graph: Graph, entry: Reached, central: Sequence[Cause]) -> float:
     """Return how little an execution tells about the violation."""
-    score = entry.distance + role_of(graph, entry.execution).added
-    if entry.link in _BESIDE:
-        if has_clear_cause:
-            score += _BESIDE_CLEAR_CAUSE
-        is_late = entry.execution.number >= graph.history.moment
-        if is_late and entry.execution.cause.kind != OUTSIDE:
-            score += _AFTER_VIOLATION
+    execution = entry.execution
+    score = entry.distance + role_of(graph, execution).added
+    if execution.cause in central:
+        score += _IN_CENTRAL_STEP
+    is_late = execution.number >= graph.history.moment and execution.cause.kind != OUTSIDE
+    if is_late and entry.link in BESIDE:
+        score += _AFTER_VIOLATION
     return score
 
 
@@ -91,11 +91,20 @@ def _is_informative(execution: Execution) -> bool:
         # Of the many calls of a sort key or the like, a single one says nothing.
         caller = execution.call.caller
         return caller is None or statement.lines[0] not in caller.statement.lines
-    return bool(statement.nodes) and not function.is_enumeration and function.name not in _TO_TEXT
+    if not statement.nodes or statement.is_endless:
+        return False
+    return not function.is_enumeration and function.name not in _TO_TEXT
 
 
 def _is_new(execution: Execution, selected: Sequence[Execution]) -> bool:
-    return all(other.statement is not execution.statement for other in selected)
+    """A line is shown once, but a comprehension may share it with one of its conditions."""
+    statement = execution.statement
+    for other in selected:
+        is_same_file = other.statement.function.file == statement.function.file
+        is_part = other.outer is execution or execution.outer is other
+        if is_same_file and other.statement.lines[0] == statement.lines[0] and not is_part:
+            return False
+    return True
 
 
 def _fits(executions: Sequence[Execution]) -> bool:
@@ -111,24 +120,3 @@ def _count_lines(executions: Sequence[Execution]) -> int:
         for line in code_lines_of(execution.statement)
     }
     return len(lines)
-
-
-def _in_selected_turn(execution: Execution, selected: Sequence[Execution]) -> Execution:
-    """Return the execution of the same statement in the turn of its loop that is already shown.
-
-    Otherwise one step could show a false condition above the body that ran in another turn.
-    """
-    if turn_of(execution) is None:
-        return execution
-    for anchor in selected:
-        is_same_loop = anchor.statement.loop == execution.statement.loop
-        if anchor.call is not execution.call or anchor.cause is not execution.cause:
-            continue
-        turn = turn_of(anchor)
-        if not is_same_loop or turn is None:
-            continue
-        for other in anchor.call.executions:
-            is_candidate = other.statement is execution.statement and other.number > turn.number
-            if is_candidate:
-                return other if turn_of(other) is turn else execution
-    return execution

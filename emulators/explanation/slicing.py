@@ -9,7 +9,7 @@ from __future__ import annotations
 import ast
 import heapq
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable
 from enum import Enum
 from itertools import count
 from math import inf
@@ -19,7 +19,7 @@ from emulators.explanation.dependences import Graph, Link, is_idle
 from emulators.explanation.executions import RESUME, Execution
 from emulators.explanation.statements import Kind, Statement
 
-FARTHEST = 9.9
+_FARTHEST = 9.9
 _MOST_VISITED = 300
 _VISITS = 3
 """Executions of one statement whose dependences are followed."""
@@ -77,6 +77,8 @@ def role_of(graph: Graph, execution: Execution) -> Role:
         return Role.WAIT
     if execution.cause.kind == RESUME and not graph.has_had_effect(execution.cause):
         return Role.POLL
+    if _passes_over_itself(execution):
+        return Role.DISPATCH
     return _ROLES.get(statement.kind) or _role_of_simple(execution, node)
 
 
@@ -84,6 +86,17 @@ _ROLES = {
     **dict.fromkeys((Kind.TEST, Kind.FILTER, Kind.ITEM), Role.CONDITION),
     Kind.LOOP: Role.LOOP,
 }
+
+
+def _passes_over_itself(execution: Execution) -> bool:
+    """Return whether a condition only lets a loop over the devices leave out the device itself."""
+    statement = execution.statement
+    match statement.nodes[0]:
+        case ast.Compare(
+            left=ast.Name(), ops=[ast.NotEq()], comparators=[ast.Attribute(attr="index")]
+        ):
+            return statement.kind is Kind.TEST and statement.loop is not None
+    return False
 
 
 def _role_of_simple(execution: Execution, node: ast.AST) -> Role:
@@ -105,19 +118,50 @@ def _only_passes_on(execution: Execution, node: ast.AST) -> bool:
     """Return whether a statement gives a value another name, or is a function's routine end."""
     if isinstance(node, ast.Assign):
         return isinstance(node.value, (ast.Name, ast.Attribute))
-    if isinstance(node, ast.Return) and isinstance(node.value, (ast.Name, ast.Constant)):
+    if isinstance(node, ast.Return) and isinstance(
+        node.value, (ast.Name, ast.Attribute, ast.Constant)
+    ):
         return node in getattr(execution.statement.function.node, "body", ())
     return isinstance(node, ast.Pass)
+
+
+_WITHIN_ONE_STEP = {
+    Link.CONTROL: 0.5,
+    Link.FILTER: 0.5,
+    Link.RESULT: 0.5,
+    Link.CALLER: 1.5,
+    Link.ARGUMENT: 1.5,
+    Link.VARIABLE: 2.0,
+}
+_OF_VALUES = frozenset({Link.VARIABLE, Link.ATTRIBUTE, Link.FIRST_VALUE, Link.CONSTANT})
+BESIDE = frozenset({Link.BEFORE, Link.AFTER, Link.CALLEE, Link.LATELY, Link.SENDER})
+"""Links to lines that merely stand nearby. They can still show where something is missing."""
+
+
+def length_within_step(link: Link, rank: int) -> float:
+    """Follow only the links that stay in one step, as the answer to a question does."""
+    return _WITHIN_ONE_STEP.get(link, inf)
+
+
+def length_along_values(link: Link, rank: int) -> float:
+    """Prefer the lines that have computed a statement's values to those that stand nearby.
+
+    That suits a failure whose own line is certain, such as an exception.
+    """
+    length = link.length(rank)
+    if link in _OF_VALUES:
+        return length / 2
+    return length + 3.0 if link in BESIDE else length
 
 
 def nearest(
     graph: Graph,
     starts: Iterable[Reached],
-    lengths: Mapping[Link, float] | None = None,
+    length_of: Callable[[Link, int], float] = Link.length,
 ) -> list[Reached]:
     """Return the executions within reach, the nearest first (Dijkstra).
 
-    With `lengths`, only those links are followed.
+    `length_of` gives the length of a link that has so many nearer ones of its kind.
     """
     order = count()
     waiting = [(start.distance, next(order), start) for start in starts]
@@ -137,8 +181,7 @@ def nearest(
         for other, link, rank in graph.dependences(execution):
             if link is Link.CONSTANT and graph.is_given(execution.statement):
                 continue
-            length = link.length(rank) if lengths is None else lengths.get(link, inf)
-            further = distance + factor * length
-            if further <= FARTHEST and other not in found:
+            further = distance + factor * length_of(link, rank)
+            if further <= _FARTHEST and other not in found:
                 heapq.heappush(waiting, (further, next(order), Reached(further, other, link)))
     return [*found.values()]

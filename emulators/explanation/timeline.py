@@ -23,8 +23,9 @@ from emulators.explanation.history import History
 from emulators.explanation.line_text import effect_of
 from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of, list_lines
 from emulators.explanation.positions import Position, position_of_cause, position_of_execution
+from emulators.explanation.statements import Kind
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import cause_text, describer_at, name_of, when_of
+from emulators.explanation.step_text import cause_text, name_of, when_of
 
 _MAX_PRINTED_PER_STEP = 3
 _MAX_EFFECTS = 2
@@ -90,6 +91,8 @@ class Timeline:
 
         for execution in sorted(selected, key=lambda other: position_of_execution(history, other)):
             owner = next((draft for draft in special if _belongs_to(execution, draft)), None)
+            if owner is not None and self._is_overtaken(execution, owner, selected):
+                owner = None
             if owner is not None and _has_room(of_special[owner].executions, execution):
                 of_special[owner].executions.append(execution)
             elif execution.statement.function.is_body:
@@ -103,6 +106,20 @@ class Timeline:
         for cause, executions in of_cause.items():
             entries += self._entries_of(cause, executions, openings.get(cause), entries)
         return sorted(entries, key=lambda entry: entry.position)
+
+    def _is_overtaken(
+        self, execution: Execution, draft: StepDraft, selected: Sequence[Execution]
+    ) -> bool:
+        """Return whether another line of a device comes between an execution and its step."""
+        statement = execution.statement
+        if statement.kind is Kind.LOOP or statement.function.is_body:  # they span the other lines
+            return False
+        start = position_of_execution(self._history, execution)
+        return any(
+            start < position_of_execution(self._history, other) < draft.position
+            for other in selected
+            if other.cause.device == draft.device and not _belongs_to(other, draft)
+        )
 
     def _entries_of(
         self,
@@ -123,6 +140,7 @@ class Timeline:
             end = None if is_last else parts[index + 1][0].number
             own = [effect for effect in effects if end is None or effect.clock <= end]
             effects = effects[len(own) :]
+            draft: StepDraft | None
             if index == 0 and opening is not None:
                 draft = replace(opening, effect=_join(own))
             else:
@@ -170,7 +188,7 @@ class Timeline:
         sent = history.sent_for(cause)
         if not effects and sent:
             first = effect_of_event(history, history.sends[sent[0]])
-            more = f", and {len(sent) - 1} more" if len(sent) > 1 else ""
+            more = f" (and {len(sent) - 1} more)" if len(sent) > 1 else ""
             effects = [first._replace(text=first.text + more)]
         return [effect for effect in effects if not _is_told_by_line(effect, shown)]
 
@@ -187,16 +205,19 @@ class Timeline:
         step = cause.first_step if is_opening else part[0].step
         device = part[0].call.owner if part and cause.device is None else cause.device
 
-        # That a device goes on says little, so the first thing that it does takes that place.
-        says_little = not is_opening or cause.kind == RESUME
-        event = effects[0].happening if effects and says_little else None
-        if event is not None and event.event[0] != "log":
-            clause = describer_at(history, event).clause(event.event)
-            text = f"{self._lead_in(cause, is_opening)}, {clause}"
-            effects = effects[1:]
+        # Events become a part of the sentence, and only changes of values stand beside it.
+        actions = [effect.text for effect in effects if _is_action(effect)][-_MAX_EFFECTS:]
+        changes = [effect for effect in effects if not _is_action(effect)]
+        if actions and (not is_opening or cause.kind == RESUME):
+            name = name_of(device, history.names)
+            text = f"{self._lead_in(cause, is_opening)}, {name} {' and '.join(actions)}"
         else:
             text = self._describe(cause, part, is_opening)
-        return StepDraft(position, f"{text}.", device, step, cause, effect=_join(effects))
+            if actions and cause.kind == TIMER:
+                text += f". It {' and '.join(actions)}"
+            elif actions:
+                text += f", and {' and '.join(actions)}"
+        return StepDraft(position, f"{text}.", device, step, cause, effect=_join(changes))
 
     def _lead_in(self, cause: Cause, is_opening: bool) -> str:
         return when_of(self._history, cause.time, cause.number) if is_opening else "Then"
@@ -290,6 +311,11 @@ def _is_told_by_line(effect: StepEffect, shown: Sequence[Execution]) -> bool:
     if effect.happening is not None:
         return effect.happening.event[0] in ("send", "undeliverable")
     return effect.execution is not None and effect.text in effect_of(effect.execution)
+
+
+def _is_action(effect: StepEffect) -> bool:
+    """Return whether the text of an effect can follow the name of its device, as "sends …" can."""
+    return effect.happening is not None and not effect.text.startswith("its ")
 
 
 def _join(effects: Sequence[StepEffect]) -> str:

@@ -2,7 +2,7 @@
 
 Each module turns one kind of omission into steps of the explanation: `early_returns`, the
 `missed_messages` that were dropped or asked for too soon, the devices that are still `waiting`, and
-`lost_state`. They know the events of the engine, and nothing about any algorithm. An omission is
-reported only if the failure depends on it, because correct programs also return with unread mail
-and drop messages.
+`lost_state`. `search` asks them all. They know the events of the engine, and nothing about any
+algorithm. An omission is reported only if the failure depends on it, because correct programs also
+return with unread mail and drop messages.
 """

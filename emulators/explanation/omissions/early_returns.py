@@ -3,29 +3,48 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Iterator, Sequence
-from itertools import chain
+from collections.abc import Iterable, Iterator, Sequence
 
 from emulators.base.device_names import device_name
-from emulators.events.envelopes import CLASS, DESTINATION, SENDER, SERIAL
+from emulators.events.envelopes import CLASS, DESTINATION, SENDER
 from emulators.events.value_text import format_message
 from emulators.explanation.dependences import Graph
 from emulators.explanation.executions import Call, Execution
 from emulators.explanation.history import Happening, History
-from emulators.explanation.omissions.mailboxes import envelope_of, events_of, unread_by
+from emulators.explanation.omissions.mailboxes import (
+    READS_OF_MAIL,
+    envelope_of,
+    events_of,
+    unread_by,
+)
 from emulators.explanation.positions import position_of_event
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.statements import Kind, jumps_in
+from emulators.explanation.statements import Kind
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import when_of
 from emulators.properties import subjects
 
+_MAX_MESSAGE_LENGTH = 48
 _MAX_LOOK_BACK = 200
 """How many of a device's last executions are searched for the one that has made it return."""
 
 
 def find_early_return(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
-    """Return the step in which a device has returned, if the failure depends on that."""
+    """Return the step in which a device has returned, although a violation expects more of it."""
+    return _first_return(graph, leads, _named_devices(graph.history, leads))
+
+
+def find_return_of_partner(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
+    """Return the step in which a device has returned that a stuck one may be waiting for.
+
+    The mistake can be on either side: the stuck device may expect too much.
+    """
+    return _first_return(graph, leads, _partners_of_stuck(graph.history, leads))
+
+
+def _first_return(
+    graph: Graph, leads: Sequence[Lead], devices: Iterable[int | None]
+) -> StepDraft | None:
     history = graph.history
     ends = {
         happening.event[2]: happening
@@ -34,7 +53,7 @@ def find_early_return(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
     }
     if not ends:
         return None
-    for device in chain(_named_devices(history, leads), _partners_of_stuck(history, leads)):
+    for device in devices:
         if device is None or device not in ends:
             continue
         reasons = _reasons_for_return(graph, device, ends[device])
@@ -50,11 +69,14 @@ def _describe_return(
     history = graph.history
     _, time, device, _ = end.event
     when = when_of(history, time, end.number)
-    sentences = [
-        f"{when}, {device_name(device, history.names)} returns from run().",
-        _describe_unsent(graph, device, leads),
-        _describe_unread(history, device, leads),
-    ]
+    sentences = [f"{when}, {device_name(device, history.names)} returns from run()."]
+    unread = unread_by(history, device)
+    named = [lead.happening for lead in leads if lead.happening and lead.happening in unread]
+    unsent = _describe_unsent(graph, device, leads)
+    if unsent:
+        sentences.append(unsent)
+    if named or (unread and not unsent):
+        sentences.append(_describe_unread(history, (named or unread)[0], len(unread) - 1))
     return StepDraft(
         position_of_event(end),
         " ".join(filter(None, sentences)),
@@ -119,8 +141,7 @@ def _describe_unsent(graph: Graph, device: int, leads: Sequence[Lead]) -> str:
     is_about_others = any(lead.subject.device not in (None, device) for lead in leads)
     if last_receipt is None or not (is_about_others or history.waiting):
         return ""
-    received = format_message(envelope_of(last_receipt))
-    sent = format_message(envelope_of(last_send))
+    received, sent = _message_of(last_receipt), _message_of(last_send)
     return f"It never sent anything after it received {received}. It last sent {sent}."
 
 
@@ -136,19 +157,15 @@ def _expected_classes(history: History, device: int, leads: Sequence[Lead]) -> I
                 yield name
 
 
-def _describe_unread(history: History, device: int, leads: Sequence[Lead]) -> str:
-    """Return a sentence about the messages that a device has left unread, or else ""."""
-    unread = unread_by(history, device)
-    if not unread:
-        return ""
-    named = [lead.happening for lead in leads if lead.happening in unread]
-    envelope = envelope_of(named[0] if named and named[0] else unread[0])
-    sender = device_name(envelope[SENDER], history.names)
-    text = f"It never reads {format_message(envelope)} from {sender}"
-    others = {envelope_of(send)[SERIAL] for send in unread} - {envelope[SERIAL]}
-    if len(others) == 1:
-        return f"{text}, or one other message."
-    return f"{text}, or {len(others):,} other messages." if others else f"{text}."
+def _describe_unread(history: History, send: Happening, others: int) -> str:
+    """Return a sentence about a message that a device has left unread, with so many `others`."""
+    sender = device_name(envelope_of(send)[SENDER], history.names)
+    text = f"It never reads {_message_of(send)} from {sender}"
+    return f"{text} (and {others:,} more)." if others else f"{text}."
+
+
+def _message_of(happening: Happening) -> str:
+    return format_message(envelope_of(happening), _MAX_MESSAGE_LENGTH)
 
 
 def _reasons_for_return(graph: Graph, device: int, end: Happening) -> list[Execution]:
@@ -173,22 +190,46 @@ def _call_of_run(graph: Graph, device: int, end: Happening) -> Call | None:
 
 
 def _exit_of(call: Call) -> Execution:
-    """Return the condition or the loop after which a call could only end, or else its last line."""
-    recent = call.executions[-_MAX_LOOK_BACK:][::-1]
-    for index, execution in enumerate(recent):
+    """Return the execution after which a call has stopped taking messages.
+
+    That is the condition that has left its last loop or the function, or the head of a ``for`` loop
+    that has run out, or else the last statement that took a message.
+    """
+    recent = call.executions[-_MAX_LOOK_BACK:]
+    for execution in reversed(recent):
         if _leaves_loop_or_function(execution):
             return execution
-        loop = execution.statement.loop
-        was_left_normally = index == 0 or recent[index - 1].statement.loop != loop
-        if loop is not None and was_left_normally and not jumps_in(execution.statement.nodes):
-            heads = (other for other in reversed(call.executions) if _is_head_of(other, loop))
-            return next(heads, execution)
-    last = recent[0]
-    callees = [inner for inner in last.inner or () if isinstance(inner, Call) and inner.executions]
-    is_mere_call = isinstance(last.statement.nodes[0], ast.Expr) if last.statement.nodes else False
-    if is_mere_call and callees and any(map(_is_in_loop, callees[-1].executions)):
-        return _exit_of(callees[-1])  # the main loop is in another method
-    return last
+        if not _reads_mail(execution):
+            continue
+        if execution.statement.loop is not None:
+            return _outermost_loop_around(execution)
+        callees = [inner for inner in execution.inner or () if isinstance(inner, Call)]
+        if callees and callees[-1].executions and not execution.statement.uses_result:
+            return _exit_of(callees[-1])  # the work is done in another method
+        return execution
+    return recent[-1]
+
+
+def _reads_mail(execution: Execution) -> bool:
+    if not execution.statement.effects.isdisjoint(READS_OF_MAIL):
+        return True
+    callees = (inner for inner in execution.inner or () if isinstance(inner, Call))
+    return any(
+        _reads_mail(other) for call in callees for other in call.executions[-_MAX_LOOK_BACK:]
+    )
+
+
+def _outermost_loop_around(execution: Execution) -> Execution:
+    """Return the head of the outermost ``for`` loop of a call in which an execution lies."""
+    line = execution.statement.lines[0]
+    heads = [
+        other
+        for other in execution.call.executions
+        if other.statement.kind is Kind.LOOP and line in (other.statement.loop or ())
+    ]
+    if not heads:
+        return execution
+    return min(reversed(heads), key=lambda head: head.statement.lines[0])
 
 
 def _leaves_loop_or_function(execution: Execution) -> bool:
@@ -200,16 +241,6 @@ def _leaves_loop_or_function(execution: Execution) -> bool:
     skipped_otherwise = statement.branches[not execution.outcome]
     taken = [node for node in skipped_otherwise if node.lineno in statement.block]
     return any(isinstance(node, (ast.Return, ast.Break)) for node in taken)
-
-
-def _is_head_of(execution: Execution, loop: range) -> bool:
-    statement = execution.statement
-    is_head = statement.kind is Kind.LOOP or statement.is_while
-    return is_head and statement.lines[0] == loop[0]
-
-
-def _is_in_loop(execution: Execution) -> bool:
-    return execution.statement.loop is not None
 
 
 def _result_in(execution: Execution) -> Execution | None:

@@ -52,9 +52,9 @@ def _losses_in_restarts(
 ) -> Iterator[tuple[Happening, str]]:
     for lead in leads:
         for change in reversed(lead.changes[-2:]):
-            restarts = (
-                events_of(history, lead.subject.device, "restart") if change.is_restart else []
-            )
+            if not change.is_restart:
+                continue
+            restarts = events_of(history, lead.subject.device, "restart")
             earlier = [restart for restart in restarts if restart.clock <= change.clock]
             if earlier:
                 watched = history.values[lead.subject]
@@ -181,7 +181,7 @@ def _has_restarted(history: History, origin: Execution, install: Execution) -> b
 
 def _size_of(history: History, device: int, name: str, before: int) -> int:
     """Return how many entries a collection of a device has at least, going by its writes."""
-    keys = set()
+    keys: set[object] = set()
     for write in _writes_of(history, device, before):
         is_whole = write.key == name if write.is_attribute else write.key is None
         if not write.is_attribute and _attribute_name(write) != name:

@@ -5,6 +5,10 @@ from __future__ import annotations
 from emulators.events.envelopes import DESTINATION, SERIAL, RawEnvelope
 from emulators.explanation.history import Happening, History
 
+READS_WITHOUT_WAITING = frozenset({"receive()", "receive_all()", "receive_from()"})
+READS_OF_MAIL = READS_WITHOUT_WAITING | {"wait_for_message()", "wait_for_message_from()"}
+"""The methods of `Medium` that take messages, as `Statement.effects` names them."""
+
 
 def envelope_of(happening: Happening) -> RawEnvelope:
     """Return the message that an event is about."""

@@ -10,7 +10,12 @@ from emulators.events.value_text import format_message
 from emulators.explanation.dependences import Graph
 from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.history import Happening, History
-from emulators.explanation.omissions.mailboxes import envelope_of, events_of, sends_to
+from emulators.explanation.omissions.mailboxes import (
+    READS_WITHOUT_WAITING,
+    envelope_of,
+    events_of,
+    sends_to,
+)
 from emulators.explanation.positions import position_of_cause, position_of_execution
 from emulators.explanation.slicing import Reached
 from emulators.explanation.slicing_criteria import Lead
@@ -18,7 +23,6 @@ from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import cause_text, when_of
 from emulators.properties import subjects
 
-_READS_WITHOUT_WAITING = frozenset({"receive()", "receive_all()", "receive_from()"})
 _MAX_DISTANCE = 6.0
 """A read that is farther from the violation has too little to do with it."""
 
@@ -82,7 +86,7 @@ def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | Non
 
 def _is_empty_read(execution: Execution) -> bool:
     return (
-        not execution.statement.effects.isdisjoint(_READS_WITHOUT_WAITING)
+        not execution.statement.effects.isdisjoint(READS_WITHOUT_WAITING)
         and not execution.messages
         and execution.cause.kind != OUTSIDE
         and any(name.lstrip("_") == "medium" for name, _ in execution.reads)

@@ -41,12 +41,11 @@ def find_waiting_devices(
 
     first, *others = devices
     waiting = history.waiting[first]
-    name = capitalize_first(device_name(first, history.names))
-    sentences = [f"{name} {place_of(history, first)} to the end."]
-    if others:
-        sentences.append(_describe_others(history, others))
+    sentences = [f"At the end, {device_name(first, history.names)} {place_of(history, first)}."]
     if stuck and not has_early_return and not is_busy(history, first):
         sentences.append(last_message_to(graph, stuck[0]))
+    if others:
+        sentences.append(_describe_others(history, others))
     return StepDraft(
         Position(len(history.executions) + 1, False, 0),
         " ".join(sentences),

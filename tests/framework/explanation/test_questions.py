@@ -6,7 +6,8 @@ import pytest
 
 from emulators.base.errors import Unresponsive
 from emulators.explanation import tracer
-from emulators.explanation.answer import MOST_ROWS, Why
+from emulators.explanation.answer import Why
+from emulators.explanation.chain import MAX_ROWS
 from emulators.explanation.queries import ask, explain
 from emulators.properties import subjects as about
 from emulators.properties.violation import Violation
@@ -295,7 +296,7 @@ def test_a_chain_has_twelve_lines_of_three_functions_on_one_screen(tmp_path):
     why = explain(config_of(tmp_path, text), violation)
     assert 6 <= len(why.lines) <= 12
     assert len({line.function for line in why.lines}) <= 3
-    assert len(why.text()) <= MOST_ROWS
+    assert len(why.text()) <= MAX_ROWS
 
 
 def test_an_answer_survives_json(largest):
