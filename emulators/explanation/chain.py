@@ -160,7 +160,7 @@ def _move_away(start: Reached, omission: StepDraft | None) -> Reached:
     """Return a start that is farther away, unless it bears directly on a failure."""
     if start.link in BESIDE or (omission and start.execution.cause.device != omission.device):
         return start._replace(distance=start.distance + _OF_BYSTANDER)
-    if omission:
+    if omission or start.link is not Link.DECIDES:
         return start._replace(distance=start.distance + _BESIDE_OMISSION)
     return start
 
@@ -186,7 +186,7 @@ def _is_misaddressed(leads: Sequence[Lead]) -> bool:
 def _fit(graph: Graph, parts: _Parts) -> Why:
     """Return the explanation, without its least important parts if it would be too long."""
     history = graph.history
-    effects = effects_by_cause(graph, parts.leads)
+    effects = effects_by_cause(graph, parts.leads, parts.omissions)
     timeline = Timeline(history, effects, parts.marked)
     selected = list(parts.selected)
     with_lines = {execution.cause for execution in selected}

@@ -9,7 +9,9 @@ from emulators.events.snapshots import ABSENT
 from emulators.explanation.dependences import Graph
 from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.history import Happening, History
+from emulators.explanation.positions import position_of_event
 from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import describe_change, describer_at
 from emulators.explanation.watched_values import WatchedValue
 from emulators.scenarios.fault_kinds import FAULT_BY_EVENT
@@ -27,8 +29,19 @@ class StepEffect(NamedTuple):
     happening: Happening | None = None
 
 
-def effects_by_cause(graph: Graph, leads: Sequence[Lead]) -> dict[Cause, list[StepEffect]]:
-    """Return the causes that some leads name, the most telling first, each with its effects."""
+def effects_by_cause(
+    graph: Graph, leads: Sequence[Lead], other_steps: Sequence[StepDraft]
+) -> dict[Cause, list[StepEffect]]:
+    """Return the causes that some leads name, the most telling first, each with its effects.
+
+    An event that is one of the `other_steps` is left out.
+    """
+    told = {step.position for step in other_steps if step.cause is None}
+    leads = [
+        lead
+        for lead in leads
+        if not lead.happening or position_of_event(lead.happening) not in told
+    ]
     history = graph.history
     values = [history.values[lead.subject] for lead in leads if lead.subject in history.values]
     effects: dict[Cause, dict[str, StepEffect]] = {}

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from emulators.base.device_names import NO_NAMES, Names, device_name
+from emulators.events.envelopes import DESTINATION
 from emulators.events.outlines import Collection, Record, Word
 from emulators.events.snapshots import ABSENT, OPAQUE, is_whole
 from emulators.events.value_text import format_message, format_value
@@ -224,7 +225,10 @@ class _Line:
         ]
         if sent:
             self._said.update(self._values)
-            whom = device_name(sent[0][3], self._names) if type(sent[0][3]) is int else "nobody"
+            destination = sent[0][DESTINATION]
+            whom = device_name(destination, self._names) if type(destination) is int else "nobody"
+            if destination == self._execution.cause.device:
+                whom = "itself"
             yield f"sends {format_message(sent[0])} to {whom}{' and others' * (len(sent) > 1)}"
 
     # -- the values that were used

@@ -13,6 +13,7 @@ from emulators.base.source_locations import display_path
 from emulators.events.scalar_text import cut_text
 from emulators.explanation.answer import WhyLine
 from emulators.explanation.executions import Execution
+from emulators.explanation.history import History
 from emulators.explanation.line_text import effect_of, values_of
 from emulators.explanation.statements import Statement
 
@@ -30,7 +31,7 @@ def code_lines_of(statement: Statement) -> list[int]:
 
 
 def list_lines(
-    executions: Sequence[Execution], marked: Collection[Execution], names: Names
+    history: History, executions: Sequence[Execution], marked: Collection[Execution]
 ) -> list[WhyLine]:
     """Return the lines of some executions, which are in order of time.
 
@@ -42,13 +43,22 @@ def list_lines(
         for line in code_lines_of(execution.statement):
             by_line.setdefault((execution.statement.function.file, line), []).append(execution)
 
+    # A statement that is still waiting has no result yet.
+    unfinished = [
+        execution
+        for waiting in history.waiting.values()
+        if waiting is not None and not history.is_cut
+        for execution in waiting.with_callers()
+        if execution.outcome is None
+    ]
     lines = []
     for (file, line), sharing in by_line.items():
         ending = [other for other in sharing if code_lines_of(other.statement)[-1] == line]
         first = sharing[0]
         function = first.statement.function.shown
         is_marked = any(other in marked and other.statement.lines[0] == line for other in sharing)
-        values = _values_of_line(ending, names)
+        finished = [other for other in ending if other not in unfinished or not other.writes]
+        values = _values_of_line(finished, history.names)
         if any(_leads_into_else(other, executions) for other in ending):
             values += ", so the else branch runs"
         lines.append(

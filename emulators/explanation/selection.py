@@ -5,24 +5,28 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 
-from emulators.explanation.dependences import Graph
+from emulators.explanation.dependences import Graph, Link
 from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of
 from emulators.explanation.same_turn import add_consistently
 from emulators.explanation.slicing import BESIDE, Reached, role_of
+from emulators.explanation.statements import Kind
 
 _USUAL_LINES = 6
 _MAX_LINES = 8
 """A statement of several lines is shown whole, even if it goes beyond the usual number."""
 _MAX_CAUSES = 4
-_MAX_SCORE = 5.5
+_MAX_SCORE = 5.0
 """A line with a higher score would only be padding."""
 _TO_TEXT = ("__str__", "__repr__")
 
 # What is added to the score of a line.
 _AFTER_VIOLATION = 2.5
 _NEEDS_ANOTHER_STEP = 0.6
+_FOR_EACH_ALIKE = 0.4
+_UNUSED_INITIALIZATION = 1.5
 _IN_CENTRAL_STEP = -0.6
+_EVENT_IN_CENTRAL_STEP = -2.5
 
 
 def select_executions(
@@ -53,7 +57,9 @@ def select_executions(
         if _is_informative(entry.execution)
     }
     while scores and _count_lines(selected) < _USUAL_LINES:
-        totals = {other: score + _cost_of_room(other, selected) for other, score in scores.items()}
+        totals = {
+            other: score + _cost_of_adding(other, selected) for other, score in scores.items()
+        }
         best = min(totals, key=totals.__getitem__)
         if totals[best] > _MAX_SCORE and selected:
             break
@@ -70,18 +76,32 @@ def _score(graph: Graph, entry: Reached, central: Sequence[Cause]) -> float:
     execution = entry.execution
     score = entry.distance + role_of(graph, execution).added
     if execution.cause in central:
-        score += _IN_CENTRAL_STEP
+        score += _EVENT_IN_CENTRAL_STEP if execution.events else _IN_CENTRAL_STEP
+    if _is_initialization(execution) and entry.link is not Link.VARIABLE:
+        score += _UNUSED_INITIALIZATION
     is_late = execution.number >= graph.history.moment and execution.cause.kind != OUTSIDE
     if is_late and entry.link in BESIDE:
         score += _AFTER_VIOLATION
     return score
 
 
-def _cost_of_room(execution: Execution, selected: Sequence[Execution]) -> float:
-    """Prefer a line that fits under one of the steps that are shown anyway."""
+def _is_initialization(execution: Execution) -> bool:
+    """Return whether a statement gives a local variable a value that is the same in every run."""
+    statement = execution.statement
+    is_local = bool(statement.binds) and not statement.function.is_body
+    return is_local and statement.kind is Kind.PLAIN and not statement.reads
+
+
+def _cost_of_adding(execution: Execution, selected: Sequence[Execution]) -> float:
+    """Prefer a line that fits under a step that is shown, and that is unlike the lines there."""
     in_step = [other for other in selected if other.cause is execution.cause]
-    needs_step = _count_lines(in_step) % MAX_LINES_PER_STEP == 0
-    return _NEEDS_ANOTHER_STEP if needs_step else 0.0
+    cost = _NEEDS_ANOTHER_STEP if _count_lines(in_step) % MAX_LINES_PER_STEP == 0 else 0.0
+    alike = [
+        other
+        for other in in_step
+        if other.call is execution.call and other.statement.kind is execution.statement.kind
+    ]
+    return cost + _FOR_EACH_ALIKE * len(alike)
 
 
 def _is_informative(execution: Execution) -> bool:

@@ -15,6 +15,7 @@ from itertools import count
 from math import inf
 from typing import NamedTuple
 
+from emulators.events.outlines import Collection
 from emulators.explanation.dependences import Graph, Link, is_idle
 from emulators.explanation.executions import RESUME, Execution
 from emulators.explanation.statements import Kind, Statement
@@ -38,7 +39,7 @@ class Role(Enum):
     POLL = "poll without effect", 1.1, 1.2
     WAIT = "wait", 2.8, 0.5
     COPY = "copy", 2.8, 0.7
-    OUTPUT = "output", 4.0, 1.1
+    OUTPUT = "output", 6.0, 1.1
     CALL = "call", 1.8, 0.7
     JUMP = "jump", 0.1, 1.4
     CONSTANT = "constant", 0.4, 1.1
@@ -47,7 +48,7 @@ class Role(Enum):
     CONDITION = "condition", 0.0, 1.0
     CHANGE = "change", 0.3, 0.9
     SEND = "send", 1.8, 1.1
-    COMPUTATION = "computation", 0.0, 0.6
+    COMPUTATION = "computation", -0.5, 0.6
 
     def __init__(self, word: str, added: float, factor: float) -> None:
         self.added, self.factor = added, factor
@@ -111,13 +112,17 @@ def _role_of_simple(execution: Execution, node: ast.AST) -> Role:
         return Role.COMPUTATION
     if _only_passes_on(execution, node):
         return Role.COPY
-    return Role.CALL if execution.inner or isinstance(node, ast.Expr) else Role.JUMP
+    if isinstance(node, ast.Expr):
+        return Role.CALL
+    return Role.SETUP if execution.inner else Role.JUMP
 
 
 def _only_passes_on(execution: Execution, node: ast.AST) -> bool:
     """Return whether a statement gives a value another name, or is a function's routine end."""
     if isinstance(node, ast.Assign):
-        return isinstance(node.value, (ast.Name, ast.Attribute))
+        # A second name for a collection is no mere copy: a change shows through both.
+        is_shared = any(isinstance(value, Collection) for value in execution.bound)
+        return isinstance(node.value, (ast.Name, ast.Attribute)) and not is_shared
     if isinstance(node, ast.Return) and isinstance(
         node.value, (ast.Name, ast.Attribute, ast.Constant)
     ):
@@ -151,7 +156,7 @@ def length_along_values(link: Link, rank: int) -> float:
     length = link.length(rank)
     if link in _OF_VALUES:
         return length / 2
-    return length + 3.0 if link in BESIDE else length
+    return length + 4.0 if link in BESIDE else length
 
 
 def nearest(

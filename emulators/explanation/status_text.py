@@ -48,6 +48,11 @@ def is_busy(history: History, device: int) -> bool:
     return history.is_cut and waiting is not None and waiting.call is history.executions[-1].call
 
 
+def is_stopped_early(history: History) -> bool:
+    """Return whether the replay has ended at the violation, although the devices could go on."""
+    return history.run is not None and history.run.stopped_by == "interrupted"
+
+
 def last_message_to(graph: Graph, lead: Lead) -> str:
     """Return a sentence about the last message that was sent to the device of a lead."""
     history = graph.history

@@ -72,7 +72,7 @@ class Timeline:
         printed = self._printed_under(entries)
         for entry in entries:
             first = len(lines)
-            lines += list_lines(entry.executions, self._marked, self._history.names)
+            lines += list_lines(self._history, entry.executions, self._marked)
             if entry.draft is not None:
                 indices = tuple(range(first, len(lines)))
                 steps.append(self._finish(entry.draft, indices, printed.get(entry, [])))
@@ -90,9 +90,13 @@ class Timeline:
         of_cause.update({draft.cause: [] for draft in special if draft.cause})
 
         for execution in sorted(selected, key=lambda other: position_of_execution(history, other)):
-            owner = next((draft for draft in special if _belongs_to(execution, draft)), None)
-            if owner is not None and self._is_overtaken(execution, owner, selected):
-                owner = None
+            owners = (
+                draft
+                for draft in special
+                if _belongs_to(execution, draft)
+                and not self._is_overtaken(execution, draft, selected)
+            )
+            owner = min(owners, key=lambda draft: draft.position, default=None)
             if owner is not None and _has_room(of_special[owner].executions, execution):
                 of_special[owner].executions.append(execution)
             elif execution.statement.function.is_body:

@@ -79,7 +79,9 @@ def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | Non
         if not _is_empty_read(execution) or graph.is_given(execution.statement):
             continue
         pending = _on_the_way(history, execution)
-        if pending and not _is_tried_again(history, execution):
+        if not pending or _ends_a_batch(history, execution):
+            continue
+        if not _is_tried_again(history, execution):
             return _describe_early_read(history, execution, pending)
     return None
 
@@ -104,14 +106,25 @@ def _on_the_way(history: History, read: Execution) -> list[Happening]:
     return pending
 
 
+def _ends_a_batch(history: History, read: Execution) -> bool:
+    """Return whether a read has only found that there is no more mail after that just received."""
+    receipts = events_of(history, read.cause.device, "receive")
+    return any(
+        receipt.clock <= read.number and receipt.event[1] == read.cause.time for receipt in receipts
+    )
+
+
 def _is_tried_again(history: History, read: Execution) -> bool:
-    """Return whether the read is a poll: the same line takes the next message, or keeps asking."""
+    """Return whether a read is a poll: its line asks again before any other line gets a message."""
     device = read.cause.device
-    for receipt in events_of(history, device, "receive"):
-        if receipt.clock > read.number:
-            taker = receipt.execution
-            return taker is None or _is_same_poll(read, taker)
-    return device in history.waiting and read.statement.loop is not None
+    later = (
+        receipt for receipt in events_of(history, device, "receive") if receipt.clock > read.number
+    )
+    receipt = next(later, None)
+    if receipt is not None:
+        return receipt.execution is None or _is_same_poll(read, receipt.execution)
+    is_last = history.by_statement[read.statement, device][-1] is read
+    return not is_last or (device in history.waiting and read.statement.loop is not None)
 
 
 def _is_same_poll(read: Execution, taker: Execution) -> bool:

@@ -12,7 +12,7 @@ from emulators.explanation.history import History
 from emulators.explanation.positions import Position
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.statements import Kind
-from emulators.explanation.status_text import is_busy, last_message_to, place_of
+from emulators.explanation.status_text import is_busy, is_stopped_early, last_message_to, place_of
 from emulators.explanation.step_draft import StepDraft
 from emulators.properties import subjects
 
@@ -34,7 +34,7 @@ def find_waiting_devices(
         if lead.subject.kind == subjects.DEVICE and lead.subject.device in history.waiting
     ]
     devices = [lead.subject.device for lead in stuck if lead.subject.device is not None]
-    if not devices and has_early_return and not _is_stopped_early(history):
+    if not devices and has_early_return and not is_stopped_early(history):
         devices = list(history.waiting)
     if not devices:
         return None
@@ -53,11 +53,6 @@ def find_waiting_devices(
         history.steps,
         evidence=[_loop_condition(waiting) or waiting] if waiting and stuck else [],
     )
-
-
-def _is_stopped_early(history: History) -> bool:
-    """Return whether the replay has ended at the violation, so that the devices could go on."""
-    return history.run is not None and history.run.stopped_by == "interrupted"
 
 
 def _describe_others(history: History, devices: list[int]) -> str:
