@@ -27,6 +27,7 @@ def _properties() -> Sequence[Declared]:
     return (
         configured(properties.ShortestRoutes, properties.network_of, True),
         rules.OfferRule,
+        rules.WholeMerge,
         properties.AllRoutes,
         properties.Delivery,
         configured(properties.NoLoops, properties.routed, properties.next_hops),

@@ -1,10 +1,11 @@
-"""The rule for the rows of a routing table, judged when a device sends one that breaks it."""
+"""The rules of the merge: every row rests on an offer, and no better offer is skipped."""
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
-from emulators.api.lectures import Event, Property, about
+from emulators.api.lectures import Event, Property, about, table
+from lectures.lecture02_routing.properties import counted
 
 Rows = dict[int, tuple[int, int]]
 
@@ -91,3 +92,105 @@ class OfferRule(Property):
     def looked_at(self) -> str:
         """Return how many tables were judged."""
         return f"{self._tables:,} table{'s' * (self._tables > 1)}"
+
+
+class _Merge(NamedTuple):
+    """A table that a device has received, and the rows that the device can gain from it."""
+
+    event: Event
+    better_rows: Rows
+    unique_rows: Rows
+    """The better rows that no earlier table has offered. Taking one proves that the merge began."""
+
+
+class WholeMerge(Property):
+    """Property that a device which takes one offer from a table also takes the other better ones.
+
+    A merge that skips offers works as long as each table brings only one update. It loses routes
+    when a table overtakes an earlier one. The rule applies only to a ring with tables in the
+    template's format. A device may postpone a whole table, and may skip routes that lead halfway
+    around the ring or farther.
+    """
+
+    name = "whole_merge"
+    sentence = "A device that merges a table takes every new or shorter route in it."
+    vacuous = ("_judged", "no merged table offered several new or shorter routes")
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._merges: dict[int, _Merge] = {}
+        self._offered: set[tuple[int, int, tuple[int, int]]] = set()  # device, destination, row
+        self._judged = 0
+
+    def on_receive(self, event: Event) -> None:
+        """Judge the device's previous merge, which is over by now, and note the next one."""
+        previous = self._merges.pop(event.device, None)
+        if previous is not None:
+            self._judge(previous)
+        if event.envelope.is_a("RipMessage"):
+            self._note_offers(event)
+
+    def on_crash(self, event: Event) -> None:
+        """Forget the merge that a crash has interrupted."""
+        self._merges.pop(event.device, None)
+
+    def _own_rows(self, device: int) -> Rows:
+        """Return a device's table, or no rows unless it has the template's format on a ring."""
+        rows = _as_rows(table(self.device[device], "routing_table"))
+        neighbors = [(device + step) % self.number_of_devices for step in (-1, 1)]
+        if all(rows.get(neighbor) == (neighbor, 1) for neighbor in neighbors):
+            return rows
+        return {}
+
+    def _note_offers(self, event: Event) -> None:
+        device = event.device
+        sender = event.envelope.sender
+        own_rows = self._own_rows(device)
+        better_rows: Rows = {}
+        unique_rows: Rows = {}
+        for to, (hop, distance) in _as_rows(event.envelope.fields.get("table")).items():
+            row = (sender, distance + 1)
+            # A route that leads to this device, or back through it, is of no use to it.
+            if device not in (to, hop) and _is_better(row, own_rows.get(to)):
+                better_rows[to] = row
+                if (device, to, row) not in self._offered:
+                    unique_rows[to] = row
+            self._offered.add((device, to, row))
+        if own_rows and len(better_rows) > 1:
+            self._merges[device] = _Merge(event, better_rows, unique_rows)
+
+    def _judge(self, merge: _Merge) -> None:
+        device = merge.event.device
+        own_rows = self._own_rows(device)
+        taken = [to for to, row in merge.unique_rows.items() if own_rows.get(to) == row]
+        if not taken:
+            return
+        self._judged += 1
+        for to, row in merge.better_rows.items():
+            sender, distance = row
+            if 2 * distance < self.number_of_devices and _is_better(row, own_rows.get(to)):
+                self.violated(
+                    f"device {device} takes the route to device {taken[0]} from a table of device "
+                    f"{sender}, but skips the {'shorter' if to in own_rows else 'new'} route to "
+                    f"device {to} in the same table",
+                    merge.event,
+                    hint="one table can bring several updates: go through all its rows, and "
+                    "collect the changes in one table before you return it",
+                    about=[about.value(device, "routing_table", to), about.ignored(merge.event)],
+                )
+                return
+
+    def looked_at(self) -> str:
+        """Return how many merges were judged."""
+        return f"{counted(self._judged, 'table')} with several updates"
+
+
+def _as_rows(rows: object) -> Rows:
+    """Return the rows of a table that are pairs of integers."""
+    if not isinstance(rows, dict):
+        return {}
+    return {to: (row[0], row[1]) for to, row in rows.items() if _is_row(to, row)}
+
+
+def _is_better(offered: tuple[int, int], known: tuple[int, int] | None) -> bool:
+    return known is None or offered[1] < known[1]

@@ -5,7 +5,7 @@ from collections import deque
 import pytest
 
 from emulators.runs.run import EXERCISES
-from tests.running import run
+from tests.running import SOLUTIONS, run
 
 pytestmark = pytest.mark.content
 KINDS = ("sync", "async")
@@ -99,6 +99,64 @@ def test_a_pasted_init_and_merge_may_be_written_with_calls_and_change_the_table_
         found = found_distances(device)
         assert found.pop(device.index) == 0
         assert found == distances(ring(10), device.index)
+
+
+# -- the merge
+
+MERGES = """
+
+class FirstOfferOnly(TableRip):
+    def merge_tables(self, src, table):
+        for destination, row in table.items():
+            if merged := super().merge_tables(src, {destination: row}):
+                return merged
+
+
+class SendsAfterEachRow(TableRip):
+    def merge_tables(self, src, table):
+        for destination, row in table.items():
+            if merged := super().merge_tables(src, {destination: row}):
+                self.routing_table = merged
+                self.table_changed()
+
+
+class OneTablePerRound(TableRip):
+    def run(self):
+        self.table_changed()
+        waiting = []
+        while True:
+            waiting += self.medium.receive_all()
+            if waiting:
+                self.handle_ingoing(waiting.pop(0))
+            self.medium.wait_for_next_round()
+
+
+class SkipsDetours(TableRip):
+    def merge_tables(self, src, table):
+        half = self.number_of_devices // 2
+        return super().merge_tables(src, {to: row for to, row in table.items() if row[1] < half})
+"""
+
+
+def merge_violations(algorithm, folder, seed):
+    """Return what `whole_merge` reports in a run in which tables overtake each other."""
+    solution = (SOLUTIONS / "exercise2.py").read_text(encoding="utf-8")
+    (folder / "exercise2.py").write_text(solution + MERGES, encoding="utf-8")
+    options = {"exercises": folder, "latency": (0, 0.5), "checks": ("whole_merge",)}
+    result = run(2, algorithm, "async", devices=10, seed=seed, max_time=10, **options)
+    assert result.failures == []
+    return result.violations
+
+
+def test_a_merge_that_stops_after_the_first_offer_is_reported(tmp_path):
+    (violation,) = merge_violations("FirstOfferOnly", tmp_path, seed=1)
+    assert "but skips the new route to device" in violation.reason
+
+
+@pytest.mark.parametrize("algorithm", ["SendsAfterEachRow", "OneTablePerRound", "SkipsDetours"])
+def test_a_merge_may_send_early_postpone_tables_and_skip_detours(algorithm, tmp_path):
+    for seed in range(3):
+        assert merge_violations(algorithm, tmp_path, seed) == []
 
 
 # -- the two completion rules

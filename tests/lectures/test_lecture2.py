@@ -630,7 +630,7 @@ def test_the_devices_form_a_ring(submission):
 def test_the_tables_are_right(submission):
     """In the end, every table has the shortest routes, as found by breadth-first search."""
     right = (AllRoutes, ShortestRoutes(ring_of))
-    rules = ["offer_rule"]
+    rules = ["offer_rule", "whole_merge"]
     usual = ring_runs(submission, devices=(3, 4, 7, 11), seeds=3)
     late = ring_runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5))
     try:
