@@ -8,6 +8,9 @@ long, the watchdog escalates:
 2. If the code keeps catching that, it calls `on_unresponsive` and ends the process.
 3. If not even the watchdog's thread gets to run, an alarm of `faulthandler` ends the process.
 
+Most endless loops do not get that far. Between two checks, the watchdog glances at the run, and
+lets loop_proof.py examine a stall of a few hundredths of a second.
+
 While a test case is graded, the same thread takes the samples for suite_time.py, and stops a suite
 that does not end. A browser has no threads, so a signal handler calls `check_from_this_thread`
 instead. Devices that wait forever are not a stall: deadlock.py finds those.
@@ -23,11 +26,13 @@ import gc
 import os
 import sys
 import threading
+import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from functools import partial
 from types import CodeType, FrameType
-from typing import Protocol
+from typing import Any, Protocol
 
 from emulators.base.errors import Unresponsive
 from emulators.base.source_locations import (
@@ -53,6 +58,14 @@ _MIN_CPU_SECONDS_OF_KNOWN_LOOP = _CHECK_INTERVAL / 2
 """CPU seconds without progress after which a loop that was endless before is interrupted again."""
 _SAMPLES_PER_CHECK = 5
 """How often the time of a suite is sampled from one check to the next."""
+_GLANCES_PER_SAMPLE = 5
+"""How often a run is glanced at from one sample to the next, once a loop has been endless."""
+_MIN_PROOF_DELAY = 0.015
+"""CPU seconds without progress after which the first attempt is made to prove an endless loop."""
+_MAX_PROOF_DELAY = 1.0
+"""The delay doubles with each attempt that fails, so a slow program hardly pays for them."""
+_MAX_SECONDS_OF_CALL = 1.0
+"""Real seconds for which interrupts wait while the main thread is asked to start a proof."""
 _ALARM_TIMEOUT = 15.0
 """Real seconds without a check after which the process ends with a traceback. A call into C, such
 as ``sum(range(10**13))``, may hold the interpreter, so that the watchdog's thread cannot run."""
@@ -62,8 +75,8 @@ _MAX_SUITE_INTERRUPTS = 100
 """The same for a suite, which is interrupted at every sample, and in each of its properties."""
 _MAX_IDLE_CHECKS = 4
 """Checks with nothing to watch after which the watchdog's thread ends."""
-_MAX_RECENT_STACKS = 8
-"""How many call stacks from the checks before an interrupt are taken to belong to the loop."""
+_MAX_RECENT_STACKS = 48
+"""How many call stacks from the looks before an interrupt are taken to belong to the loop."""
 _WAITING_MODULES = (
     "emulators.stand_ins.built_ins",
     "emulators.stand_ins.loader",
@@ -86,6 +99,7 @@ on_suite_time: Callable[[], object] | None = None
 _CallStack = tuple[tuple[CodeType, int], ...]
 """The code and the line number of each of the student's frames, the innermost first."""
 _endless_loops: set[_CallStack] = set()
+_proof_delay = _MIN_PROOF_DELAY
 # `strict_watchdog` sets these two for the duration of its block.
 _memory_growth: Callable[[], int] | None = None
 _on_progress: Callable[[], object] | None = None
@@ -122,7 +136,9 @@ def notify_run_started() -> None:
 
 def forget_endless_loops() -> None:
     """Forget which loops were endless, because the program may have been edited."""
+    global _proof_delay
     _endless_loops.clear()
+    _proof_delay = _MIN_PROOF_DELAY
 
 
 def check_from_this_thread() -> float:
@@ -145,6 +161,38 @@ def _student_call_stack(frame: FrameType | None) -> _CallStack:
             calls.append((frame.f_code, frame.f_lineno))
         frame = frame.f_back
     return tuple(calls)
+
+
+def _is_known_loop(stack: _CallStack, cpu_seconds: float) -> bool:
+    """Return whether a stall of this duration is in a loop that was endless before."""
+    return stack in _endless_loops and cpu_seconds >= _MIN_CPU_SECONDS_OF_KNOWN_LOOP
+
+
+def _is_importing(frame: FrameType | None) -> bool:
+    """Return whether the student's innermost call has led to an import, which is under way."""
+    while frame is not None and not _is_student_frame(frame):
+        if frame.f_code.co_filename.startswith("<frozen importlib"):
+            return True
+        frame = frame.f_back
+    return False
+
+
+def _may_have_real_threads() -> bool:
+    """Return whether the program may have another real thread, which could end a loop."""
+    return any(
+        isinstance(thread, threading.Timer) or _student_call_stack(frame_of_thread(thread.ident))
+        for thread in threading.enumerate()
+        if thread.ident is not None and thread is not threading.current_thread()
+    )
+
+
+def _first_frame_outside_signal_handler() -> FrameType | None:
+    """Return the frame that the caller of `check_from_this_thread` has interrupted."""
+    frame: FrameType | None = sys._getframe()
+    while frame is not None and frame.f_code is not check_from_this_thread.__code__:
+        frame = frame.f_back
+    handler = frame.f_back if frame else None
+    return handler.f_back if handler else None
 
 
 def _is_student_frame(frame: FrameType) -> bool:
@@ -191,6 +239,7 @@ class Watchdog:
         self._last_real_time = 0.0
         self._last_cpu_time = 0.0
         self._last_suite_totals = suite_time.suite_totals.tolist()
+        self._last_proof_time = 0.0  # the CPU time of the last attempt, or of the last progress
 
     def __enter__(self) -> None:
         with _monitor.lock:
@@ -232,13 +281,69 @@ class Watchdog:
         cpu_seconds = program_time() - self._last_cpu_time
         if self._detect_endless_loop(real_seconds, cpu_seconds):
             self._interrupt()
+        elif self._thread_id == threading.get_ident() and self._is_proof_due():
+            self._start_proof(progress, _first_frame_outside_signal_handler())
         return real_seconds
+
+    def glance(self, is_after_sample: bool) -> None:
+        """Look for an endless loop that can be recognized long before the time limit.
+
+        Only right after a sample is it known whether a new loop is the program's or the suite's.
+        """
+        progress = self._run.progress()
+        if progress != self._last_progress:
+            self._record_progress(progress)
+            return
+        suite = _monitor.suite
+        if self._interrupt_count > 0 or (suite is not None and suite.timer.is_suite_running):
+            return
+        frame = frame_of_thread(self._thread_id)
+        stack = _student_call_stack(frame)
+        if not stack or _waits_for_user(frame):
+            return
+
+        if _memory_growth is not None:  # inside `strict_watchdog`
+            if is_after_sample:
+                self._recent_stacks.append(stack)
+            if _is_known_loop(stack, program_time() - self._last_cpu_time):
+                self._interrupt()
+                return
+        # No other thread can be made to run a function.
+        is_main_thread = self._thread_id == threading.main_thread().ident
+        if is_main_thread and (is_after_sample or stack in _endless_loops) and self._is_proof_due():
+            _main_thread.request(partial(self._start_proof, progress))
+
+    def _is_proof_due(self) -> bool:
+        return self._interrupt_count == 0 and program_time() - self._last_proof_time >= _proof_delay
+
+    def _start_proof(self, progress: int, frame: FrameType | None) -> None:
+        """Try to prove that the run is in an endless loop. Call this in the thread of the run."""
+        global _proof_delay
+
+        def is_stalled() -> bool:
+            return self._depth > 0 and self._run.progress() == progress
+
+        if frame is None or sys.gettrace() is not None or not is_stalled():
+            return
+        if not self._is_in_student_code() or _is_importing(frame) or _may_have_real_threads():
+            return
+        from emulators.simulation.loop_proof import LoopProof
+
+        self._last_proof_time = program_time()
+        _proof_delay = min(2 * _proof_delay, _MAX_PROOF_DELAY)
+        LoopProof(is_stalled, self._note_proven_loop).start(frame)
+
+    def _note_proven_loop(self) -> None:
+        global _proof_delay
+        _proof_delay = _MIN_PROOF_DELAY
+        _endless_loops.update(list(self._recent_stacks)[-1:])
+        self._interrupt_count += 1
 
     def _record_progress(self, progress: int) -> None:
         """Measure the next stall from now, and report the progress to any `strict_watchdog`."""
         self._last_progress = progress
         self._last_real_time = program_real_time()
-        self._last_cpu_time = program_time()
+        self._last_cpu_time = self._last_proof_time = program_time()
         self._last_suite_totals = suite_time.suite_totals.tolist()
         self._interrupt_count = 0
         self._recent_stacks.clear()
@@ -267,7 +372,7 @@ class Watchdog:
         if has_timed_out or memory_growth() > MAX_MEMORY_GROWTH:
             _endless_loops.update(self._recent_stacks)
             return True
-        return stack in _endless_loops and cpu_seconds >= _MIN_CPU_SECONDS_OF_KNOWN_LOOP
+        return _is_known_loop(stack, cpu_seconds)
 
     def _interrupt(self) -> None:
         """Raise `Unresponsive` in the student's code, or give up if that has failed too often."""
@@ -275,6 +380,8 @@ class Watchdog:
         is_watching = self._depth != 0
         if location is None or not is_watching:
             return  # no student code is running
+        if _main_thread.is_busy:
+            return
         if self._interrupt_count > 0 and not self._is_in_student_code():
             return  # the framework itself is at work, perhaps on the report of the last interrupt
 
@@ -339,7 +446,7 @@ class SuiteWatchdog:
         if timer.is_suite_running and on_suite_time is not None:
             on_suite_time()
         suite_has_overrun = timer.overrun is not None and timer.is_suite_running
-        if timer.is_callee_stuck or suite_has_overrun:
+        if (timer.is_callee_stuck or suite_has_overrun) and not _main_thread.is_busy:
             location = timer.overrun.location if timer.overrun else location_of_frame(frame)
             self._interrupt(location)
 
@@ -360,6 +467,46 @@ def _raise_in_thread(thread_id: int) -> None:
     ctypes.pythonapi.PyThreadState_SetAsyncExc(
         ctypes.c_ulong(thread_id), ctypes.py_object(Unresponsive)
     )
+
+
+class _MainThreadCaller:
+    """Makes the main thread call a function between two of its instructions.
+
+    Only one call is under way at a time. Python 3.11 hangs if a second one is requested while the
+    first is running with a trace function.
+    """
+
+    def __init__(self) -> None:
+        self._function: Callable[[FrameType], object] | None = None
+        self._requested_at = 0.0
+        self._callback: Any = None  # C code holds no reference to it
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether a call is under way. An interrupt would land in it, and be lost."""
+        is_recent = time.monotonic() - self._requested_at < _MAX_SECONDS_OF_CALL
+        return self._function is not None and is_recent
+
+    def request(self, function: Callable[[FrameType], object]) -> None:
+        """Have a function called with the main thread's frame, unless another is still due."""
+        if self._function is not None:
+            return
+        self._function = function
+        self._requested_at = time.monotonic()
+        with suppress(MemoryError):  # some systems do not allow callbacks from C
+            if self._callback is None:
+                self._callback = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)(self._call)
+            ctypes.pythonapi.Py_AddPendingCall(self._callback, None)
+
+    def _call(self, _: object) -> int:
+        with suppress(Exception, Unresponsive):  # an exception cannot pass through C
+            if self._function is not None:
+                self._function(sys._getframe(1))
+        self._function = None
+        return 0
+
+
+_main_thread = _MainThreadCaller()
 
 
 class _WatchdogMonitor:
@@ -425,12 +572,17 @@ class _WatchdogMonitor:
                 watchdog.check()
 
     def _wait_for_next_check(self, stop_event: threading.Event) -> bool:
-        """Wait, and sample the suite in the meantime. Return False if the thread has to end."""
-        samples = 1 if self.suite is None else _SAMPLES_PER_CHECK
-        for _ in range(samples):
-            if stop_event.wait(_CHECK_INTERVAL / samples):
-                return False
-            self.sample_suite()
+        """Wait, with glances and samples in the meantime. Return False if the thread has to end."""
+        for _ in range(_SAMPLES_PER_CHECK):
+            glances = _GLANCES_PER_SAMPLE if _endless_loops else 1
+            for number in range(1, glances + 1):
+                if stop_event.wait(_CHECK_INTERVAL / _SAMPLES_PER_CHECK / glances):
+                    return False
+                is_sample_due = number == glances
+                if is_sample_due:
+                    self.sample_suite()
+                for watchdog in list(self.watchdogs)[-1:]:  # the innermost run
+                    watchdog.glance(is_after_sample=is_sample_due)
         return True
 
     def sample_suite(self) -> None:

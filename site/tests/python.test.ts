@@ -121,7 +121,7 @@ test("the settings that a program makes do not reach the next", async () => {
   const show = "import logging, sys; logging.basicConfig(format='%(message)s in style STYLE'); logging.warning(sys.getrecursionlimit())";
   await run(device("import sys; sys.setrecursionlimit(777)", show.replace("STYLE", "A")));
   assert.match(await log(), /777 in style A/);
-  assert.match(await stop(device(show.replace("STYLE", "B"), "print('last', end='')", "while True: pass"), /last/),
+  assert.match(await stop(device(show.replace("STYLE", "B"), "print('last', end='')", "for _ in iter(int, 1): pass"), /last/),
     /^Stopped in line 6 of demo\.py, which kept running/);
   assert.match(await log(), /1000 in style B/);
 });

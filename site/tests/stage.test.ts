@@ -239,7 +239,7 @@ describe("with a program that gets stuck", () => {
 
   test("nothing can be done to a run while the next one is made", async () => {
     await runTo(3);
-    await student.write(`${STUCK}\nwhile True:\n    pass\n`);
+    await student.write(`${STUCK}\nfor _ in iter(int, 1):\n    pass\n`);
     await student.begin(RUN);
     await part("g.device").click();
     await part("#menu [aria-disabled=true]", "Crash").click({ force: true });

@@ -1,0 +1,120 @@
+"""What the proof of an endless loop has to know about code: its loops, and the names in its lines.
+
+A loop that is stuck often still counts its turns, fills a list or prints. A line that does nothing
+else is called a *tally* here. What it writes cannot end the loop, unless another line reads it.
+"""
+
+from __future__ import annotations
+
+import ast
+import dis
+from collections import Counter, defaultdict
+from dataclasses import dataclass, field
+from types import CodeType
+from typing import NamedTuple
+
+from emulators.inspection.source import cached_source_lines, syntax_tree_or_empty
+
+_NAMING_OPCODES = frozenset({*dis.hasname, *dis.haslocal, *dis.hasfree})
+_PLAIN_NODES = (
+    ast.Name,
+    ast.Attribute,
+    ast.Constant,
+    ast.Tuple,
+    ast.List,
+    ast.JoinedStr,
+    ast.FormattedValue,
+    ast.BinOp,
+    ast.Add,
+    ast.Sub,
+    ast.expr_context,
+)
+"""The parts of an expression that cannot start to fail just because a number or a list grows."""
+
+
+@dataclass
+class LineNames:
+    """The names that the instructions of one line use, and whether they import or iterate."""
+
+    all: set[str] = field(default_factory=set)
+    """Variables and attributes alike."""
+    global_variables: set[str] = field(default_factory=set)
+    has_import: bool = False
+    has_iteration: bool = False
+
+
+class WhileLoop(NamedTuple):
+    """The lines of a loop's `head`, and all its `lines` except for any ``else``."""
+
+    head: range
+    lines: range
+
+
+def names_by_line(code: CodeType) -> dict[int, LineNames]:
+    """Return the names in each line of a function."""
+    line_by_offset = {
+        offset: line or 0 for start, end, line in code.co_lines() for offset in range(start, end)
+    }
+    lines: dict[int, LineNames] = defaultdict(LineNames)
+    for instruction in dis.get_instructions(code):
+        names = lines[line_by_offset[instruction.offset]]
+        if instruction.opname == "FOR_ITER":
+            names.has_iteration = True
+        if instruction.opcode not in _NAMING_OPCODES:
+            continue
+        argument = instruction.argval
+        # Since Python 3.13, one instruction may load or store two local variables.
+        names.all.update(argument if isinstance(argument, tuple) else [argument])
+        if instruction.opname.startswith("IMPORT"):
+            names.has_import = True
+        elif instruction.opname.endswith(("_GLOBAL", "_GLOBALS", "_NAME")):
+            names.global_variables.add(argument)
+    return lines
+
+
+class FileOutline:
+    """The ``while`` loops and the tallies of a source file."""
+
+    def __init__(self, file: str) -> None:
+        tree = syntax_tree_or_empty("".join(cached_source_lines(file)))
+        statements = [node for node in ast.walk(tree) if isinstance(node, ast.stmt)]
+        self.loops = {
+            node.lineno: WhileLoop(
+                head=range(node.lineno, _lines_of(node.test).stop),
+                lines=range(node.lineno, _lines_of(node.body[-1]).stop),
+            )
+            for node in statements
+            if isinstance(node, ast.While)
+        }
+        """The loops by their first lines."""
+
+        statements_in_line = Counter(node.lineno for node in statements)
+        self.tallies: dict[int, str] = {}
+        """The name that each tally writes, by its line. That is ``print`` if it prints."""
+        for node in statements:
+            has_own_line = len(_lines_of(node)) == 1 and statements_in_line[node.lineno] == 1
+            if has_own_line and (name := _tally_name(node)):
+                self.tallies[node.lineno] = name
+
+
+def _lines_of(node: ast.stmt | ast.expr) -> range:
+    return range(node.lineno, (node.end_lineno or node.lineno) + 1)
+
+
+def _tally_name(statement: ast.stmt) -> str:
+    """Return the name that a statement writes if it is a tally, and an empty string otherwise."""
+    match statement:
+        case ast.AugAssign(target, ast.Add() | ast.Sub(), value) | ast.Assign([target], value):
+            values = [value]
+        case ast.Expr(ast.Call(ast.Attribute(target, "append"), values)):
+            pass
+        case ast.Expr(ast.Call(ast.Name("print") as target, arguments, keywords)):
+            values = [*arguments, *(keyword.value for keyword in keywords)]
+        case _:
+            return ""
+    parts = (part for expression in (target, *values) for part in ast.walk(expression))
+    if not all(isinstance(part, _PLAIN_NODES) for part in parts):
+        return ""
+    if isinstance(target, ast.Attribute):
+        return target.attr
+    return target.id if isinstance(target, ast.Name) else ""
