@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from emulators.base.device_names import report_with_names, with_names
-from emulators.base.errors import DEADLOCK_PROBLEM, Failure, format_grouped_failures
+from emulators.base.errors import DEADLOCK_PROBLEM, Failure, Unresponsive, format_grouped_failures
 from emulators.base.outcomes import describe_violated
 from emulators.events.model import Event
 from emulators.explanation.answer import Why
@@ -106,7 +106,8 @@ def _violation_of(
         return next(named, Violation("deadlock", "", DEADLOCK_PROBLEM))
     if failure.ours or failure.device is None:
         return None
-    if failure.when.startswith("in print_result"):  # a repetition of the run alone has no failure
+    # Without its event, a repetition would not call `print_result`, nor know which loop is endless.
+    if failure.when.startswith("in print_result") or failure.problem == str(Unresponsive()):
         event = Event("fail", run.statistics.time, failure.device, failure)
         return Violation("no_failure", "", failure.problem, (event,))
     return Violation("no_failure", "", failure.problem)

@@ -33,19 +33,22 @@ _BUDGET = 30_000
 """For all short stretches together."""
 _BLOCK = 20
 """Stretches consist of whole blocks, so there are no tiny gaps."""
+_SAVING_BY_REPETITION = 4
+"""A flood or an endless loop repeats itself, so its long stretches are shorter by this factor."""
 
 
-def plan_stretches(survey: Survey, about: Sequence[Subject]) -> Plan:
-    """Return the stretches in which to trace a run that has been surveyed."""
+def plan_stretches(survey: Survey, about: Sequence[Subject], is_flood: bool = False) -> Plan:
+    """Return the stretches in which to trace a run, as far as it has been surveyed."""
+    saving = _SAVING_BY_REPETITION if is_flood or survey.is_stuck else 1
     goal, before_goal = survey.goal or (Position(survey.ticks, survey.burst), survey.last_seen)
     if survey.is_stuck:
         # An endless loop shows in its first turns, together with what has led to it.
-        end = survey.burst.start + _END
+        end = survey.start_of_loop + _END
         goal = Position(end, survey.burst)
     else:
         end = survey.ticks + 1
 
-    essential = _blocks(_essential_ranges(survey, goal, before_goal, end))
+    essential = _blocks(_essential_ranges(survey, goal, before_goal, end, saving))
     chosen = set(essential)
     targets = [goal, *survey.named_positions]
     devices = survey.named_devices | {subject.device for subject in about}
@@ -53,23 +56,24 @@ def plan_stretches(survey: Survey, about: Sequence[Subject]) -> Plan:
     if survey.ticks - goal.tick > _END:
         positions += _by_importance(survey.last_seen, devices)
     for position in positions:
-        if len(chosen) - len(essential) >= _BUDGET // _BLOCK:
+        if len(chosen) - len(essential) >= _BUDGET // saving // _BLOCK:
             break
         if position.tick // _BLOCK not in essential:
             chosen |= _blocks(_ranges_around(position, _MAX_BURST))
             targets.append(position)
     in_run = (block for block in chosen if block * _BLOCK < end)
     last_blocks = {position.tick // _BLOCK for position in targets}
-    return Plan(_stretches(in_run, essential, last_blocks), is_endless=survey.is_stuck)
+    stretches = _stretches(in_run, essential, last_blocks)
+    return Plan(stretches, is_endless=survey.is_stuck, ends_early=survey.is_cut)
 
 
 def _essential_ranges(
-    survey: Survey, goal: Position, before_goal: LastSeen, end: int
+    survey: Survey, goal: Position, before_goal: LastSeen, end: int, saving: int
 ) -> Iterator[tuple[int, int]]:
-    if end <= _MAX_WHOLE:
+    if end <= _MAX_WHOLE // saving:
         yield 0, end
     yield 0, min(survey.end_of_setup, _MAX_SETUP) + _BEGINNING
-    yield goal.tick - _LAST_STRETCH, goal.tick
+    yield goal.tick - _LAST_STRETCH // saving, goal.tick
     yield from _ranges_around(goal, _MAX_NAMED_BURST)
     yield end - _END, end
     for position in survey.named_positions:

@@ -2,6 +2,7 @@
 
 A short run is traced as a whole. A long one is repeated twice more: a `survey` finds out where
 things have last happened, and a `sparse_tracer` then traces the stretches that `planning` chooses.
+The survey of an endless loop ends once it is in that loop, and that of a flood once it has settled.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from typing import Any, NamedTuple
 
 from msgspec import structs
 
+from emulators.base.source_locations import SourceLocation
 from emulators.course.catalog import current_course
 from emulators.course.unchanged_code import UnchangedCode
 from emulators.explanation.answer import Why
@@ -32,11 +34,11 @@ from emulators.explanation.statements import Statement
 from emulators.explanation.survey import Survey
 from emulators.explanation.tracer import MOST_EXECUTIONS, Tracer
 from emulators.explanation.violations import (
-    OF_BEGINNING,
     completion,
     has_seen,
     is_endless,
     is_flood,
+    location_of_failure,
     subjects_in_beginning,
     subjects_in_run,
     subjects_of,
@@ -50,6 +52,8 @@ from emulators.stand_ins.loader import ProgramCode
 
 _LATE_MESSAGE = 5_000
 """A run with so many messages is probably long, so nobody tries to trace it as a whole."""
+_TICKS_OF_FLOOD = 60_000
+"""How far a flood is followed. What it does by then is typical of the rest."""
 
 
 def explain(
@@ -61,40 +65,41 @@ def explain(
     repeat: Repetition | None = None,
     messages: int = 0,
     has_flooded: bool = False,
+    endless_line: SourceLocation | None = None,
 ) -> Why:
     """Return why the run of a configuration, or of a recording, has a violation. Never raises.
 
     `program` is the code of the first run. `repeat` does the run, where `prepared` cannot.
     `messages` is the number that the run has sent, and `has_flooded` says that it has reached its
-    limit of messages. Both only save time.
+    limit of messages. Both only save time. `endless_line` is where an endless loop was interrupted,
+    for a violation that does not have the event of that failure.
     """
     about = subjects_of(violation)
+    is_loop = is_endless(violation)
+    shows_early = is_flood(violation, has_flooded)
 
     def replay(tracer: Tracer) -> None:
         tracer.is_enough = completion(violation, tracer)
         tracer.may_stop = partial(has_seen, tracer, about)
-        if isinstance(tracer, Survey) and is_endless(violation):
-            tracer.max_ticks_without_wait = MOST_EXECUTIONS
+        if isinstance(tracer, Survey) and is_loop:
+            tracer.endless_line = endless_line or location_of_failure(violation)
+            if tracer.endless_line is None:
+                tracer.max_ticks_without_wait = MOST_EXECUTIONS
+        elif isinstance(tracer, Survey) and shows_early:
+            tracer.max_ticks = _TICKS_OF_FLOOD
+            tracer.max_ticks_without_wait = _TICKS_OF_FLOOD // 2
         trace(tracer, repeat or repetition_of(config, recording, about), program, config)
 
     def answer(tracer: Tracer) -> Why:
-        reached = subjects_in_run(tracer, violation, about)
+        if shows_early and tracer.is_cut:
+            reached = subjects_in_beginning(tracer, violation, about)
+        else:
+            reached = subjects_in_run(tracer, violation, about)
         return chain(tracer, reached, _given_code(config), violation.about)
 
-    def answer_from_beginning(tracer: Tracer) -> Why:
-        tracer.limit = min(tracer.limit, OF_BEGINNING)
-        replay(tracer)
-        if not tracer.is_cut:
-            return answer(tracer)
-        reached = subjects_in_beginning(tracer, violation, about)
-        why = chain(tracer, reached, _given_code(config), violation.about)
-        note = f"Only the first {tracer.steps:,} steps were traced, as the run goes on and on."
-        return structs.replace(why, notes=(*why.notes, note))
-
-    if is_flood(violation, has_flooded):
-        return with_tracer(about, answer_from_beginning)
-    question = _Question(about, NamedEvents(about, violation.events), replay, answer)
-    is_late = messages > _LATE_MESSAGE or _names_late_message(about)
+    named = NamedEvents(about, violation.events)
+    question = _Question(about, named, replay, answer, is_flood=shows_early or has_flooded)
+    is_late = is_loop or question.is_flood or messages > _LATE_MESSAGE or _names_late_message(about)
     return with_tracer(about, partial(_answer, question, is_late=is_late))
 
 
@@ -127,7 +132,7 @@ def ask(
         if not tracer.is_cut or (step is not None and step < tracer.steps):
             return why
         # What looks like an endless loop may be a long computation, after which the run goes on.
-        note = f"The run was traced only up to step {tracer.steps:,}, where a long loop begins."
+        note = f"What happens after step {tracer.steps:,} is left out: a long loop begins there."
         return structs.replace(why, notes=(*why.notes, note))
 
     question = _Question([subject], NamedEvents([subject]), replay, answer)
@@ -142,6 +147,7 @@ class _Question(NamedTuple):
     named: NamedEvents
     replay: Callable[[Tracer], None]
     answer: Callable[[Tracer], Why]
+    is_flood: bool = False
 
 
 def _answer(question: _Question, tracer: Tracer, is_late: bool) -> Why:
@@ -154,9 +160,9 @@ def _answer(question: _Question, tracer: Tracer, is_late: bool) -> Why:
 
     survey = Survey(question.about, question.named)
     question.replay(survey)
-    if survey.is_cut and not survey.is_stuck:
+    if survey.is_cut and not (survey.is_stuck or question.is_flood):
         raise CutShort(survey)
-    plan = plan_stretches(survey, question.about)
+    plan = plan_stretches(survey, question.about, question.is_flood)
     survey.forget()
 
     sparse_tracer = SparseTracer(question.about, question.named, plan)

@@ -45,10 +45,13 @@ class Stretch(NamedTuple):
 
 
 class Plan(NamedTuple):
-    """The stretches to trace, in order. If the last one `is_endless`, the run is cut after it."""
+    """The stretches to trace, in order."""
 
     stretches: list[Stretch]
     is_endless: bool = False
+    """Whether the last stretch is in an endless loop."""
+    ends_early: bool = False
+    """Whether the run is cut after the last stretch, as it always is in an endless loop."""
 
 
 class NamedEvents:
@@ -104,6 +107,7 @@ class SparseTracer(Tracer):
         self.at_limit = self._skip_ahead
         self._named = named
         self._is_endless = plan.is_endless
+        self._ends_early = plan.is_endless or plan.ends_early
         self._upcoming = plan.stretches[::-1]
         self._stretch = Stretch(0, 0)
         self._next_switch = 0
@@ -169,7 +173,7 @@ class SparseTracer(Tracer):
             call = self._thread().top
             if call is not None and call.function is self._statement(statement).function:
                 call.settle()
-        if self._is_endless and not self._upcoming:
+        if self._ends_early and not self._upcoming:
             self._cut()
         self._switch()
 

@@ -6,11 +6,13 @@ its state, and not on the length of the run.
 
 from __future__ import annotations
 
+import ast
 from collections import deque
 from collections.abc import Hashable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
+from emulators.base.source_locations import SourceLocation, display_path
 from emulators.events.model import RawEvent
 from emulators.explanation.history import Happening
 from emulators.explanation.sparse_tracer import (
@@ -21,6 +23,7 @@ from emulators.explanation.sparse_tracer import (
     device_of,
     original_serial,
 )
+from emulators.explanation.statements import Statement
 from emulators.kernel.scheduler import Task
 from emulators.properties.subjects import Subject
 from emulators.simulation.simulation import Simulation
@@ -30,6 +33,8 @@ MAX_TICKS = 20_000_000
 MAX_TICKS_WITHOUT_WAIT = 5_000_000
 """A task that runs for longer is taken to be in an endless loop."""
 _TICKS_BETWEEN_CHECKS = 1_000
+_CHECKS_IN_ENDLESS_LOOP = 20
+"""So many checks must find a task in the line of the endless loop, with no wait in between."""
 _MAX_CHANGES = 3
 _MAX_NAMED = 40
 _MAX_SENDS = 3
@@ -92,7 +97,12 @@ class Survey(SparseTracer):
 
     def __init__(self, about: Iterable[Subject], named: NamedEvents) -> None:
         super().__init__(about, named, Plan([]))
+        self.max_ticks = MAX_TICKS
         self.max_ticks_without_wait = MAX_TICKS_WITHOUT_WAIT
+        self.endless_line: SourceLocation | None = None
+        """The line in which the watchdog has interrupted the run, if that is known."""
+        self._checks_in_endless_line: list[int] = []  # the tick before each, in the current burst
+        self._last_check = 0
         self.end_of_setup = 0
         self.burst = Burst(0)
         self.named_positions: deque[Position] = deque(maxlen=_MAX_NAMED)
@@ -104,6 +114,11 @@ class Survey(SparseTracer):
         self._in_transit: dict[int, int] = {}
         self._item_writes: dict[Hashable, Position] = {}
         self._next_switch = _TICKS_BETWEEN_CHECKS
+
+    @property
+    def start_of_loop(self) -> int:
+        """A tick shortly before the endless loop in which the run is stuck."""
+        return max([self.burst.start, *self._checks_in_endless_line[:1]])
 
     def watch(self, run: Simulation) -> None:
         """Begin to follow a run whose devices are constructed."""
@@ -131,10 +146,24 @@ class Survey(SparseTracer):
 
     def _switch_before(self, statement: StatementKey) -> None:
         """Cut the run if it has reached a limit."""
-        self._is_endless = self.ticks - self.burst.start > self.max_ticks_without_wait
-        if self.is_cut or self._is_endless or self.ticks > MAX_TICKS:
+        if self._has_been_in_endless_line():
+            self._checks_in_endless_line.append(self._last_check)
+        self._is_endless = (
+            len(self._checks_in_endless_line) >= _CHECKS_IN_ENDLESS_LOOP
+            or self.ticks - self.burst.start > self.max_ticks_without_wait
+        )
+        if self.is_cut or self._is_endless or self.ticks > self.max_ticks:
             self._cut()
+        self._last_check = self.ticks
         self._next_switch = self.ticks + _TICKS_BETWEEN_CHECKS
+
+    def _has_been_in_endless_line(self) -> bool:
+        """Return whether the running task has executed the `endless_line` since the last check."""
+        location = self.endless_line
+        if location is None:
+            return False
+        recent = (key for key, tick in self._begun.items() if tick > self._last_check)
+        return any(_is_at(self._statement(key), location) for key in recent)
 
     def _collect_statements(self, task: object) -> None:
         if self._begun and not self.is_cut:
@@ -158,6 +187,7 @@ class Survey(SparseTracer):
                 self._last_bursts[task] = burst
         super()._after_task(task)
         self.burst = Burst(self.ticks)
+        self._checks_in_endless_line.clear()
 
     def _note_changes(self, index: int | None) -> None:
         """Note the watched values that a device has changed in the current burst."""
@@ -203,6 +233,19 @@ class Survey(SparseTracer):
         self._collect_statements(task)
         self._note_changes(device_of(task))
         self.goal = self._position(), self.last_seen.copy()
+
+
+def _is_at(statement: Statement, location: SourceLocation) -> bool:
+    """Return whether a statement is in a line. The line of a ``def`` stands for its whole body."""
+    function = statement.function
+    node = function.node
+    is_at_entry = (
+        isinstance(node, ast.FunctionDef)
+        and node.name == location.function
+        and location.line in (node.lineno, *(decorator.lineno for decorator in node.decorator_list))
+    )
+    is_in_line = is_at_entry or location.line in statement.lines
+    return is_in_line and display_path(function.file) == location.file
 
 
 def _is_plain_key(key: object) -> bool:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Sequence
 from functools import cache, partial
 
 from emulators.base.errors import Unresponsive
+from emulators.base.source_locations import SourceLocation
 from emulators.events.model import RawEvent
 from emulators.events.value_text import format_message
 from emulators.explanation.history import Happening
@@ -25,7 +26,7 @@ _MOST_EVENTS = 4
 _MOST_COMPARED = 200
 _OF_MESSAGES = (subjects.MESSAGE, subjects.IGNORED)
 OF_BEGINNING = 30_000
-"""Statements that are traced of a flood, which only repeats itself later."""
+"""Statements after which a run need only go on until the messages in question have arrived."""
 
 
 def subjects_of(violation: Violation) -> list[Subject]:
@@ -165,6 +166,11 @@ def is_flood(violation: Violation, has_flooded: bool) -> bool:
 def is_endless(violation: Violation) -> bool:
     """Return whether a violation is an endless loop."""
     return str(Unresponsive()) in violation.reason
+
+
+def location_of_failure(violation: Violation) -> SourceLocation | None:
+    """Return the line in which a device has failed, if a violation has the event of a failure."""
+    return next((subject.place for kind, _, _, subject in violation.events if kind == "fail"), None)
 
 
 def _judges(tracer: Tracer, violation: Violation) -> list[PropertyInterface]:

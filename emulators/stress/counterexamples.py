@@ -90,7 +90,8 @@ class StressCounterexample(NamedTuple):
         violation = defect.violation
         if defect.signature == (NO_FAILURE_PROPERTY, DEADLOCK_PROBLEM):
             violation = replace(violation, property="deadlock")
-        return explain(replace(self.run.config, checks=self.checks), violation)
+        config = replace(self.run.config, checks=self.checks)
+        return explain(config, violation, endless_line=defect.endless_line)
 
 
 def shrink_failure(

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from emulators.base.blame import raise_if_framework_fault
 from emulators.base.cannot_tell import CannotTell
 from emulators.base.errors import DEADLOCK_PROBLEM, Failure, Unresponsive
+from emulators.base.source_locations import SourceLocation
 from emulators.bootstrap.file_locations import TIME_LIMIT_FACTOR
 from emulators.events.model import QUIET
 from emulators.kernel.decisions import DecisionSource, Seeded
@@ -47,6 +48,8 @@ class Defect(NamedTuple):
     violation: Violation
     is_safety: bool
     """Whether the defect remains whatever happens next, and does not depend on a clock."""
+    endless_line: SourceLocation | None = None
+    """Where the run was interrupted, if the defect is an endless loop."""
 
     @property
     def is_costly(self) -> bool:
@@ -261,7 +264,7 @@ def _defect_from_failure(failure: Failure) -> Defect:
     )
     is_endless_loop = failure.problem == str(Unresponsive())
     if is_endless_loop:
-        return Defect((EFFORT_PROPERTY,), violation, is_safety=False)
+        return Defect((EFFORT_PROPERTY,), violation, is_safety=False, endless_line=failure.place)
     # The cause identifies the bug: its location, or else the problem without its details.
     if failure.place is None:
         cause, _, _ = failure.problem.partition(":")

@@ -162,7 +162,7 @@ def test_an_answer_says_so_if_a_long_loop_hides_the_rest_of_the_run(tmp_path, mo
     monkeypatch.setattr(survey, "MAX_TICKS_WITHOUT_WAIT", 2_000)
     end = "for number in range(5000):\n    local += 1\nself.x = 7"
     why = ask(ping_pong(tmp_path, end=end), about.value(0, "x"))
-    assert "traced only up to step" in why.notes[-1]
+    assert why.notes[-1].endswith("is left out: a long loop begins there.")
 
 
 @pytest.mark.parametrize(("steps_before", "is_warned"), [(0, True), (1, False)])
@@ -228,10 +228,10 @@ def test_a_value_that_a_restart_in_the_middle_has_lost_is_traced_to_it(tmp_path)
     assert "lost in a restart" in ask(config, about.value(1, "x")).sentence
 
 
-def test_a_flood_is_explained_by_its_beginning_and_says_so(tmp_path):
+def test_a_flood_is_explained_without_a_word_about_tracing(tmp_path):
     config = ping_pong(tmp_path, max_messages=TURNS, checks=("termination",))
     with prepared(config, quiet=True) as run:
         [violation] = [checker.violation for checker in run.go().properties]
     why = explain(config, violation)
     assert line_with(why, "medium.send")
-    assert why.notes[-1].startswith("Only the first")
+    assert "traced" not in " ".join(why.text())

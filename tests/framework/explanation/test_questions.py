@@ -409,7 +409,7 @@ def test_a_long_computation_is_not_taken_for_a_wait(tmp_path, monkeypatch):
 
 
 def test_an_earlier_message_stands_for_one_that_is_late_in_a_flood(tmp_path, monkeypatch):
-    monkeypatch.setattr(tracer, "MOST_EXECUTIONS", 200)
+    monkeypatch.setattr("emulators.explanation.queries._TICKS_OF_FLOOD", 2_000)
     text = """
     class Node(Device):
         def run(self):
@@ -420,4 +420,4 @@ def test_an_earlier_message_stands_for_one_that_is_late_in_a_flood(tmp_path, mon
     violation = Violation("effort", "", "", about=(about.message(5000),))
     why = explain(config_of(tmp_path, text), violation)
     assert line_with(why, "medium.send").is_marked
-    assert why.notes[-1].endswith("steps were traced, as the run goes on and on.")
+    assert "traced" not in " ".join(why.text())
