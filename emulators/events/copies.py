@@ -79,6 +79,12 @@ def deep_copy(value: Any, memo: Memo) -> Any:  # noqa: C901
         memo[id(value)] = copied
         for key, item in value.items():
             if type(item) not in IMMUTABLE_TYPES:
+                if type(item) is tuple:  # the rows of a table, which are usually flat
+                    for part in item:
+                        if type(part) not in IMMUTABLE_TYPES:
+                            break
+                    else:
+                        continue
                 copied[key] = deep_copy(item, memo)
         return copied
 

@@ -19,6 +19,7 @@ from emulators.inspection.attributes import variables_of
 
 _FIXED_SIZES: dict[type, int] = {bool: 1, int: 8, float: 8, complex: 16, type(None): 1}
 """The number of bytes that a value of each type is assumed to take in a message."""
+_PLAIN_COLLECTIONS = frozenset({list, tuple, set})
 _MAX_DEPTH = 20
 """Containers and objects that are nested deeper than this add nothing to a message's size."""
 _MAX_BACKLOG_BYTES = 250_000
@@ -301,12 +302,14 @@ def _total_size(values: Iterable[Any], depth: int) -> int:
     """Return the sum of `estimated_size` for values that are nested `depth` levels deep."""
     size = 0
     for value in values:
-        # Hot path: numbers and strings are handled here, which saves a call for each.
+        # Hot path: the most common types are handled here, which saves a call for each.
         cls = type(value)
         if cls in _FIXED_SIZES:
             size += _FIXED_SIZES[cls]
         elif cls is str:
             size += len(value)
+        elif cls in _PLAIN_COLLECTIONS and depth <= _MAX_DEPTH:
+            size += _total_size(value, depth + 1)
         else:
             size += estimated_size(value, depth)
     return size

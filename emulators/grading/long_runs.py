@@ -39,6 +39,7 @@ class LongRuns:
         self._share = max(LEAST, SHARED // runs)
         self._in_vain = 0
         self._longest: Counter[str] = Counter()
+        self._needs_full_limits: set[tuple[str, int]] = set()  # by type and number of devices
 
     def note(self, config: RunConfig, stopped_by: str, messages: int, time: int) -> None:
         """Count a run of so many ticks. One that need not end is to reach its limit of time."""
@@ -49,6 +50,10 @@ class LongRuns:
         else:
             self._longest[config.type] = max(self._longest[config.type], work)
 
+    def note_futile_cut(self, config: RunConfig) -> None:
+        """Note that a run had to be done again in full. Others of its kind would be, too."""
+        self._needs_full_limits.add((config.type, config.devices))
+
     @property
     def cuts(self) -> bool:
         """Whether the next runs are to be cut short."""
@@ -56,6 +61,8 @@ class LongRuns:
 
     def cut(self, config: RunConfig) -> RunConfig:
         """Return a run with its share as the limit, or twice the longest usual one; no flood."""
+        if (config.type, config.devices) in self._needs_full_limits:
+            return config
         work, limits = max(self._share, 2 * self._longest[config.type]), config.limits
         most = min(work, ceil(limits.messages / _GENEROUS)) if limits.messages else work
         config = replace(config, max_messages=most)

@@ -155,7 +155,7 @@ class Runs:
                 unjudged |= run.unjudged
                 silent = silent and not run.statistics.sent
                 if run.violations:
-                    shortest = min(shortest or run, run, key=preference)
+                    shortest = run if shortest is None else min(shortest, run, key=preference)
                     if self.until_failure:
                         break
             if shortest is not None:
@@ -365,6 +365,7 @@ class Runs:
         if run.hangs:
             return run
         if run.violations or run.unjudged.keys() - self.coverage.judged:
+            long_runs.note_futile_cut(config)
             return None
         if getattr(short.limits, run.stopped_by, 0) != getattr(config.limits, run.stopped_by, 0):
             self.coverage.note(CUT_SHORT)

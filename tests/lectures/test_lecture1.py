@@ -135,21 +135,19 @@ def carrying(run, kind, secret):
 
 def untold(run, index, owner, secret):
     """Where the secret of one device has stopped on its way to another one."""
-    for event in carrying(run, "send", secret):
-        if event.envelope.destination == index:  # and it was never received
+    sent_to_it = [event for event in run.trace.of("send") if event.envelope.destination == index]
+    for event in sent_to_it:
+        if secret & told(event):  # and it was never received
             return [about.device(index), about.ignored(event)]
     arrivals = {event.device: event for event in reversed(carrying(run, "receive", secret))}
     arrivals.pop(owner, None)
     newest = sorted(arrivals.values(), key=lambda event: event.time)[-1:]
     known_since = {device: event.time for device, event in arrivals.items()} | {owner: -1}
     withheld = [
-        about.message(event, "secrets")
-        for event in run.trace.of("send")
-        if event.envelope.destination == index
-        and known_since.get(event.device, event.time) < event.time
+        event for event in sent_to_it if known_since.get(event.device, event.time) < event.time
     ]
     return [
-        *withheld[-1:],
+        *(about.message(event, "secrets") for event in withheld[-1:]),
         *map(about.ignored, newest),
         about.device(newest[0].device if newest else owner),
     ]
@@ -164,12 +162,12 @@ def never_received(run, index, missing, secret):
 
 def hint_on_spreading(run, index, owner, secret):
     """What the messages show of why the secret of `owner` has not reached a device."""
-    sends = carrying(run, "send", secret)
-    if any(event.envelope.destination == index for event in sends):
-        return ""  # it was not read, on which the grader has its own hint
     messages = [event for event in run.trace.of("send") if event.envelope.destination == index]
     if not messages:
         return f"device {index} is never sent a message"
+    sends = carrying(run, "send", secret)
+    if any(event.envelope.destination == index for event in sends):
+        return ""  # it was not read, on which the grader has its own hint
     if not sends:
         return ""
     ended = {event.device for event in run.trace.of("end")}

@@ -241,11 +241,11 @@ def leaves_the_ring(run, event, message):
 
 def the_tables_come_to_rest(run):
     """Tables are sent after a change, and perhaps regularly, but not in reply to every table."""
-    sent = sum(1 for _ in run.messages(of="RipMessage"))
-    taken = sum(1 for _ in run.messages("receive", of="RipMessage"))
-    if "messages" not in run.ended and sent < taken + 20 * run.config.devices:
+    sends = [event for event, _ in run.messages(of="RipMessage")]
+    taken = sum(1 for event in run.trace.of("receive") if event.envelope.is_a("RipMessage"))
+    if "messages" not in run.ended and len(sends) < taken + 20 * run.config.devices:
         return None  # those that are on their way are few
-    last = [event for event, _ in run.messages(of="RipMessage")][-1:]
+    last = sends[-1:]
     reason = "more and more tables are sent, although nothing can change anymore"
     hint = "send a table only after a change: merge_tables must return None unless a row differs"
     return run.wrong(reason, *last, hint=hint, about=map(about.message, last))

@@ -79,6 +79,12 @@ def test_what_only_a_cut_run_does_wrong_costs_no_point(tmp_path):
     asked.satisfy(lambda run: "too few" if run.statistics.sent < 600 else None)
 
 
+def test_after_a_cut_that_was_too_short_runs_of_that_kind_are_not_done_twice(tmp_path, done):
+    asked = submitted(tmp_path, FLOOD).runs(**{**TEN, "seeds": 4}, max_messages=600)
+    asked.satisfy(lambda run: "too few" if run.statistics.sent < 600 else None)
+    assert sent(done) == [600, 200, 600, 600, 600]
+
+
 @pytest.mark.slow
 def test_a_mistake_at_the_beginning_of_a_later_run_is_still_found(tmp_path):
     asked = submitted(tmp_path, FLOOD).runs(**TEN, max_messages=600)
