@@ -31,6 +31,7 @@ NAMES = (
     "unasked",
     "grading",
     "wrong_solutions",
+    "runaways",
     "why",
     "locate",
     "short_runs",
