@@ -64,8 +64,9 @@ def grade(side: Side, folder: Path, options: Sequence[object]) -> Grade:
     """Grade the program in a folder."""
     with tempfile.TemporaryDirectory() as recordings:
         command = ["grade", *options, "--exercises", folder, "--record", recordings]
+        command += ["--jobs", 1, "--json"]
         process = side.start(
-            "exercise_runner.py", *command, "--jobs", 1, "--json", output=subprocess.PIPE
+            "exercise_runner.py", *command, output=subprocess.PIPE, errors=subprocess.DEVNULL
         )
         assert process.stdout is not None
         with process.stdout:

@@ -157,7 +157,7 @@ def test_a_saved_mistake_shows_why_and_its_repair_earns_all_points(desk):
 
 @pytest.mark.slow
 def test_saving_during_a_check_begins_it_anew(earlier_processes, desk, file):
-    file.write_text(doing("while True: pass"), encoding="utf-8")
+    file.write_text(doing("for _ in iter(int, 1): pass"), encoding="utf-8")
     wait(lambda: desk.checker.testing)
     processes = descendants() - earlier_processes
     assert processes
