@@ -213,7 +213,10 @@ class _Stress:
         with Progress("Repeating the counterexample"), self._deferring():
             result.story = narrate_run(config)
             result.summary = with_names(result.summary, result.story.names)
-            result.why = None if find.run.defect.is_costly else find.explain_failure()
+            defect = find.run.defect
+            # The explanation of an endless loop ends after a few turns, so it costs little.
+            if not defect.is_costly or defect.endless_line is not None:
+                result.why = find.explain_failure()
             try:
                 if record is not None:
                     record_to_file(replace(config, checks=find.checks, records_checks=True), record)
