@@ -156,8 +156,8 @@ describe("a student of lecture 1", () => {
     await student.write(ENDS_EARLY);
     await student.press("#main");
     assert.deepEqual(await states(), ["failed", "blocked", "blocked", "blocked"]);
-    await student.player.locator("#why", { hasText: "wait_for_message" }).waitFor();
-    await page.locator(".marked-line", { hasText: "wait_for_message" }).waitFor();
+    await student.player.locator("#answer ol ul", { hasText: "while len(self._secrets)" }).waitFor();
+    await page.locator(".marked-line.faint", { hasText: "while len(self._secrets)" }).waitFor();
     await student.player.locator("#show-why").click();
     assert.deepEqual(await outOfSight(), []);
   });
