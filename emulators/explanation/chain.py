@@ -150,8 +150,11 @@ def _graph(history: History, about: Sequence[Subject], is_given: IsGiven) -> Gra
 def starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterator[Reached]:
     """Return where the search begins; each further subject is a little farther away."""
     for place, lead in enumerate(lead for lead in leads if lead.starts):
-        offset = Link.SUBJECT.length(place) + _UNNAMED * (lead.subject not in named)
-        offset -= _OF_VALUE * (lead.subject.kind == subjects.VALUE)
+        offset = Link.SUBJECT.length(place)
+        if named and lead.subject not in named:
+            offset += _UNNAMED
+        if lead.subject.kind == subjects.VALUE:
+            offset -= _OF_VALUE
         for execution, link, rank in lead.starts:
             yield Reached(offset + link.length(rank), execution, link)
 

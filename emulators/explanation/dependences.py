@@ -27,7 +27,9 @@ _MOST_HOPS = 12
 _number = attrgetter("number")
 _FAR_BACK = 400
 """Executions that a search for the last one of some kind looks at."""
-_OF_FRAMEWORK = frozenset({"medium", "index", "number_of_devices", "id", "source", "destination"})
+FRAMEWORK_ATTRIBUTES = frozenset(
+    {"medium", "index", "number_of_devices", "id", "source", "destination"}
+)
 _LATE = 40
 _FLATTENING = 0.7
 _MOST_OF_KIND = 4
@@ -255,9 +257,22 @@ class Graph:
             self.behind(self.send_of(cause)) for cause in execution.messages[:-_MOST_OF_KIND:-1]
         )
         yield from edges(filter(None, messages), Link.SENDER)
+        yield from edges(self._origins_at_sender(execution), Link.SAME_VALUE)
         sides = {Link.BEFORE: earlier[:8], Link.AFTER: call.executions[place + 1 : place + 9]}
         for link, side in sides.items() if not execution.statement.function.is_body else ():
             yield from edges((other for other in side if other.cause is execution.cause), link)
+
+    def _origins_at_sender(self, execution: Execution) -> Iterator[Execution]:
+        """Yield where a sender has stored the value that an execution copies out of its message."""
+        if not execution.writes or not execution.messages:
+            return
+        send = self.send_of(execution.messages[-1])
+        if send is None or send.execution is None:
+            return
+        copied = [write.new for write in execution.writes if write.new is not OPAQUE]
+        for _, write in send.execution.reads:
+            if write is not None and write.new in copied:
+                yield write.execution
 
     def _of_variables(self, execution: Execution, earlier: list[Execution]) -> Iterator[Edge]:
         call, statement = execution.call, execution.statement
@@ -322,7 +337,7 @@ class Graph:
         last, device = "", execution.cause.device
         for name, write in execution.reads:
             last = name.lstrip("_") or last
-            if name and last in _OF_FRAMEWORK:
+            if name and last in FRAMEWORK_ATTRIBUTES:
                 continue
             if write is None and name and (constant := self.constant(name, device)):
                 yield Edge(constant, Link.CONSTANT)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import ast
 from collections.abc import Sequence
 
-from emulators.explanation.dependences import Graph, Link
+from emulators.explanation.dependences import FRAMEWORK_ATTRIBUTES, Graph, Link
 from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of
 from emulators.explanation.same_turn import add_consistently
@@ -24,7 +24,7 @@ _TO_TEXT = ("__str__", "__repr__")
 _AFTER_VIOLATION = 2.5
 _NEEDS_ANOTHER_STEP = 0.6
 _FOR_EACH_ALIKE = 0.4
-_UNUSED_INITIALIZATION = 1.5
+_UNUSED_INITIALIZATION = 2.5
 _IN_CENTRAL_STEP = -0.6
 _EVENT_IN_CENTRAL_STEP = -2.5
 
@@ -86,10 +86,13 @@ def _score(graph: Graph, entry: Reached, central: Sequence[Cause]) -> float:
 
 
 def _is_initialization(execution: Execution) -> bool:
-    """Return whether a statement gives a local variable a value that is the same in every run."""
+    """Return whether a statement gives a local variable a value that no message can affect."""
     statement = execution.statement
-    is_local = bool(statement.binds) and not statement.function.is_body
-    return is_local and statement.kind is Kind.PLAIN and not statement.reads
+    if not statement.binds or statement.function.is_body or statement.kind is not Kind.PLAIN:
+        return False
+    attributes = {name.lstrip("_") for name, _ in execution.reads}
+    is_fixed = attributes <= FRAMEWORK_ATTRIBUTES - {"medium"} and not execution.inner
+    return is_fixed and set(statement.reads) <= {"self"}
 
 
 def _cost_of_adding(execution: Execution, selected: Sequence[Execution]) -> float:

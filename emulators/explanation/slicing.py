@@ -138,8 +138,10 @@ _WITHIN_ONE_STEP = {
     Link.ARGUMENT: 1.5,
     Link.VARIABLE: 2.0,
 }
-_OF_VALUES = frozenset({Link.VARIABLE, Link.ATTRIBUTE, Link.FIRST_VALUE, Link.CONSTANT})
-BESIDE = frozenset({Link.BEFORE, Link.AFTER, Link.CALLEE, Link.LATELY, Link.SENDER})
+_OF_VALUES = frozenset(
+    {Link.VARIABLE, Link.ATTRIBUTE, Link.FIRST_VALUE, Link.CONSTANT, Link.SENDER}
+)
+BESIDE = frozenset({Link.BEFORE, Link.AFTER, Link.CALLEE, Link.LATELY})
 """Links to lines that merely stand nearby. They can still show where something is missing."""
 
 

@@ -99,8 +99,12 @@ class Leads:
         if conditions and (is_first or not writers) and not is_last_unknown:
             lead.refusal = conditions[0]
         lately = graph.last_executions(device, self._clock)
-        others = (other for other in lately if other not in writers and _writes_to(other, effects))
-        yield from edges(islice(others, _MOST_CHANGES), Link.LEAVES)
+        others = [other for other in lately if other not in writers and _writes_to(other, effects)]
+        yield from edges(others[:_MOST_CHANGES], Link.LEAVES)
+        # A wrong value that is copied from a message counts even if it changes nothing.
+        is_whole_value = len(lead.subject.path) == 1
+        if is_whole_value and others and others[0].messages and others[0].number >= since:
+            yield Edge(others[0], Link.WRITES_KEY)
         if not changes and (constant := graph.constant(str(lead.subject.path[0]), device)):
             yield Edge(constant, Link.DECIDES)
         yield from self._lately(device)

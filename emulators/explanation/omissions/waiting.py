@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from emulators.base.device_names import capitalize_first, device_name, list_devices
 from emulators.base.phrases import wait_or_waits
@@ -16,6 +16,7 @@ from emulators.explanation.status_text import is_busy, is_stopped_early, last_me
 from emulators.explanation.step_draft import StepDraft
 from emulators.properties import subjects
 
+_MAX_OTHER_PLACES = 2
 _MAX_LOOK_BACK = 200
 
 
@@ -44,8 +45,7 @@ def find_waiting_devices(
     sentences = [f"At the end, {device_name(first, history.names)} {place_of(history, first)}."]
     if stuck and not has_early_return and not is_busy(history, first):
         sentences.append(last_message_to(graph, stuck[0]))
-    if others:
-        sentences.append(_describe_others(history, others))
+    sentences += _describe_others(history, first, others)
     return StepDraft(
         Position(len(history.executions) + 1, False, 0),
         " ".join(sentences),
@@ -55,9 +55,17 @@ def find_waiting_devices(
     )
 
 
-def _describe_others(history: History, devices: list[int]) -> str:
-    names = capitalize_first(list_devices(devices, history.names))
-    return f"{names} {wait_or_waits(devices)} too."
+def _describe_others(history: History, first: int, others: list[int]) -> Iterator[str]:
+    """Yield a sentence for each place at which some of the other devices wait."""
+    by_place: dict[str, list[int]] = {}
+    for device in others:
+        by_place.setdefault(place_of(history, device), []).append(device)
+    if alike := by_place.pop(place_of(history, first), None):
+        names = capitalize_first(list_devices(alike, history.names))
+        yield f"{names} {wait_or_waits(alike)} there too."
+    for place, (device, *more) in list(by_place.items())[:_MAX_OTHER_PLACES]:
+        name = capitalize_first(device_name(device, history.names))
+        yield f"{name} {place} (and {len(more)} more)." if more else f"{name} {place}."
 
 
 def _loop_condition(waiting: Execution) -> Execution | None:

@@ -63,8 +63,8 @@ def test_a_template_that_is_edited_in_place_is_known_from_the_list(tmp_path):
 @pytest.mark.parametrize(("more", "line"), [("        pass\n", 17), ("", 13)])
 def test_an_event_stands_at_the_students_line_or_else_at_the_innermost(tmp_path, more, line):
     answer = run(tmp_path, TEMPLATE + more, "--check", "message_budget=1")
-    assert re.search(rf"exercise42.py, in \S+\n(.*\n)*? +>? +{line}  ", answer.out)
-    assert ("in send_to_all" in answer.out) == (line == 13)
+    assert re.search(rf"in exercise42.py:\n(.*\n)*? +{line}  ", answer.out)
+    assert bool(re.search(r"\n +13  ", answer.out)) == (line == 13)
 
 
 @pytest.mark.slow

@@ -1,5 +1,7 @@
 """A failure or a question late in a long run is explained from the stretches that matter."""
 
+from dataclasses import replace
+
 import pytest
 
 from emulators.base.errors import Unresponsive
@@ -138,16 +140,16 @@ class Node(Device):
 def test_a_late_deadlock_says_where_each_device_waits(tmp_path):
     why = explain(config_of(tmp_path, RELAY, devices=4, type="async"), DEADLOCK)
     line = line_with(why, "wait_for_message").line
-    assert [f"waits in line {line}" in note for note in why.notes] == [True] * 4
+    assert why.steps[-1].text.startswith(f"At the end, device 0 waits in line {line}.")
+    assert why.steps[-1].text.endswith("Devices 1, 2 and 3 wait there too.")
     assert "receives Note(number=900)" in " ".join(step.text for step in why.steps)
 
 
 def test_a_message_in_a_gap_is_neither_unsent_nor_unreceived(tmp_path, monkeypatch):
     monkeypatch.setattr(planning, "_BUDGET", 0)
-    why = explain(config_of(tmp_path, RELAY, devices=3, type="async"), DEADLOCK)
-    assert why.notes[2] == (
-        "Device 2 is waiting. The last message sent to it, Note from device 1, was received."
-    )
+    stuck = replace(DEADLOCK, about=(about.device(2),))
+    why = explain(config_of(tmp_path, RELAY, devices=3, type="async"), stuck)
+    assert "The last message sent to it, Note from device 1, was received." in why.steps[-1].text
 
 
 def test_a_late_endless_loop_is_shown_with_its_cause(tmp_path):
@@ -155,7 +157,7 @@ def test_a_late_endless_loop_is_shown_with_its_cause(tmp_path):
     config = ping_pong(tmp_path, turn, "while self.x:\n    local += 1")
     why = explain(config, Violation("no_failure", "", str(Unresponsive())))
     assert "x = 1, was 0" in line_with(why, "self.x = 1").values
-    assert "is busy" in why.notes[0]
+    assert "is busy" in why.steps[-1].text
 
 
 def test_an_answer_says_so_if_a_long_loop_hides_the_rest_of_the_run(tmp_path, monkeypatch):

@@ -159,15 +159,15 @@ DEADLOCK = Violation("deadlock", "", "", at_end=True)
 def test_a_hang_says_where_each_device_waits_and_what_turned_its_last_message_away(tmp_path):
     why = explain(config_of(tmp_path, WAITING), DEADLOCK)
     line = line_with(why, "wait_for_message").line
-    assert why.notes[1] == (
-        f"Device 1 waits in line {line}. The last message sent to it, Note from device 0, was "
-        f"received, and line {line} ignored it."
+    assert why.steps[-1].text == (
+        f"At the end, device 0 waits in line {line}. The last message sent to it, Note from "
+        f"device 1, was received, and line {line} ignored it. Device 1 waits there too."
     )
 
 
 def test_a_hang_says_that_the_last_message_was_lost(tmp_path):
     why = explain(config_of(tmp_path, WAITING, network=Network(loss=1.0)), DEADLOCK)
-    assert "Note from device 1, was lost" in why.notes[0]
+    assert "Note from device 1, was lost" in why.steps[-1].text
 
 
 def test_an_exception_leads_to_the_line_that_made_its_value(tmp_path):
@@ -219,10 +219,7 @@ def test_an_endless_loop_is_shown_without_waiting_for_it(tmp_path, monkeypatch):
     """
     why = explain(config_of(tmp_path, text), Violation("no_failure", "", str(Unresponsive())))
     assert line_with(why, "while tries").values.endswith(">= 0 is True")
-    assert [line.code.strip() for line in why.lines if line.is_marked] in (
-        ["while tries >= 0:"],
-        ["tries += 1"],
-    )
+    assert "is busy" in why.steps[-1].text
 
 
 SWAP = """
@@ -234,13 +231,14 @@ class Node(Device):
 """
 
 
-def test_lines_of_several_devices_say_whose_each_is(tmp_path):
+def test_each_line_stands_under_a_step_of_the_device_that_ran_it(tmp_path):
     why = explain(
         config_of(tmp_path, SWAP),
         Violation("p", "", "", at_end=True, about=(about.value(0, "seen"),)),
     )
-    assert line_with(why, "medium.send").values.startswith("device 1: ")
-    assert line_with(why, ".number}").values.startswith("device 0: ")
+    owners = {line.code.strip(): step.device for step, lines in why.timeline() for line in lines}
+    assert owners[line_with(why, "medium.send").code.strip()] == 1
+    assert owners[line_with(why, ".number}").code.strip()] == 0
 
 
 def test_lines_of_one_device_do_not_name_it(largest):
@@ -271,7 +269,7 @@ def test_a_file_that_was_edited_since_the_run_is_not_traced(largest):
     assert "has been edited" in ask(largest, about.device(0), program=program).problem
 
 
-def test_a_chain_has_twelve_lines_of_three_functions_on_one_screen(tmp_path):
+def test_a_long_chain_is_cut_to_a_few_lines_on_one_screen(tmp_path):
     methods = "".join(
         f"""
         def step{number}(self, first):
@@ -294,7 +292,7 @@ def test_a_chain_has_twelve_lines_of_three_functions_on_one_screen(tmp_path):
     """
     violation = Violation("p", "", "", at_end=True, about=(about.value(0, "total"),))
     why = explain(config_of(tmp_path, text), violation)
-    assert 6 <= len(why.lines) <= 12
+    assert 3 <= len(why.lines) <= 6
     assert len({line.function for line in why.lines}) <= 3
     assert len(why.text()) <= MAX_ROWS
 
@@ -318,7 +316,7 @@ def test_all_is_shown_with_the_turn_that_has_ended_it_and_under_its_else(tmp_pat
     """
     why = ask(config_of(tmp_path, text), about.value(0, "near"))
     assert line_with(why, "all(").values.endswith("returns False; in the last iteration 5 >= 3")
-    assert line_with(why, "else:")
+    assert line_with(why, "if not distances").values.endswith("so the else branch runs")
 
 
 def test_a_generator_leaves_no_values_in_the_line_that_consumes_it(tmp_path):
@@ -391,8 +389,9 @@ def test_a_message_that_may_have_had_an_effect_is_not_turned_away(effect, tmp_pa
 )
 def test_work_after_several_messages_belongs_to_none_of_them(lines, tmp_path):
     config = receiver(tmp_path, *lines, "self.x = numbers[0]", numbers=(5, 6, 7))
-    last = ask(config, about.value(1, "x")).steps[-1]
-    assert (last.text, last.effect) == ("Device 1 receives 3 messages together.", "x = 5, was 0")
+    step, lines = ask(config, about.value(1, "x")).timeline()[-1]
+    assert step.text == "Device 1 receives 3 messages together."
+    assert lines[-1].values.endswith("x = 5, was 0")
 
 
 def test_a_replay_without_the_violation_is_not_told_as_its_cause(largest):
@@ -419,5 +418,5 @@ def test_an_earlier_message_stands_for_one_that_is_late_in_a_flood(tmp_path, mon
     """
     violation = Violation("effort", "", "", about=(about.message(5000),))
     why = explain(config_of(tmp_path, text), violation)
-    assert line_with(why, "medium.send").is_marked
+    assert line_with(why, "medium.send").values.startswith("sends Note")
     assert "traced" not in " ".join(why.text())

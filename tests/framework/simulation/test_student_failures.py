@@ -86,7 +86,7 @@ def test_a_failure_is_said_at_once_and_explained_at_the_end_and_the_others_go_on
     report = report_of(answer)
     when = r"in round \d+ \(\S+ virtual seconds\)" if network == "sync" else r"at \S+ virtual secon"
     assert re.match(rf"Device 1 failed (in its thread \S+ )?{when}", report)
-    assert re.search(r"\n  demo\.py, in ", report)
+    assert re.search(r"\n  Step by step, in demo\.py:\n", report)
     assert answer.err.count(answer.err.splitlines()[0]) == 2
     assert re.search(r"Step through it: .* --seed 1 .*--gui\n\Z", answer.err)
     assert re.findall(r"Device (\d) was here", answer.out) == ["0", "1", "2"]
@@ -128,7 +128,7 @@ def test_devices_that_wait_for_ever_are_found_with_their_lines(network):
     told = "AllWait | all 3 devices wait for a message, and none is in transit"
     all_wait = report_of(failing(told, "--type", network))
     assert f"in line {line}" in all_wait
-    one_waits = failing("OneWaits | Device 1 waits in line ", "--type", network)
+    one_waits = failing("OneWaits | device 1 waits in line ", "--type", network)
     assert "device 0 waits" not in report_of(one_waits).lower()
 
 
@@ -168,7 +168,7 @@ def test_a_failure_in_print_result_has_the_chain_of_that_method(tmp_path):
     exercise = "from emulators.Device import Device\nclass Late(Device):\n    def run(self): pass\n"
     exercise += "    def print_result(self):\n        print(1 / 0)\n"
     answer = command(*write_exercise(tmp_path, exercise), "--algorithm", "Late")
-    assert re.search(r"\n  > +5  ", answer.err)
+    assert re.search(r"\n +> +5  ", answer.err)
 
 
 def test_a_function_may_make_the_devices():

@@ -1,0 +1,179 @@
+"""An explanation says what did not happen, and names only the faults that had a part in it."""
+
+from emulators.explanation.queries import explain
+from emulators.properties import subjects as about
+from emulators.properties.violation import Violation
+from emulators.scenarios.faults import Crash
+from emulators.scenarios.network import Network
+from tests.framework.explanation.programs import config_of, line_with
+
+DEADLOCK = Violation("deadlock", "", "", at_end=True)
+FAILURE = Violation("no_failure", "", "")
+
+
+def wrong(*subjects):
+    return Violation("p", "", "", at_end=True, about=subjects)
+
+
+def step_with(why, words):
+    """The only step that has some words, and the code under it."""
+    [(step, lines)] = [entry for entry in why.timeline() if entry[0] and words in entry[0].text]
+    return step, [line.code.strip() for line in lines]
+
+
+def story(why):
+    return " ".join(step.text for step in why.steps)
+
+
+LEAVES_AFTER_ONE = """
+class Node(Device):
+    def run(self):
+        if self.index == 1:
+            self.medium.send(Note(1, 0, 1))
+            self.medium.send(Note(1, 0, 2))
+            self.medium.wait_for_message()
+            return
+        count = 0
+        while count < 1:
+            count += self.medium.wait_for_message().number
+"""
+
+
+def test_a_device_that_returns_early_is_shown_with_the_condition_that_let_it(tmp_path):
+    why = explain(config_of(tmp_path, LEAVES_AFTER_ONE), DEADLOCK)
+    _, code = step_with(why, "device 0 returns from run()")
+    assert code == ["while count < 1:"]
+
+
+def test_an_early_return_says_what_was_never_sent_and_who_still_waits(tmp_path):
+    why = explain(config_of(tmp_path, LEAVES_AFTER_ONE), DEADLOCK)
+    assert "returns from run(). It never sent a message." in story(why)
+    assert why.steps[-1].text.startswith("At the end, device 1 waits in line")
+
+
+def test_an_early_return_names_the_message_that_stayed_unread(tmp_path):
+    why = explain(config_of(tmp_path, LEAVES_AFTER_ONE), wrong(about.ignored(2)))
+    assert "It never reads Note(number=2) from device 1." in story(why)
+
+
+def test_a_return_that_the_failure_does_not_depend_on_is_not_mentioned(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.medium.send(Note(self.index, 1 - self.index))
+            self.x = 5
+    """
+    why = explain(config_of(tmp_path, text), wrong(about.value(0, "x")))
+    assert "returns" not in story(why)
+
+
+def test_a_message_that_is_thrown_away_unopened_is_shown_with_the_line_that_took_it(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.medium.send(Note(self.index, 1 - self.index))
+            while True:
+                self.medium.wait_for_message()
+    """
+    _, code = step_with(explain(config_of(tmp_path, text), DEADLOCK), "does nothing with it")
+    assert code == ["self.medium.wait_for_message()"]
+
+
+READS = """
+class Node(Device):
+    def run(self):
+        self.medium.send(Note(self.index, 1 - self.index))
+        {}
+        {}
+        assert notes and notes[0].number == 1
+"""
+WAIT, READ = "self.medium.wait_for_next_round()", "notes = self.medium.receive_all()"
+
+
+def test_mail_that_is_read_in_the_round_of_sending_cannot_be_there(tmp_path):
+    why = explain(config_of(tmp_path, READS.format(READ, WAIT)), FAILURE)
+    step, code = step_with(why, "reads its mail, and finds none")
+    assert step.text.endswith("can be read only in the next round.")
+    assert code == [READ]
+
+
+def test_polling_until_a_message_arrives_is_not_reading_too_early(tmp_path):
+    poll = f"while not (notes := self.medium.receive_all()): {WAIT}"
+    why = explain(config_of(tmp_path, READS.format(poll, "")), FAILURE)
+    assert "finds none" not in story(why)
+
+
+TRANSFER = """
+class Node(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self.data = {{}}
+        self.seen = {{}}
+
+    def run(self):
+        if self.index == 0:
+            self.data["x"] = 1
+            self.seen["client"] = 1
+            state = (dict(self.data), {})
+            self.medium.send(Note(0, 1, state))
+        else:
+            self.data, self.seen = self.medium.wait_for_message().number
+            assert self.data["x"] + len(self.seen) == 5
+"""
+
+
+def test_state_that_is_left_out_of_a_transfer_leads_to_the_line_that_copied_it(tmp_path):
+    why = explain(config_of(tmp_path, TRANSFER.format("{}")), FAILURE)
+    _, code = step_with(why, "device 0 copies its state, while seen has 1 entry")
+    assert code[0] == "state = (dict(self.data), {})"
+    assert "device 1 takes over that copy, but seen is empty afterward" in story(why)
+
+
+def test_a_complete_transfer_is_not_said_to_lose_anything(tmp_path):
+    why = explain(config_of(tmp_path, TRANSFER.format("dict(self.seen)")), FAILURE)
+    assert "copies its state" not in story(why)
+
+
+def test_state_that_is_lost_in_a_restart_stands_with_the_declaration_of_what_survives(tmp_path):
+    text = """
+    class Node(Device):
+        stable = ("lives",)
+
+        def __init__(self, index, number_of_devices, medium):
+            super().__init__(index, number_of_devices, medium)
+            self.lives = self.vote = 0
+
+        def run(self):
+            self.lives += 1
+            if self.lives == 1:
+                self.vote = 5
+            assert self.vote == 5
+            self.medium.wait_for_message(6)
+    """
+    network = Network(crashes=(Crash(0, "2r", "4r"),))
+    why = explain(config_of(tmp_path, text, network=network), FAILURE)
+    step, code = step_with(why, "Device 0 crashes and restarts")
+    assert (step.effect, code) == ("vote = 0, was 5: lost in the restart", ['stable = ("lives",)'])
+
+
+ASKS_THRICE = """
+class Node(Device):
+    def run(self):
+        for _ in range(3 if self.index == 1 else 0):
+            self.medium.send(Note(1, 0))
+        while self.index != 1:
+            self.medium.wait_for_message()
+"""
+
+
+def test_lost_messages_are_counted_in_one_step(tmp_path):
+    why = explain(config_of(tmp_path, ASKS_THRICE, network=Network(loss=1.0)), DEADLOCK)
+    assert "3 Note messages from device 1 to device 0 are lost" in story(why)
+
+
+def test_the_crash_of_a_device_that_had_no_part_is_not_mentioned(tmp_path):
+    network = Network(crashes=(Crash(2, "1r"),))
+    config = config_of(tmp_path, ASKS_THRICE, devices=3, network=network)
+    why = explain(config, wrong(about.device(0)))
+    assert line_with(why, "wait_for_message")
+    assert "crashes" not in story(why)

@@ -1,0 +1,97 @@
+"""An explanation tells a run in order of time, and each line has the values of its own step."""
+
+import pytest
+
+from emulators.explanation.answer import Why, WhyLine, WhyStep
+from emulators.explanation.queries import explain
+from emulators.properties import subjects as about
+from emulators.properties.violation import Violation
+from tests.framework.explanation.programs import config_of, line_with
+
+FAILURE = Violation("no_failure", "", "")
+WRONG_LITERAL = """
+class Node(Device):
+    def __init__(self, index, number_of_devices, medium):
+        super().__init__(index, number_of_devices, medium)
+        self.first = index
+
+    def run(self):
+        unrelated = self.number_of_devices + 1
+        if self.index == 0:
+            print("sending")
+            self.medium.send(Note(0, 1, 41))
+        else:
+            note = self.medium.wait_for_message()
+            print("got", note.number)
+            assert note.number == 42
+"""
+
+
+@pytest.fixture
+def wrong_literal(tmp_path):
+    return explain(config_of(tmp_path, WRONG_LITERAL), FAILURE)
+
+
+def test_a_line_that_another_device_ran_is_shown_as_it_ran(wrong_literal):
+    assert line_with(wrong_literal, "medium.send").values == "sends Note(number=41) to device 1"
+
+
+def test_the_sender_comes_before_the_receiver(wrong_literal):
+    assert [line.device for line in wrong_literal.lines if "ote" in line.code] == [0, 1, 1]
+
+
+def test_only_the_line_that_raised_is_marked(wrong_literal):
+    marked = [line.code.strip() for line in wrong_literal.lines if line.is_marked]
+    assert marked == ["assert note.number == 42"]
+
+
+def test_lines_that_add_nothing_are_left_out(wrong_literal):
+    code = " ".join(line.code for line in wrong_literal.lines)
+    assert [word for word in ("self.first", "unrelated", "print") if word in code] == []
+
+
+def test_what_a_step_has_printed_stands_under_it(wrong_literal):
+    assert [(step.device, step.printed) for step in wrong_literal.steps if step.printed] == [
+        (0, ("sending",)),
+        (1, ("got 41",)),
+    ]
+    assert wrong_literal.text()[-1].strip() == "prints: got 41"
+
+
+def test_no_line_is_marked_if_nothing_was_raised(tmp_path):
+    violation = Violation("p", "", "", at_end=True, about=(about.message(1),))
+    why = explain(config_of(tmp_path, WRONG_LITERAL.replace("42", "41")), violation)
+    assert why.lines
+    assert not any(line.is_marked for line in why.lines)
+
+
+def test_a_condition_is_shown_in_the_turn_in_which_its_body_ran(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.x = 0
+            for number in (1, 7, 2):
+                if number > 5:
+                    self.x = number
+    """
+    violation = Violation("p", "", "", at_end=True, about=(about.value(0, "x"),))
+    why = explain(config_of(tmp_path, text), violation)
+    assert line_with(why, "if number").values == "7 > 5 is True"
+
+
+def test_no_step_has_more_than_three_lines(tmp_path):
+    sums = "".join(f"\n            n{index + 1} = n{index} + {index}" for index in range(5))
+    text = f"""
+    class Node(Device):
+        def run(self):
+            n0 = self.index + 1{sums}
+            assert n5 == 0
+    """
+    why = explain(config_of(tmp_path, text), FAILURE)
+    assert len(why.lines) > 3
+    assert max(len(lines) for _, lines in why.timeline()) == 3
+
+
+def test_the_lines_of_an_explanation_that_was_stored_without_their_steps_follow_the_steps():
+    step, line = WhyStep("Device 0 starts."), WhyLine("old.py", 7, "run", "x = 1")
+    assert Why(steps=(step,), lines=(line,)).timeline() == [(step, []), (None, [line])]
