@@ -21,11 +21,7 @@ def with_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
     if failure is None or failure.title == DEADLOCK or (failure.focus and failure.focus.guilty):
         return step
     past = Past(rows, failure.step, len(step.devices))
-    effects = {
-        (told.step, told.device): told.effect if len(told.effect) <= _LONGEST_NOTE else ""
-        for told in why.steps
-        if not told.is_fault
-    }
+    effects = _effects_by_step(why)
     clues = [
         Clue(row, shown(effects[row.step, row.device]))
         for row in past.rows
@@ -33,3 +29,16 @@ def with_chain(step: Step, rows: Sequence[EventRow], why: Why) -> Step:
     ]
     focus = focus_on(past, [], clues, failure.devices, is_missing=True)
     return replace(step, failure=replace(failure, focus=focus or failure.focus))
+
+
+def _effects_by_step(why: Why) -> dict[tuple[int, int | None], str]:
+    """Return a short effect, or an empty text, for each step number and device of an explanation.
+
+    One step of the run may be told in several parts, of which the first with an effect counts.
+    """
+    effects: dict[tuple[int, int | None], str] = {}
+    for part in why.steps:
+        key = (part.step, part.device)
+        if not part.is_fault and not effects.get(key):
+            effects[key] = part.effect if len(part.effect) <= _LONGEST_NOTE else ""
+    return effects
