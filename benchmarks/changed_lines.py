@@ -1,11 +1,10 @@
-"""The lines of a wrong program that a report should show, and the chance of drawing one."""
+"""The lines of a wrong program that a report should show."""
 
 from __future__ import annotations
 
 import ast
 from collections.abc import Iterator
 from difflib import SequenceMatcher
-from math import comb
 
 
 def code_lines(text: str) -> dict[int, str]:
@@ -37,25 +36,5 @@ def _differences(old: list[str], new: list[str]) -> Iterator[int]:
             yield from range(start - 1, end + 1) if is_dropped else range(start, end)
 
 
-def own_lines(template: str, text: str) -> set[int]:
-    """Return the numbers of the lines of code in the functions that differ from the template."""
-    given = [[*lines.values()] for lines in _functions(template)]
-    own = (lines for lines in _functions(text) if [*lines.values()] not in given)
-    return {number for lines in own for number in lines}
-
-
-def _functions(text: str) -> Iterator[dict[int, str]]:
-    lines = code_lines(text)
-    for node in ast.walk(ast.parse(text)):
-        if isinstance(node, ast.FunctionDef):
-            yield {number: lines[number] for number in _span(node) if number in lines}
-
-
 def _span(node: ast.stmt) -> range:
     return range(node.lineno, (node.end_lineno or node.lineno) + 1)
-
-
-def chance(own: set[int], changed: set[int], drawn: int) -> float:
-    """Return the probability that so many lines, drawn from `own`, include a changed one."""
-    drawn = min(drawn, len(own))
-    return 1 - comb(len(own - changed), drawn) / comb(len(own), drawn)

@@ -4,47 +4,25 @@
     python3 -m benchmarks.locate [--lecture N] [--sample N] [--seed S] [--only NAME,NAME]
     python3 -m benchmarks.locate --folder FOLDER
 
-By default the programs are a sample of the suites' mutants. A FOLDER has a folder for each program,
-and an index.json with a list of entries such as this one, in which `lines` are the faulty ones:
-
-    {"folder": "l06-too-few", "lecture": 6, "arguments": ["--algorithm", "King"], "lines": [342]}
-
-Entries without faulty lines, and programs that pass, are left out. An entry may have a `kind`,
-which gets a row of its own.
+Programs that pass are left out.
 """
 
 from __future__ import annotations
 
-import argparse
 import json
-import random
 import subprocess
 import sys
 import time
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from benchmarks.changed_lines import changed_lines
 from benchmarks.measuring import ROOT, report
+from benchmarks.wrong_programs import Program, choose_programs, format_share, make_parser
 from emulators.base.files import temporary_folder
-from emulators.course.catalog import current_course
-from emulators.grading.mutants import Mutant, mutants
-from emulators.grading.suites import suite
 
 HEADS = ("programs", "failing", "a line is named", "it is a faulty one", "or next to one")
-
-
-class Program(NamedTuple):
-    """A wrong program in a `folder`, the `arguments` that grade it, and its faulty `lines`."""
-
-    name: str
-    kind: str
-    lecture: int
-    folder: Path
-    arguments: Sequence[str]
-    lines: Sequence[int]
 
 
 class Measurement(NamedTuple):
@@ -58,28 +36,6 @@ class Measurement(NamedTuple):
         faulty = self.program.lines
         distances = [min(abs(line - other) for other in faulty) for line in self.named]
         return bool(distances) and max(distances) <= tolerance
-
-
-def programs_in(folder: Path) -> Iterator[Program]:
-    """Yield the programs of a folder with an index."""
-    for entry in json.loads((folder / "index.json").read_text(encoding="utf-8")):
-        if entry["lines"]:
-            name = entry["folder"]
-            kind = entry.get("kind") or "other"
-            yield Program(
-                name, kind, entry["lecture"], folder / name, entry["arguments"], entry["lines"]
-            )
-
-
-def program_of(mutant: Mutant, scratch: Path) -> Program:
-    """Write a mutant, to be graded on the algorithms whose cases are meant to catch it."""
-    folder = mutant.write(scratch / str(mutant))
-    solution = current_course().solution_path(mutant.lecture)
-    wrong = (folder / solution.name).read_text(encoding="utf-8")
-    lines = sorted(changed_lines(solution.read_text(encoding="utf-8"), wrong))
-    algorithms = {case.algorithm for case in suite(mutant.lecture) if case.name in mutant.caught_by}
-    arguments = [word for name in sorted(algorithms) for word in ("--algorithm", name)]
-    return Program(str(mutant), "mutant", mutant.lecture, folder, arguments, lines)
 
 
 def measure(program: Program, scratch: Path) -> Measurement | None:
@@ -112,52 +68,18 @@ def _row(kind: str, measurements: Sequence[Measurement]) -> list[str]:
     return [
         kind,
         str(len(measurements)),
-        _share(len(named), len(measurements)),
-        _share(right, len(named)),
-        _share(near, len(named)),
+        format_share(len(named), len(measurements)),
+        format_share(right, len(named)),
+        format_share(near, len(named)),
     ]
-
-
-def _share(count: int, total: int) -> str:
-    return f"{count} ({100 * count // total} %)" if total else "0"
-
-
-def _options(arguments: Sequence[str]) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(
-        "python3 -m benchmarks.locate",
-        description=__doc__,
-        formatter_class=argparse.RawDescriptionHelpFormatter,
-    )
-    parser.add_argument("--folder", type=Path, help="these programs, instead of the mutants")
-    parser.add_argument("--lecture", type=int, help="only this lecture")
-    parser.add_argument("--only", metavar="NAME,NAME", help="only these programs")
-    parser.add_argument("--sample", type=int, default=30, help="how many mutants (30)")
-    parser.add_argument("--seed", type=int, default=1, help="seed of the sample (1)")
-    return parser.parse_args(arguments)
-
-
-def _chosen_programs(options: argparse.Namespace, scratch: Path) -> list[Program]:
-    names = options.only.split(",") if options.only else None
-    if options.folder is not None:
-        return [
-            program
-            for program in programs_in(options.folder)
-            if options.lecture in (None, program.lecture) and (not names or program.name in names)
-        ]
-    # The mistake of a mutant of the template lies in provided code, which is never edited.
-    pool = [mutant for mutant in mutants(options.lecture) if mutant.edited == "solution"]
-    if names:
-        chosen = [mutant for mutant in pool if str(mutant) in names]
-    else:
-        chosen = random.Random(options.seed).sample(pool, min(options.sample, len(pool)))
-    return [program_of(mutant, scratch) for mutant in chosen]
 
 
 def main(arguments: Sequence[str] = ()) -> None:
     """Measure and print."""
+    options = make_parser("locate", __doc__).parse_args(arguments)
     by_kind: dict[str, list[Measurement]] = defaultdict(list)
     with temporary_folder() as scratch:
-        for program in _chosen_programs(_options(arguments), scratch):
+        for program in choose_programs(options, scratch):
             if measurement := measure(program, scratch):
                 by_kind[program.kind].append(measurement)
     rows = [_row(kind, measurements) for kind, measurements in by_kind.items()]

@@ -23,9 +23,10 @@ from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 from benchmarks.measuring import report
-from benchmarks.why import Wrong, planted
+from benchmarks.wrong_programs import program_of
 from emulators.events.recording_reader import Recorded
 from emulators.grading.grader import judged
+from emulators.grading.mutants import Mutant, mutants
 from emulators.grading.submission import Submission
 from emulators.grading.suites import lectures, suite
 
@@ -42,9 +43,8 @@ class Shown(NamedTuple):
     seconds: float
 
 
-def shown_for(wrong: Wrong, is_listed: bool) -> Shown | None:
-    """Test a mutant; return None if its report has no recording."""
-    mutant, folder = wrong.mutant, wrong.file.parent
+def shown_for(mutant: Mutant, folder: Path, is_listed: bool) -> Shown | None:
+    """Test a mutant that is in a folder; return None if its report has no recording."""
     (case,) = (case for case in suite(mutant.lecture) if case.name == mutant.caught_by[0])
     began = time.process_time()
     verdict = judged(
@@ -63,11 +63,11 @@ def shown_for(wrong: Wrong, is_listed: bool) -> Shown | None:
     return Shown(mutant.lecture, events["receive"], events["send"], seconds)
 
 
-def drawn(lecture: int, solutions: Path | None, each: int, seed: int, to: Path) -> list[Wrong]:
+def drawn(lecture: int, solutions: Path | None, each: int, seed: int) -> list[Mutant]:
     """Return so many mutants of a lecture, or all that it has."""
-    programs = [*planted(lecture, solutions, to)]
-    random.Random(f"{seed} {lecture}").shuffle(programs)
-    return programs[:each]
+    pool = list(mutants(lecture, solutions))
+    random.Random(f"{seed} {lecture}").shuffle(pool)
+    return pool[:each]
 
 
 def rows(runs: Sequence[Shown]) -> Iterator[list[str]]:
@@ -93,13 +93,13 @@ def main(
     is_listed: bool = False,
 ) -> None:
     """Measure and print."""
+    runs = []
     with TemporaryDirectory() as scratch:
-        runs = [
-            run
-            for lecture in numbers or lectures()
-            for wrong in drawn(lecture, solutions, each, seed, Path(scratch))
-            if (run := shown_for(wrong, is_listed))
-        ]
+        for lecture in numbers or lectures():
+            for mutant in drawn(lecture, solutions, each, seed):
+                program = program_of(mutant, Path(scratch), solutions)
+                if run := shown_for(mutant, program.folder, is_listed):
+                    runs.append(run)
     heads = [
         "lecture",
         f"at most {BAR} received",

@@ -1,171 +1,202 @@
-"""How often the report of a failed case shows the wrong line, and what its tracing costs.
+"""Does the report of a wrong program show its faulty line, how long is it, and what does it cost?
 
     python3 benchmarks why
-    python3 -m benchmarks.why 2 13 --only today --misses    # some lectures, one measure
-    python3 -m benchmarks.why --solutions DIR               # exercise2.py, lecture2/*.toml, …
-    python3 -m benchmarks.why --only late                   # a failure late in a long run
+    python3 -m benchmarks.why --measure reports [--lecture N] [--sample N] [--seed S]
+    python3 -m benchmarks.why --folder FOLDER --save DIR    # writes DIR/SIDE/NAME.txt
+    python3 -m benchmarks.why --measure late                # a failure late in a long run
 
-A mutant is tested by the first case of its `caught_by`, with its seed. The lines of today's report
-are those of ``why`` in its JSON. The lines of the release's report are all that its text names.
+Each program is graded as a student would grade it, today and with the release. All figures about
+reports come from the text in the terminal. A program that passes on one side is left out there.
 """
 
 from __future__ import annotations
 
 import argparse
-import json
 import os
-import random
 import re
+import shutil
 import subprocess
 import sys
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from statistics import mean, median
-from tempfile import TemporaryDirectory
-from typing import Any, NamedTuple
+from statistics import median
+from typing import NamedTuple
 
-from benchmarks.changed_lines import chance, changed_lines, own_lines
+from benchmarks.changed_lines import code_lines
 from benchmarks.measuring import ROOT, report
-from benchmarks.release import DATA, Side, unpack_release
-from benchmarks.release import RELEASE as LATEST_RELEASE
-from emulators.course.catalog import current_course
-from emulators.grading.mutants import Mutant, mutants
-from emulators.grading.suites import lectures
+from benchmarks.release import DATA, RELEASE, Side, unpack_release
+from benchmarks.wrong_programs import Program, choose_programs, format_share, make_parser
+from emulators.base.files import temporary_folder
 
-RELEASE = "c191c3ae"
-OTHER_STYLES = DATA / "other_styles"
-MEASURES = ("today", "release", "time", "late")
-BAR = 1.25
+MEASURES = ("reports", "time", "late")
+MAX_TIME_RATIO = 1.25
+HEADS = (
+    "programs",
+    "version",
+    "failing",
+    "faulty line shown",
+    "it or a neighbor",
+    "median lines of code",
+    "median rows",
+    "most rows",
+    "`>` on another line",
+)
+_CODE_ROW = re.compile(r" +(?P<marker>> +)?(?:\S+\.py:)?(?P<number>\d+)  +(?P<code>\S.*)")
+_LEADING_FAILURE = re.compile(r"^FAILED .*\n(?:(?: .*)?\n)*", re.MULTILINE)
+_COMPARED_CHARACTERS = 30
+"""A report may shorten a long line, so only its beginning is compared with the file."""
 
-Case = Mapping[str, Any]
-"""A case as the JSON of `grade` has it, and its report as ``text``."""
 
+class CodeRow(NamedTuple):
+    """A line of code in a report."""
 
-class Wrong(NamedTuple):
-    """A mutant, its file, the lines that a report should show, and those of its own functions."""
-
-    mutant: Mutant
-    file: Path
-    changed: set[int]
-    own: set[int]
+    number: int
+    code: str
+    is_marked: bool
 
 
 class Score(NamedTuple):
-    """Whether a report shows a changed line, how many it shows, and the chance of so many."""
+    """What the output for one program shows. `leading_lines` are those of its first failure."""
 
-    is_hit: bool
-    shown: int
-    chance: float
-
-
-def planted(lecture: int, solutions: Path | None, scratch: Path) -> Iterator[Wrong]:
-    """Write the mutants of the reference, or those of another solution, to folders in `scratch`."""
-    course = current_course()
-    template = course.template_path(lecture)
-    solution = solutions / template.name if solutions else course.solution_path(lecture)
-    for mutant in mutants(lecture, solutions):
-        right = wrong = (solution if mutant.edited == "solution" else template).read_text("utf-8")
-        for old, new in mutant.replaced:
-            if wrong.count(old) != 1:
-                raise SystemExit(f"mutant {mutant}: {old!r} is found {wrong.count(old)} times")
-            wrong = wrong.replace(old, new)
-        file = scratch / str(mutant) / template.name
-        file.parent.mkdir(parents=True)
-        file.write_text(wrong, "utf-8")
-        own = own_lines(template.read_text("utf-8"), wrong)
-        yield Wrong(mutant, file, changed_lines(right, wrong), own)
+    shows_fault: bool
+    shows_fault_or_neighbor: bool
+    leading_lines: int
+    rows: int
+    marks_other_line: bool
 
 
-def cases_of(side: Side, programs: Sequence[Wrong], scratch: Path) -> list[Case]:
-    """Test each program by the case that catches it."""
-    jobs = [
-        [mutant.lecture, str(file.parent), mutant.caught_by[0], mutant.seed]
-        for mutant, file, *_ in programs
-    ]
-    (scratch / "jobs.json").write_text(json.dumps(jobs), "utf-8")
-    output = side.python(DATA / "failure_reports.py", scratch / "jobs.json")
-    return [json.loads(line) for line in output.splitlines()]
+def code_rows(text: str) -> list[CodeRow]:
+    """Return the lines of code that a text lists."""
+    matches = filter(None, map(_CODE_ROW.fullmatch, text.splitlines()))
+    return [CodeRow(int(row["number"]), row["code"], bool(row["marker"])) for row in matches]
 
 
-def lines_of_why(case: Case, file: Path) -> set[int]:
-    """Return the lines of a file that today's report shows."""
-    lines = (case.get("why") or {}).get("lines", ())
-    return {line["line"] for line in lines if Path(line["file"]).name == file.name}
+def score_output(output: str, source: str, faulty: Sequence[int]) -> Score:
+    """Score what `grade` has printed for the program `source`."""
+    rows = code_rows(output)
+    lines = code_lines(source)
+    # A row with the right number may still come from another file.
+    own = [row for row in rows if _beginning(row.code) == _beginning(lines.get(row.number, ""))]
+    shown = {row.number for row in own}
+    on_fault = [row for row in own if row.number in faulty]
+    leading = _LEADING_FAILURE.search(output)
+    return Score(
+        shows_fault=bool(on_fault),
+        shows_fault_or_neighbor=bool(shown & _with_neighbors(faulty, list(lines))),
+        leading_lines=len(code_rows(leading[0])) if leading else 0,
+        rows=len(output.splitlines()),
+        marks_other_line=any(row.is_marked and row not in on_fault for row in rows),
+    )
 
 
-def lines_in_text(case: Case, file: Path) -> set[int]:
-    """Return the lines of a file that the text of a report names."""
-    places = re.findall(rf"(?:\(|{re.escape(file.name)},\s+)line\s+(\d+)", case["text"])
-    return set(map(int, places))
+def _beginning(code: str) -> str:
+    without_comment, _, _ = code.partition("#")
+    return without_comment.strip()[:_COMPARED_CHARACTERS]
 
 
-READERS: Mapping[str, Callable[[Case, Path], set[int]]] = {
-    "today": lines_of_why,
-    RELEASE: lines_in_text,
-}
+def _with_neighbors(faulty: Sequence[int], numbers: Sequence[int]) -> set[int]:
+    """Return the faulty lines, and the nearest of the sorted `numbers` before and after each."""
+    nearby = set(faulty)
+    for line in faulty:
+        before = [number for number in numbers if number < line]
+        after = [number for number in numbers if number > line]
+        nearby.update(before[-1:], after[:1])
+    return nearby
 
 
-def scores_of(
-    name: str, cases: Sequence[Case], programs: Sequence[Wrong], misses: bool
-) -> Iterator[Score]:
-    """Score the reports of one side. Print a program that has not failed, and perhaps `misses`."""
-    for case, (mutant, file, changed, own) in zip(cases, programs, strict=True):
-        shown = READERS[name](case, file)
-        if case["outcome"] != "failed":
-            print(f"{name}, {mutant}: {case['outcome']}, which counts as a miss")
-        elif misses and not shown & changed:
-            print(f"{name}, {mutant}: changed {sorted(changed)}, shown {sorted(shown)}")
-        yield Score(bool(shown & changed), len(shown), chance(own, changed, len(shown)))
+def grade(side: Side, program: Program) -> tuple[str, int]:
+    """Return the output and the exit status of `grade`."""
+    with temporary_folder() as folder:
+        # The output names the folder, and the program's own name may give its mistake away.
+        exercises = shutil.copytree(program.folder, folder / "exercises")
+        command = ["exercise_runner.py", "grade", "--lecture", program.lecture, *program.arguments]
+        command += ["--exercises", exercises, "--record", folder / "grading", "--jobs", 1]
+        process = side.start(*command, output=subprocess.PIPE, errors=subprocess.STDOUT)
+        output, _ = process.communicate()
+    return output, process.returncode
+
+
+def measure(name: str, side: Side, program: Program, save: Path | None) -> Score | None:
+    """Grade a program on the side with a `name`, and print the result. Return None if it passes."""
+    output, status = grade(side, program)
+    if save is not None:
+        (save / name).mkdir(parents=True, exist_ok=True)
+        (save / name / f"{program.name}.txt").write_text(output, encoding="utf-8")
+    if status == 0:
+        print(f"{program.name}, {name}: passes", flush=True)
+        return None
+    if status == 1:
+        shown = sorted({row.number for row in code_rows(output)})
+        print(f"{program.name}, {name}: shown {shown}, faulty {list(program.lines)}", flush=True)
+    else:
+        print(f"{program.name}, {name}: status {status}: {output.strip()[-200:]}", flush=True)
+    return score_output(output, program.file.read_text(encoding="utf-8"), program.lines)
+
+
+def report_outputs(
+    sides: Mapping[str, Side], programs: Sequence[Program], save: Path | None
+) -> None:
+    """Grade the programs on each side, and print the scores by kind and in all."""
+    scores: dict[tuple[str, str], list[Score]] = {}
+    for program in programs:
+        for name, side in sides.items():
+            score = measure(name, side, program, save)
+            if score is not None:
+                scores.setdefault((program.kind, name), []).append(score)
+
+    kinds = list(dict.fromkeys(program.kind for program in programs))
+    groups = {kind: [kind] for kind in kinds}
+    if len(kinds) > 1:
+        groups["all"] = kinds
+    rows = []
+    for title, members in groups.items():
+        for name in sides:
+            group = [score for kind in members for score in scores.get((kind, name), [])]
+            if group:
+                rows.append([title, name, *_cells(group)])
+    report("Reports of wrong programs", HEADS, rows)
 
 
 def _cells(scores: Sequence[Score]) -> list[str]:
-    hits, shown, chances = zip(*scores, strict=True)
-    return [f"{sum(hits)} ({mean(hits):.0%})", f"{mean(shown):.1f}", f"{mean(chances):.0%}"]
+    total = len(scores)
+    return [
+        str(total),
+        format_share(sum(score.shows_fault for score in scores), total),
+        format_share(sum(score.shows_fault_or_neighbor for score in scores), total),
+        f"{median(score.leading_lines for score in scores):g}",
+        f"{median(score.rows for score in scores):g}",
+        str(max(score.rows for score in scores)),
+        format_share(sum(score.marks_other_line for score in scores), total),
+    ]
 
 
-def report_lines(title: str, programs: Sequence[Wrong], sides: Mapping[str, list[Score]]) -> None:
-    """Print the scores of each side, by lecture and in all."""
-    groups: dict[str, list[int]] = {}
-    for place, program in enumerate(programs):
-        groups.setdefault(str(program.mutant.lecture), []).append(place)
-    groups["all"] = [*range(len(programs))]
-    rows = []
-    for name, places in groups.items():
-        cells = (_cells([scores[place] for place in places]) for scores in sides.values())
-        rows.append([name, str(len(places)), *(cell for three in cells for cell in three)])
-    heads = [head for name in sides for head in (name, "lines", "by chance")]
-    report(f"Reports that show a changed line: {title}", ["lecture", "mutants", *heads], rows)
-
-
-def report_time(today: Side, programs: Sequence[Wrong], turns: int, scratch: Path) -> None:
-    """Grade a mutant of each lecture, drawn at random, with and without tracing, and print."""
-    rows, ratios = [], []
-    for lecture in dict.fromkeys(program.mutant.lecture for program in programs):
-        choices = [program for program in programs if program.mutant.lecture == lecture]
-        mutant, file, *_ = random.Random(lecture).choice(choices)
-        options = "--lecture", lecture, "--exercises", file.parent, "--jobs", 1, "--record", scratch
+def report_time(today: Side, programs: Sequence[Program], turns: int, scratch: Path) -> None:
+    """Grade one of the programs of each lecture with and without tracing, and print."""
+    script = DATA / "failing_grade.py"
+    by_lecture = {program.lecture: program for program in programs}
+    rows: list[list[str]] = []
+    ratios = []
+    for lecture, program in sorted(by_lecture.items()):
+        options = ["--lecture", lecture, "--exercises", program.folder]
+        options += ["--jobs", 1, "--record", scratch]
         if not rows:  # to have the bytecode
-            today.python(DATA / "failing_grade.py", "traced", *options)
-        pairs = [
-            [
-                today.seconds(DATA / "failing_grade.py", how, *options)
-                for how in ("untraced", "traced")
-            ]
-            for _ in range(turns)
-        ]
-        ratios.append(median(traced / untraced for untraced, traced in pairs))
-        seconds = (f"{median(column):.1f} s" for column in zip(*pairs, strict=True))
-        rows.append([str(mutant), *seconds, f"{ratios[-1]:.2f}", f"{BAR:g}"])
-    rows.append(["median", "", "", f"{median(ratios):.2f}", f"{BAR:g}"])
-    heads = ["mutant", "untraced", "traced", "ratio", "goal"]
+            today.python(script, "traced", *options)
+        untraced = []
+        traced = []
+        for _ in range(turns):
+            untraced.append(today.seconds(script, "untraced", *options))
+            traced.append(today.seconds(script, "traced", *options))
+        ratio = median(slow / fast for slow, fast in zip(traced, untraced, strict=True))
+        ratios.append(ratio)
+        seconds = [f"{median(untraced):.1f} s", f"{median(traced):.1f} s"]
+        rows.append([program.name, *seconds, f"{ratio:.2f}", f"{MAX_TIME_RATIO:g}"])
+    rows.append(["median", "", "", f"{median(ratios):.2f}", f"{MAX_TIME_RATIO:g}"])
+    heads = ["program", "untraced", "traced", "ratio", "goal"]
     report("Processor time of a failing grade", heads, rows)
 
 
-def report_late_failure(today: Side, turns: int, scratch: Path) -> None:
-    """Run a program that fails long after its mistake, today and with the release, and print."""
-    sides = {"today": today}
-    if unpack_release(scratch / LATEST_RELEASE):
-        sides[LATEST_RELEASE] = Side(scratch / LATEST_RELEASE, scratch)
+def report_late_failure(sides: Mapping[str, Side], turns: int) -> None:
+    """Run a program that fails long after its mistake on each side, and print."""
     rows = []
     for name, side in sides.items():
         _run_late_failure(side, 10)  # to have the bytecode
@@ -193,54 +224,41 @@ def _run_late_failure(side: Side, messages: int) -> tuple[float, float, bool]:
     return used.ru_utime + used.ru_stime, megabytes, is_shown
 
 
-def main(
-    numbers: Sequence[int] = (),
-    folders: Sequence[Path | None] = (None, OTHER_STYLES),
-    measures: Sequence[str] = MEASURES,
-    turns: int = 3,
-    misses: bool = False,
-) -> None:
-    """Measure and print. None among the `folders` of solutions stands for the references."""
-    with TemporaryDirectory() as name:
-        scratch = Path(name)
-        today = Side(ROOT, scratch)
-        sides = {"today": today} if "today" in measures else {}
-        if "release" in measures and unpack_release(scratch / RELEASE, RELEASE):
+def _parse(arguments: Sequence[str]) -> argparse.Namespace:
+    parser = make_parser("why", __doc__)
+    parser.add_argument(
+        "--measure",
+        choices=MEASURES,
+        action="append",
+        help="what to measure (everything, but with --folder only the reports)",
+    )
+    parser.add_argument("--save", type=Path, metavar="DIR", help="keep each side's output here")
+    parser.add_argument("--turns", type=int, default=3, help="repetitions of each timing (3)")
+    options = parser.parse_args(arguments)
+    if options.turns < 1:
+        parser.error("--turns has to be at least 1")
+    if options.measure is None:
+        options.measure = ["reports"] if options.folder else MEASURES
+    return options
+
+
+def main(arguments: Sequence[str] = ()) -> None:
+    """Measure and print."""
+    options = _parse(arguments)
+    with temporary_folder() as scratch:
+        programs = choose_programs(options, scratch / "mutants")
+        if not programs:
+            raise SystemExit("no program matches these options")
+        sides = {"today": Side(ROOT, scratch)}
+        if unpack_release(scratch / RELEASE):
             sides[RELEASE] = Side(scratch / RELEASE, scratch)
-        if "late" in measures and not numbers:
-            report_late_failure(today, turns, scratch)
-        for place, folder in enumerate(folders):
-            programs = [
-                program
-                for lecture in numbers or lectures()
-                for program in planted(lecture, folder, scratch / str(place))
-            ]
-            scores = {
-                name: [*scores_of(name, cases_of(side, programs, scratch), programs, misses)]
-                for name, side in sides.items()
-            }
-            if programs and scores:
-                report_lines(folder.name if folder else "references", programs, scores)
-            if programs and "time" in measures and place == 0:
-                report_time(today, programs, turns, scratch / "recordings")
+        if "reports" in options.measure:
+            report_outputs(sides, programs, options.save)
+        if "time" in options.measure:
+            report_time(sides["today"], programs, options.turns, scratch / "recordings")
+        if "late" in options.measure:
+            report_late_failure(sides, options.turns)
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser()
-    parser.add_argument("lectures", type=int, nargs="*")
-    parser.add_argument("--only", choices=MEASURES, action="append")
-    parser.add_argument("--turns", type=int, default=3, help="repetitions of each timing")
-    parser.add_argument("--misses", action="store_true", help="list the mutants that are missed")
-    choice = parser.add_mutually_exclusive_group()
-    choice.add_argument("--references", action="store_true", help="no other solutions")
-    choice.add_argument("--solutions", type=Path, metavar="DIR", help="only these solutions")
-    options = parser.parse_args()
-    if unknown := set(options.lectures) - set(lectures()):
-        parser.error(f"there is no suite for lecture {min(unknown)}")
-    if options.solutions and not any(mutants(folder=options.solutions)):
-        parser.error(f"{options.solutions} has no mutant, such as lecture2/NAME.toml")
-    if options.turns < 1:
-        parser.error("--turns has to be at least 1")
-    chosen = [None] if options.references else [None, OTHER_STYLES]
-    folders = [options.solutions] if options.solutions else chosen
-    main(options.lectures, folders, options.only or MEASURES, options.turns, options.misses)
+    main(sys.argv[1:])

@@ -11,16 +11,16 @@ from emulators.__main__ import main
 
 def no_answer(*_: object, **__: object) -> object:
     """Return an empty answer, without a replay."""
-    from emulators.why.answer import Why
+    from emulators.explanation.answer import Why
 
     return Why()
 
 
 if __name__ == "__main__":
     if sys.argv[1] == "untraced":
-        questions = ModuleType("emulators.why.questions")
-        vars(questions).update(explain=no_answer, ask=no_answer)
-        sys.modules[questions.__name__] = questions
+        queries = ModuleType("emulators.explanation.queries")
+        vars(queries).update(explain=no_answer, ask=no_answer)
+        sys.modules[queries.__name__] = queries
     sys.argv[1] = "grade"
     if main() != 1:
         sys.exit(f"{' '.join(sys.argv[1:])}: no case has failed")

@@ -1,11 +1,13 @@
 """The benchmark `why` knows which lines a report should show, and which ones it does."""
 
-from pathlib import Path
-
 import pytest
 
 from benchmarks import why
-from benchmarks.changed_lines import chance, changed_lines, own_lines
+from benchmarks.changed_lines import changed_lines
+from benchmarks.release import DATA
+from benchmarks.wrong_programs import program_of
+from emulators.explanation.answer import Why, WhyLine, WhyStep
+from emulators.grading.mutants import mutants
 from emulators.grading.suites import suite
 
 RIGHT = '''\
@@ -37,25 +39,49 @@ def test_a_report_should_show_a_changed_line_or_the_code_beside_a_dropped_one(ol
     assert changed_lines(RIGHT, RIGHT.replace(old, new)) == lines
 
 
-def test_the_own_lines_are_the_code_of_functions_that_the_template_does_not_have():
-    assert own_lines(RIGHT, f'{RIGHT}def g():\n    """Mine."""\n    return 1\n') == {10, 12}
+OUTPUT = """\
+  failed                0/2  It works.
+
+FAILED 0/2  It works.
+  1. Device 0 starts.
+
+  exercise1.py, in f
+       3  if a:  # True
+  >    4      b = 1
+              # b = 1
+
+FAILED 0/1  It ends.
+       9  return a
+       8  in_another_file()
+"""
 
 
-@pytest.mark.parametrize(("drawn", "expected"), [(0, 0), (1, 1 / 2), (2, 5 / 6), (12, 1)])
-def test_the_chance_is_that_of_drawing_without_replacement(drawn, expected):
-    assert chance({1, 2, 3, 4}, {1, 2, 9}, drawn) == pytest.approx(expected)
+@pytest.mark.parametrize(
+    ("faulty", "is_shown", "is_near", "marks_other_line"),
+    [(4, True, True, False), (9, True, True, True), (7, False, True, True), (8, False, True, True)],
+)
+def test_an_output_is_scored_by_its_lines_of_the_students_file(
+    faulty, is_shown, is_near, marks_other_line
+):
+    assert why.score_output(OUTPUT, RIGHT, [faulty]) == (is_shown, is_near, 2, 13, marks_other_line)
 
 
-def test_only_lines_of_the_students_file_count():
-    text = "sends (line 3) at a/exercise1.py,\n line 5, in run; given.py, line 7"
-    lines = [{"file": "a/exercise1.py", "line": 4}, {"file": "given.py", "line": 6}]
-    case, file = {"text": text, "why": {"lines": lines}}, Path("exercise1.py")
-    assert (why.lines_in_text(case, file), why.lines_of_why(case, file)) == ({3, 5}, {4})
+def test_a_line_that_is_two_lines_of_code_away_is_no_neighbor():
+    assert not why.score_output("       9  return a\n", RIGHT, [7]).shows_fault_or_neighbor
+
+
+@pytest.mark.parametrize("second_file", ["exercise1.py", "given.py"])
+def test_the_lines_of_an_explanation_are_read_from_its_text(second_file):
+    lines = WhyLine("exercise1.py", 3, "f", "if a:"), WhyLine(second_file, 4, "g", "b()", "", True)
+    text = Why(steps=(WhyStep("Device 0 starts.", lines=(0, 1)),), lines=lines).text()
+    assert why.code_rows("\n".join(text)) == [(3, "if a:", False), (4, "b()", True)]
 
 
 @pytest.mark.slow
 def test_the_mutants_of_a_solution_in_another_style_are_caught(tmp_path):
-    programs = [*why.planted(7, why.OTHER_STYLES, tmp_path)]
-    assert programs
-    for mutant, file, *_ in programs:
-        assert mutant.missed(suite(7), file.parent, mutant.seed) == []
+    solutions = DATA / "other_styles"
+    chosen = list(mutants(7, solutions))
+    assert chosen
+    for mutant in chosen:
+        program = program_of(mutant, tmp_path, solutions)
+        assert mutant.missed(suite(7), program.folder, mutant.seed) == []
