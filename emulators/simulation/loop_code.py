@@ -13,9 +13,10 @@ from dataclasses import dataclass, field
 from types import CodeType
 from typing import NamedTuple
 
-from emulators.inspection.source import cached_source_lines, syntax_tree_or_empty
+from emulators.inspection.source import current_source_text, syntax_tree_or_empty
 
 _NAMING_OPCODES = frozenset({*dis.hasname, *dis.haslocal, *dis.hasfree})
+_FORMAT_METHODS = ("format", "format_map")
 _PLAIN_NODES = (
     ast.Name,
     ast.Attribute,
@@ -34,12 +35,13 @@ _PLAIN_NODES = (
 
 @dataclass
 class LineNames:
-    """The names that the instructions of one line use, and whether they import or iterate."""
+    """The names that the instructions of one line use, and whether they iterate."""
 
     all: set[str] = field(default_factory=set)
     """Variables and attributes alike."""
     global_variables: set[str] = field(default_factory=set)
-    has_import: bool = False
+    has_unnamed_reads: bool = False
+    """Whether it imports, or reads attributes by way of a pattern or a format string."""
     has_iteration: bool = False
 
 
@@ -60,13 +62,15 @@ def names_by_line(code: CodeType) -> dict[int, LineNames]:
         names = lines[line_by_offset[instruction.offset]]
         if instruction.opname == "FOR_ITER":
             names.has_iteration = True
+        elif instruction.opname == "MATCH_CLASS":
+            names.has_unnamed_reads = True
         if instruction.opcode not in _NAMING_OPCODES:
             continue
         argument = instruction.argval
         # Since Python 3.13, one instruction may load or store two local variables.
         names.all.update(argument if isinstance(argument, tuple) else [argument])
-        if instruction.opname.startswith("IMPORT"):
-            names.has_import = True
+        if instruction.opname.startswith("IMPORT") or argument in _FORMAT_METHODS:
+            names.has_unnamed_reads = True
         elif instruction.opname.endswith(("_GLOBAL", "_GLOBALS", "_NAME")):
             names.global_variables.add(argument)
     return lines
@@ -76,7 +80,7 @@ class FileOutline:
     """The ``while`` loops and the tallies of a source file."""
 
     def __init__(self, file: str) -> None:
-        tree = syntax_tree_or_empty("".join(cached_source_lines(file)))
+        tree = syntax_tree_or_empty(current_source_text(file))
         statements = [node for node in ast.walk(tree) if isinstance(node, ast.stmt)]
         self.loops = {
             node.lineno: WhileLoop(

@@ -154,7 +154,7 @@ class LoopProof:
         if code not in self._names:
             self._names[code] = names_by_line(code)
         names = self._names[code][number]
-        if names.has_import:
+        if names.has_unnamed_reads:
             raise HiddenState
         outline = self._outline_of(code)
         tally = outline.tallies.get(number, "") if outline else ""
@@ -203,7 +203,7 @@ class LoopProof:
             return False
         lines = self._executed.values()
         names = {name for line in lines for name in line.names.all}
-        reader = StateReader(names, self._unread_tallies(), self._values_left)
+        reader = StateReader(names, self._unread_tallies(), self._names.keys(), self._values_left)
         roots = [frame.f_lasti, *reader.variables(frame.f_locals)]
         for line in lines:
             variables = line.names.global_variables

@@ -16,6 +16,7 @@ from contextlib import suppress
 from types import (
     BuiltinFunctionType,
     CellType,
+    CodeType,
     FunctionType,
     MemberDescriptorType,
     MethodType,
@@ -48,7 +49,7 @@ _STATELESS_TYPES = (MemberDescriptorType, type(vars(_Pair)["first"]))
 """The descriptors of slots, and of the fields of named tuples."""
 _TALLY_TYPES = (int, float, str, list, deque)
 _PURE_BUILTINS = frozenset(
-    {"abs", "all", "any", "callable", "chr", "divmod", "format", "hasattr", "isinstance"}
+    {"abs", "all", "any", "callable", "chr", "divmod", "hasattr", "isinstance"}
     | {"issubclass", "iter", "len", "max", "min", "next", "ord", "pow", "print", "repr", "round"}
     | {"sorted", "sum"}
 )
@@ -59,16 +60,23 @@ _HARMLESS_SPECIAL_NAMES = frozenset({"__init__", "__name__", "__class__"})
 class StateReader:
     """Takes fingerprints for lines that use `names`, until it has visited `budget` values.
 
-    A number, text or list under one of the `tallies` is left out.
+    A number, text or list under one of the `tallies` is left out. The lines are in `executed_code`.
     """
 
-    def __init__(self, names: Collection[str], tallies: Collection[str], budget: int) -> None:
+    def __init__(
+        self,
+        names: Collection[str],
+        tallies: Collection[str],
+        executed_code: Collection[CodeType],
+        budget: int,
+    ) -> None:
         special_names = {name for name in names if name.startswith("__") and name.endswith("__")}
         if not special_names <= _HARMLESS_SPECIAL_NAMES:  # such as `__dict__`, which reaches all
             raise HiddenState
         self.budget = budget
         self._names = sorted(names)
         self._tallies = tallies
+        self._executed_code = executed_code
 
     def variables(
         self, namespace: Mapping[str, Any], names: Iterable[str] | None = None
@@ -125,17 +133,27 @@ class StateReader:
             yield from (value.fget, value.fset, value.fdel)
         elif kind in (staticmethod, classmethod):
             yield value.__func__
+        elif issubclass(kind, set) and "pop" in self._names:
+            raise HiddenState  # a set remembers where `pop` has stopped
         elif kind not in _STATELESS_TYPES:
             yield from _contents_of(value)
             yield from self._attributes_of(value)
 
     def _parts_of_class(self, kind: type) -> Iterator[Any]:
-        yield id(kind)
+        yield from (id(kind), type(kind))
         for base in kind.__mro__:
             if not has_hidden_c_state(base):
                 yield from self.variables(vars(base))
+                yield from self._executed_methods_of(base)
             elif base.__module__ != "builtins" and base not in (deque, defaultdict, OrderedDict):
                 raise HiddenState  # as for `datetime`, whose method `now` reads the clock
+
+    def _executed_methods_of(self, kind: type) -> Iterator[FunctionType]:
+        """Yield the methods that have run. No line names `__init__`, but its defaults are state."""
+        for value in vars(kind).values():
+            function = value.__func__ if type(value) in (staticmethod, classmethod) else value
+            if type(function) is FunctionType and function.__code__ in self._executed_code:
+                yield function
 
     def _parts_of_function(self, function: Any) -> Iterator[Any]:
         if type(function) is FunctionType:

@@ -14,7 +14,7 @@ from emulators.stand_ins.output_capture import capture_output
 from tests.framework import making
 
 PROGRAM = """
-import collections, enum, itertools, random, time
+import collections, dataclasses, enum, itertools, random, time
 
 TURNS = 20_000
 total = 0
@@ -36,6 +36,16 @@ class Box:
     @level.setter
     def level(self, value):
         if value > TURNS:
+            raise StopIteration
+
+@dataclasses.dataclass
+class Ticket:
+    number: int = dataclasses.field(default_factory=itertools.count().__next__)
+
+class Visit:
+    def __init__(self, earlier=[]):
+        earlier.append(0)
+        if len(earlier) > TURNS:
             raise StopIteration
 
 class Node:
@@ -89,6 +99,12 @@ FINITE = {
     "a method called append": "while True:\n    self.box.append(0)",
     "a setter": "while True:\n    n += 1\n    self.box.level = n",
     "a hidden attribute": "self.x = [1] * TURNS + [0]\nwhile vars(self)['x'].pop(0):\n    pass",
+    "a default factory": "while Ticket().number < TURNS:\n    pass",
+    "a constructor's default": "while True:\n    Visit()",
+    "a pattern": "while True:\n self.tries += 1\n match self:\n  case Node(tries=9000): break",
+    "a format string": "while '{0.tries}'.format(self) != '9000':\n    self.tries += 1",
+    "a generator of its own": "own = random.Random(1)\nwhile own.random() > 0.001:\n    pass",
+    "a set's next item": "pool = {0, 1, 2, 3}\nwhile pool.pop() != 3:\n    pool |= {0, 1, 2, 3}",
 }
 
 
@@ -126,6 +142,12 @@ def test_a_loop_that_repeats_its_state_is_proven_endless(tmp_path, monkeypatch, 
 def test_a_loop_that_ends_is_not_interrupted(tmp_path, monkeypatch, loop):
     monkeypatch.setattr(watchdog, "_proof_delay", float("inf"))
     assert not run_with_proof(tmp_path, loop)
+
+
+def test_a_file_that_was_edited_since_the_last_proof_is_read_again(tmp_path, monkeypatch):
+    monkeypatch.setattr(watchdog, "_proof_delay", float("inf"))
+    assert run_with_proof(tmp_path, "while True:\n    n += 1\n    n += 1")
+    assert not run_with_proof(tmp_path, "while True:\n    n += 1\n    if n > TURNS: break")
 
 
 def test_no_second_call_of_the_main_thread_is_requested_during_the_first():
