@@ -6,10 +6,10 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 
 from emulators.base.phrases import replace_unprintable
+from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import Why
 from emulators.explanation.answer_sentence import sentence_on
 from emulators.explanation.dependences import Graph, IsGiven, Link, may_have_effect
-from emulators.explanation.effects_of_steps import effects_by_cause
 from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.faults import fault_steps
 from emulators.explanation.history import History
@@ -27,6 +27,7 @@ from emulators.explanation.slicing import (
 from emulators.explanation.slicing_criteria import Lead, Leads
 from emulators.explanation.status_text import notes_on
 from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.step_effects import effects_by_cause
 from emulators.explanation.timeline import Timeline
 from emulators.properties import subjects
 from emulators.properties.subjects import Subject
@@ -39,10 +40,15 @@ _MIN_SELECTED = 3
 """So many statements stay even if the explanation then has too many rows."""
 _MOST_FOLLOWED = 8
 """Subjects whose chains are followed."""
-_UNNAMED, _OF_VALUE = 1.7, 0.6
-"""How much farther a mere event of a violation is than its subjects, and nearer a value."""
-_BESIDE_OMISSION, _OF_BYSTANDER = 1.5, 3.5
-"""How much farther the other lines are if an omission explains the failure, and other devices."""
+
+# What is added to the distance at which a slice starts.
+_UNNAMED = 1.7
+"""For an event that a violation only lists, beside the subjects that it names."""
+_OF_VALUE = -0.6
+_BESIDE_KNOWN_LINE = 1.5
+"""For all other lines, once the line is known at which things went wrong."""
+_OF_BYSTANDER = 3.5
+"""In that case, for the lines of other devices and those that merely stand nearby."""
 
 
 @dataclass
@@ -154,7 +160,7 @@ def starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterato
         if named and lead.subject not in named:
             offset += _UNNAMED
         if lead.subject.kind == subjects.VALUE:
-            offset -= _OF_VALUE
+            offset += _OF_VALUE
         for execution, link, rank in lead.starts:
             yield Reached(offset + link.length(rank), execution, link)
 
@@ -164,7 +170,7 @@ def _move_away(start: Reached, omission: StepDraft | None) -> Reached:
     if start.link in BESIDE or (omission and start.execution.cause.device != omission.device):
         return start._replace(distance=start.distance + _OF_BYSTANDER)
     if omission or start.link is not Link.DECIDES:
-        return start._replace(distance=start.distance + _BESIDE_OMISSION)
+        return start._replace(distance=start.distance + _BESIDE_KNOWN_LINE)
     return start
 
 
@@ -177,13 +183,13 @@ def _central_causes(leads: Sequence[Lead]) -> list[Cause]:
 def _raising_executions(leads: Sequence[Lead]) -> list[Execution]:
     """Return the execution that has raised an exception, if the violation is one."""
     for lead in leads:
-        if lead.happening and lead.happening.event[0] == "fail" and lead.decisive:
+        if lead.happening and lead.happening.kind == "fail" and lead.decisive:
             return [lead.decisive]
     return []
 
 
 def _is_misaddressed(leads: Sequence[Lead]) -> bool:
-    return any(lead.happening and lead.happening.event[0] == "undeliverable" for lead in leads)
+    return any(lead.happening and lead.happening.kind == "undeliverable" for lead in leads)
 
 
 def _fit(graph: Graph, parts: _Parts) -> Why:
@@ -242,4 +248,4 @@ def _message_behind(lead: Lead) -> int:
     causes = [*(change.cause for change in lead.changes[-1:]), *lead.handled]
     causes += [fact.cause for fact in (lead.happening, lead.decisive) if fact]
     cause = next(filter(None, causes), None)
-    return int(cause.event[3][1]) if cause and cause.event else 0
+    return cause.envelope[SERIAL] if cause and cause.envelope else 0

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple, Protocol
 
 import msgspec
 
+from emulators.events.envelopes import RawEnvelope
 from emulators.events.model import RawEvent
 from emulators.events.snapshots import ABSENT, CONTAINERS, OPAQUE, is_whole, part_of, snapshot
 from emulators.explanation.statements import Function, Kind, Statement
@@ -57,6 +58,15 @@ class Cause(msgspec.Struct, eq=False):
     taken_by: Execution | None = None
     is_used: bool = False
     is_merged: bool = False
+
+    @property
+    def envelope(self) -> RawEnvelope | None:
+        """The message whose receipt is this cause, if it is one."""
+        if self.event is None:
+            return None
+        envelope: RawEnvelope
+        _, _, _, envelope = self.event
+        return envelope
 
 
 class Execution(msgspec.Struct, eq=False):

@@ -39,7 +39,7 @@ def fault_steps(
     faults = [
         happening
         for happening in history.happenings
-        if happening.event[0] in FAULT_BY_EVENT and happening.clock <= clock
+        if happening.kind in FAULT_BY_EVENT and happening.clock <= clock
     ]
     if not faults:
         return []
@@ -58,8 +58,8 @@ def fault_steps(
     distinct = {fault.number: fault for fault in chosen if position_of_event(fault) not in told}
     drafts = [_describe_fault(history, fault) for fault in distinct.values()]
     # A message to a device that is down says no more than the crash does.
-    down = {fault.event[2] for fault in chosen if fault.event[0] == "crash"}
-    losses = [loss for loss in losses if loss.event[2] not in down and loss.number not in distinct]
+    down = {fault.device for fault in chosen if fault.kind == "crash"}
+    losses = [loss for loss in losses if loss.device not in down and loss.number not in distinct]
     if losses:
         drafts.insert(min(len(drafts), _MAX_FAULTS - 1), _describe_losses(history, losses))
     return drafts[:_MAX_FAULTS]
@@ -72,7 +72,7 @@ def _losses_that_matter(
     devices: Collection[int | None],
 ) -> list[Happening]:
     """Return the losses of the messages that the violation names, or else of the likeliest ones."""
-    losses = [fault for fault in faults if fault.event[0] == "lose"]
+    losses = [fault for fault in faults if fault.kind == "lose"]
     named = _named_messages(leads)
     if of_named := [loss for loss in losses if envelope_of(loss)[SERIAL] in named]:
         return of_named
@@ -109,8 +109,8 @@ def _faults_of_messages(
     history: History, faults: Sequence[Happening], leads: Sequence[Lead], causes: Sequence[Cause]
 ) -> Iterator[Happening]:
     """Yield the last duplication, delay and forgery of a message that a step receives."""
-    receipts = [receipt for cause in causes for receipt in (cause, *cause.batch) if receipt.event]
-    serials = {receipt.event[3][SERIAL] for receipt in receipts if receipt.event}
+    receipts = [receipt for cause in causes for receipt in (cause, *cause.batch)]
+    serials = {receipt.envelope[SERIAL] for receipt in receipts if receipt.envelope}
     originals = {history.original_of(serial) for serial in serials | _named_messages(leads)}
     receivers = {cause.device for cause in causes}
     kinds = {"duplicate", "delay", "corrupt"}
@@ -132,7 +132,8 @@ def _faults_of_devices(
     steps: Sequence[StepDraft],
 ) -> Iterator[Happening]:
     """Yield the last fault of each device of the steps, and of those that they counted on."""
-    senders = {step.cause.event[3][SENDER] for step in steps if step.cause and step.cause.event}
+    envelopes = (step.cause.envelope for step in steps if step.cause)
+    senders = {envelope[SENDER] for envelope in envelopes if envelope}
     unreachable = {envelope_of(loss)[DESTINATION] for loss in losses}
     counted_on = senders | unreachable | _heard_from(history, devices)
     told = {step.device for step in steps if step.is_fault}

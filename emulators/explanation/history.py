@@ -32,6 +32,25 @@ class Happening(NamedTuple):
     cause: Cause | None
     execution: Execution | None
 
+    @property
+    def kind(self) -> str:
+        """The kind of the event."""
+        kind, _, _, _ = self.event
+        return kind
+
+    @property
+    def time(self) -> int:
+        """The virtual time of the event, in ticks."""
+        _, time, _, _ = self.event
+        return time
+
+    @property
+    def device(self) -> int | None:
+        """The device at which the event has happened, if any."""
+        index: int | None
+        _, _, index, _ = self.event
+        return index
+
 
 class History:
     """What a tracer has seen of a run, with the `values` among some subjects.

@@ -9,7 +9,6 @@ from emulators.base.device_names import capitalize_first
 from emulators.base.phrases import replace_unprintable
 from emulators.events.envelopes import SERIAL
 from emulators.explanation.answer import WhyLine, WhyStep
-from emulators.explanation.effects_of_steps import StepEffect, effect_of_event
 from emulators.explanation.executions import (
     MESSAGE,
     OUTSIDE,
@@ -25,6 +24,7 @@ from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of, lis
 from emulators.explanation.positions import Position, position_of_cause, position_of_execution
 from emulators.explanation.statements import Kind
 from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.step_effects import StepEffect, effect_of_event
 from emulators.explanation.step_text import cause_text, name_of, when_of
 
 _MAX_PRINTED_PER_STEP = 3
@@ -169,7 +169,8 @@ class Timeline:
     def _continues(
         self, part: list[Execution], rest: list[Execution], interruptions: Sequence[Position]
     ) -> bool:
-        previous, execution = part[-1], rest[0]
+        previous = part[-1]
+        execution = rest[0]
         if execution.outer is previous:
             return True
         start = position_of_execution(self._history, previous)
@@ -244,7 +245,7 @@ class Timeline:
         return f"{self._lead_in(cause, is_opening)}, {name} continues in {function}()"
 
     def _finish(self, draft: StepDraft, lines: tuple[int, ...], printed: list[str]) -> WhyStep:
-        event = draft.cause.event if draft.cause else None
+        envelope = draft.cause.envelope if draft.cause else None
         if len(printed) > _MAX_PRINTED_PER_STEP:
             kept = _MAX_PRINTED_PER_STEP - 1
             printed = [*printed[:kept], f"… and {len(printed) - kept:,} more lines"]
@@ -253,7 +254,7 @@ class Timeline:
             replace_unprintable(draft.effect),
             min(draft.step, self._history.steps + 1),
             draft.device,
-            event[3][SERIAL] if event else 0,
+            envelope[SERIAL] if envelope else 0,
             draft.is_fault,
             lines,
             tuple(printed),
@@ -313,7 +314,7 @@ def _is_told_by_line(effect: StepEffect, shown: Sequence[Execution]) -> bool:
     if effect.execution not in shown:
         return False
     if effect.happening is not None:
-        return effect.happening.event[0] in ("send", "undeliverable")
+        return effect.happening.kind in ("send", "undeliverable")
     return effect.execution is not None and effect.text in effect_of(effect.execution)
 
 

@@ -159,7 +159,8 @@ def _describe_unsent(
     is_about_others = any(lead.subject.device not in (None, device) for lead in leads)
     if last_receipt is None or not (is_about_others or history.waiting):
         return ""
-    received, sent = _message_of(last_receipt), _message_of(last_send)
+    received = _message_of(last_receipt)
+    sent = _message_of(last_send)
     return f"It never sent anything after it received {received}. It last sent {sent}."
 
 

@@ -37,9 +37,8 @@ def unread_by(history: History, device: int | None) -> list[Happening]:
 
 def events_of(history: History, device: int | None, kind: str) -> list[Happening]:
     """Return the events of one kind at a device, in order."""
-    own = []
-    for happening in history.happenings:
-        own_kind, _, own_device, _ = happening.event
-        if own_kind == kind and own_device == device:
-            own.append(happening)
-    return own
+    return [
+        happening
+        for happening in history.happenings
+        if happening.kind == kind and happening.device == device
+    ]

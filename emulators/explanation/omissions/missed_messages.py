@@ -110,7 +110,7 @@ def _ends_a_batch(history: History, read: Execution) -> bool:
     """Return whether a read has only found that there is no more mail after that just received."""
     receipts = events_of(history, read.cause.device, "receive")
     return any(
-        receipt.clock <= read.number and receipt.event[1] == read.cause.time for receipt in receipts
+        receipt.clock <= read.number and receipt.time == read.cause.time for receipt in receipts
     )
 
 

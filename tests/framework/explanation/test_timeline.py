@@ -93,5 +93,6 @@ def test_no_step_has_more_than_three_lines(tmp_path):
 
 
 def test_the_lines_of_an_explanation_that_was_stored_without_their_steps_follow_the_steps():
-    step, line = WhyStep("Device 0 starts."), WhyLine("old.py", 7, "run", "x = 1")
+    step = WhyStep("Device 0 starts.")
+    line = WhyLine("old.py", 7, "run", "x = 1")
     assert Why(steps=(step,), lines=(line,)).timeline() == [(step, []), (None, [line])]

@@ -83,7 +83,7 @@ def _effects_on(
         effects += [(cause, _effect_on_value(graph, cause, watched)) for watched in own]
 
     happening = lead.happening
-    if happening is not None and happening.event[0] not in FAULT_BY_EVENT and not lead.handled:
+    if happening is not None and happening.kind not in FAULT_BY_EVENT and not lead.handled:
         effects.append((happening.cause, effect_of_event(history, happening)))
     return effects
 
