@@ -9,8 +9,6 @@ from typing import Any
 
 import msgspec
 
-MOST_LINES = 12
-"""No list in an explanation is longer than this, in any release."""
 _WIDTH = 98
 _VALUE_INDENT = " " * 9
 

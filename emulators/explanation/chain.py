@@ -14,15 +14,17 @@ from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.faults import fault_steps
 from emulators.explanation.history import History
 from emulators.explanation.omissions.lost_state import find_loss_in_restart
-from emulators.explanation.omissions.search import find_omissions
+from emulators.explanation.omissions.search import Omissions, find_omissions
 from emulators.explanation.reporting import with_device_names
 from emulators.explanation.selection import select_executions
 from emulators.explanation.slicing import (
     BESIDE,
     Reached,
+    Role,
     length_along_values,
     length_within_step,
     nearest,
+    role_of,
 )
 from emulators.explanation.slicing_criteria import Lead, Leads
 from emulators.explanation.status_text import notes_on
@@ -48,7 +50,9 @@ _OF_VALUE = -0.6
 _BESIDE_KNOWN_LINE = 1.5
 """For all other lines, once the line is known at which things went wrong."""
 _OF_BYSTANDER = 3.5
-"""In that case, for the lines of other devices and those that merely stand nearby."""
+"""In that case, for the lines that merely stand nearby."""
+_OF_OTHER_DEVICE = 2.0
+"""For the lines of the other devices, if an omission of one device explains the failure."""
 
 
 @dataclass
@@ -82,7 +86,7 @@ def chain(
         lead for lead in leads if lead.subject.kind == subjects.DEVICE and lead not in central
     ]
 
-    starts = list(starts_of(leads, named))
+    starts = list(_starts_of(leads, named))
     omissions = find_omissions(graph, leads, central, starts)
 
     raising = _raising_executions(leads)
@@ -90,11 +94,9 @@ def chain(
     reached = omissions.reached
     if omissions.certain or raising or _is_misaddressed(leads):
         # The line at which things went wrong is known, so the rest of the run matters less.
-        starts = [_move_away(start, omissions.certain) for start in starts]
-        reached = nearest(graph, [*starts, *omissions.starts], length_along_values)
+        reached = _slice_from_known_line(graph, starts, omissions)
     if omissions.certain is None:
-        decisive = [lead.decisive for lead in leads if lead.decisive]
-        required += [execution for execution in decisive if not is_given(execution.statement)][:1]
+        required += _decisive_executions(graph, leads)[:1]
 
     parts = _Parts(
         leads=followed,
@@ -153,7 +155,7 @@ def _graph(history: History, about: Sequence[Subject], is_given: IsGiven) -> Gra
     return Graph(history, [key for key in keys if isinstance(key, int)], is_given)
 
 
-def starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterator[Reached]:
+def _starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterator[Reached]:
     """Return where the search begins; each further subject is a little farther away."""
     for place, lead in enumerate(lead for lead in leads if lead.starts):
         offset = Link.SUBJECT.length(place)
@@ -165,13 +167,40 @@ def starts_of(leads: Sequence[Lead], named: Collection[Subject] = ()) -> Iterato
             yield Reached(offset + link.length(rank), execution, link)
 
 
-def _move_away(start: Reached, omission: StepDraft | None) -> Reached:
-    """Return a start that is farther away, unless it bears directly on a failure."""
-    if start.link in BESIDE or (omission and start.execution.cause.device != omission.device):
-        return start._replace(distance=start.distance + _OF_BYSTANDER)
-    if omission or start.link is not Link.DECIDES:
-        return start._replace(distance=start.distance + _BESIDE_KNOWN_LINE)
-    return start
+def _slice_from_known_line(
+    graph: Graph, starts: Sequence[Reached], omissions: Omissions
+) -> list[Reached]:
+    """Return a slice that follows the values of the known line, and neglects other devices."""
+    certain = omissions.certain
+    moved = list(omissions.starts)
+    for start in starts:
+        if start.link in BESIDE:
+            moved.append(_farther(start, _OF_BYSTANDER))
+        elif certain is not None or start.link is not Link.DECIDES:
+            moved.append(_farther(start, _BESIDE_KNOWN_LINE))
+        else:
+            moved.append(start)
+    reached = nearest(graph, moved, length_along_values)
+    if certain is None:
+        return reached
+    involved = (certain.device, None)  # constants belong to no device
+    return [
+        entry if entry.execution.cause.device in involved else _farther(entry, _OF_OTHER_DEVICE)
+        for entry in reached
+    ]
+
+
+def _farther(entry: Reached, distance: float) -> Reached:
+    return entry._replace(distance=entry.distance + distance)
+
+
+def _decisive_executions(graph: Graph, leads: Sequence[Lead]) -> list[Execution]:
+    """Return the student's executions that have made the subjects as they are."""
+    return [
+        execution
+        for execution in filter(None, (lead.decisive for lead in leads))
+        if not graph.is_given(execution.statement) and role_of(graph, execution) is not Role.OUTPUT
+    ]
 
 
 def _central_causes(leads: Sequence[Lead]) -> list[Cause]:
@@ -208,7 +237,7 @@ def _fit(graph: Graph, parts: _Parts) -> Why:
     ][:_MAX_STEPS_WITHOUT_LINES]
     while True:
         drafts = timeline.drafts_of(selected, context, parts.omissions)
-        faults = fault_steps(history, parts.leads, drafts, parts.clock)
+        faults = fault_steps(history, parts.leads, drafts, selected, parts.clock)
         steps, lines = timeline.build(selected, context, [*parts.omissions, *faults])
         why = Why(
             sentence=replace_unprintable(parts.sentence),

@@ -18,9 +18,9 @@ from emulators.events.envelopes import (
     RawEnvelope,
 )
 from emulators.events.text_output import format_fault_reason
-from emulators.explanation.executions import Cause
+from emulators.explanation.executions import Cause, Execution
 from emulators.explanation.history import Happening, History
-from emulators.explanation.omissions.mailboxes import envelope_of
+from emulators.explanation.mailboxes import READS_OF_MAIL, envelope_of
 from emulators.explanation.positions import position_of_event
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.step_draft import StepDraft
@@ -33,14 +33,24 @@ _OF_DEVICES = ("restart", "crash", "timeout", "switch", "pause")
 
 
 def fault_steps(
-    history: History, leads: Sequence[Lead], steps: Sequence[StepDraft], clock: int
+    history: History,
+    leads: Sequence[Lead],
+    steps: Sequence[StepDraft],
+    shown: Sequence[Execution],
+    clock: int,
 ) -> list[StepDraft]:
-    """Return a step for each fault before `clock` that has a part in the other `steps`."""
+    """Return a step for each fault before `clock` that has a part in the other `steps`.
+
+    The `shown` executions are those under the steps.
+    """
     faults = [
         happening
         for happening in history.happenings
         if happening.kind in FAULT_BY_EVENT and happening.clock <= clock
     ]
+    if leads and _is_local_exception(leads[0], shown):
+        device = leads[0].subject.device
+        faults = [fault for fault in faults if fault.kind in _OF_DEVICES and fault.device == device]
     if not faults:
         return []
     causes = [step.cause for step in steps if step.cause is not None]
@@ -63,6 +73,16 @@ def fault_steps(
     if losses:
         drafts.insert(min(len(drafts), _MAX_FAULTS - 1), _describe_losses(history, losses))
     return drafts[:_MAX_FAULTS]
+
+
+def _is_local_exception(lead: Lead, shown: Sequence[Execution]) -> bool:
+    """Return whether the failure is an exception for which no message, or lack of one, matters."""
+    if lead.happening is None or lead.happening.kind != "fail":
+        return False
+    return not any(
+        execution.messages or not execution.statement.effects.isdisjoint(READS_OF_MAIL)
+        for execution in shown
+    )
 
 
 def _losses_that_matter(
@@ -173,7 +193,8 @@ def _describe_losses(history: History, losses: Sequence[Happening]) -> StepDraft
     else:
         classes = {envelope[CLASS].__name__ for envelope in envelopes}
         noun = f"{classes.pop()} messages" if len(classes) == 1 else "messages"
-        text = f"{len(losses):,} {noun} {_describe_routes(history, envelopes)} are lost"
+        count = f"At least {len(losses):,}" if history.gaps else f"{len(losses):,}"
+        text = f"{count} {noun} {_describe_routes(history, envelopes)} are lost"
     reasons = {format_fault_reason(envelope) for envelope in envelopes}
     if len(reasons) == 1:
         text += with_names(reasons.pop(), history.names)

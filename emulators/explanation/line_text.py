@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from emulators.base.device_names import NO_NAMES, Names, device_name
-from emulators.events.envelopes import DESTINATION
+from emulators.events.envelopes import DESTINATION, RawEnvelope
 from emulators.events.outlines import Collection, Record, Word
 from emulators.events.snapshots import ABSENT, OPAQUE, is_whole
 from emulators.events.value_text import format_message, format_value
@@ -221,15 +221,23 @@ class _Line:
 
     def _sent(self) -> Iterator[str]:
         sent = [
-            event[3] for event in self._execution.events if event[0] in ("send", "undeliverable")
+            (kind, envelope)
+            for kind, _, _, envelope in self._execution.events
+            if kind in ("send", "undeliverable")
         ]
         if sent:
             self._said.update(self._values)
-            destination = sent[0][DESTINATION]
-            whom = device_name(destination, self._names) if type(destination) is int else "nobody"
-            if destination == self._execution.cause.device:
-                whom = "itself"
-            yield f"sends {format_message(sent[0])} to {whom}{' and others' * (len(sent) > 1)}"
+            kind, envelope = sent[0]
+            others = " and others" if len(sent) > 1 else ""
+            yield f"sends {format_message(envelope)} to {self._receiver(kind, envelope)}{others}"
+
+    def _receiver(self, kind: str, envelope: RawEnvelope) -> str:
+        destination = envelope[DESTINATION]
+        if kind == "undeliverable" and type(destination) is not int:  # it may be any object
+            return "nobody"
+        if int(destination) == self._execution.cause.device:
+            return "itself"
+        return device_name(int(destination), self._names)
 
     # -- the values that were used
 

@@ -10,7 +10,7 @@ from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of
 from emulators.explanation.same_turn import add_consistently
 from emulators.explanation.slicing import BESIDE, Reached, role_of
-from emulators.explanation.statements import Kind
+from emulators.explanation.statements import Kind, Statement
 
 _USUAL_LINES = 6
 _MAX_LINES = 8
@@ -23,6 +23,8 @@ _TO_TEXT = ("__str__", "__repr__")
 # What is added to the score of a line.
 _AFTER_VIOLATION = 2.5
 _NEEDS_ANOTHER_STEP = 0.6
+_STEP_ONLY_FOR_ROLE = 4.0
+"""For a condition such as ``if self.index == 0``, if it would be the only line of its step."""
 _FOR_EACH_ALIKE = 0.4
 _UNUSED_INITIALIZATION = 2.5
 _IN_CENTRAL_STEP = -0.6
@@ -88,17 +90,24 @@ def _score(graph: Graph, entry: Reached, central: Sequence[Cause]) -> float:
 def _is_initialization(execution: Execution) -> bool:
     """Return whether a statement gives a local variable a value that no message can affect."""
     statement = execution.statement
-    if not statement.binds or statement.function.is_body or statement.kind is not Kind.PLAIN:
-        return False
+    is_local = bool(statement.binds) and not statement.function.is_body
+    return is_local and statement.kind is Kind.PLAIN and _is_fixed(execution)
+
+
+def _is_fixed(execution: Execution) -> bool:
+    """Return whether a statement uses nothing but literals, the index and the number of devices."""
     attributes = {name.lstrip("_") for name, _ in execution.reads}
-    is_fixed = attributes <= FRAMEWORK_ATTRIBUTES - {"medium"} and not execution.inner
-    return is_fixed and set(statement.reads) <= {"self"}
+    if not attributes <= FRAMEWORK_ATTRIBUTES - {"medium"} or execution.inner:
+        return False
+    return set(execution.statement.reads) <= {"self"}
 
 
 def _cost_of_adding(execution: Execution, selected: Sequence[Execution]) -> float:
     """Prefer a line that fits under a step that is shown, and that is unlike the lines there."""
     in_step = [other for other in selected if other.cause is execution.cause]
     cost = _NEEDS_ANOTHER_STEP if _count_lines(in_step) % MAX_LINES_PER_STEP == 0 else 0.0
+    if not in_step and execution.statement.kind is Kind.TEST and _is_fixed(execution):
+        cost += _STEP_ONLY_FOR_ROLE
     alike = [
         other
         for other in in_step
@@ -114,18 +123,34 @@ def _is_informative(execution: Execution) -> bool:
         # Of the many calls of a sort key or the like, a single one says nothing.
         caller = execution.call.caller
         return caller is None or statement.lines[0] not in caller.statement.lines
-    if not statement.nodes or statement.is_endless:
+    if not statement.nodes or statement.is_endless or _is_routine_of_constructor(statement):
         return False
     return not function.is_enumeration and function.name not in _TO_TEXT
 
 
+def _is_routine_of_constructor(statement: Statement) -> bool:
+    """Return whether a statement is like ``self.number = number``, or ``super().__init__(…)``."""
+    if statement.function.name != "__init__":
+        return False
+    match statement.nodes[0]:
+        case ast.Assign(targets=[ast.Attribute(attr=attribute)], value=ast.Name(id=variable)):
+            return attribute.lstrip("_") == variable
+        case ast.Expr(value=ast.Call(func=ast.Attribute(attr="__init__"), args=arguments)):
+            passed = tuple(getattr(argument, "id", "") for argument in arguments)
+            return passed == statement.function.parameters[1 : len(passed) + 1]
+    return False
+
+
 def _is_new(execution: Execution, selected: Sequence[Execution]) -> bool:
-    """A line is shown once, but a comprehension may share it with one of its conditions."""
+    """A line is shown once. A comprehension and its condition must fit under one step together."""
     statement = execution.statement
     for other in selected:
-        is_same_file = other.statement.function.file == statement.function.file
-        is_part = other.outer is execution or execution.outer is other
-        if is_same_file and other.statement.lines[0] == statement.lines[0] and not is_part:
+        if other.outer is execution or execution.outer is other:
+            if _count_lines([other, execution]) > MAX_LINES_PER_STEP:
+                return False
+        elif other.statement.function.file == statement.function.file and (
+            other.statement.lines[0] == statement.lines[0]
+        ):
             return False
     return True
 

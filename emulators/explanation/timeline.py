@@ -21,6 +21,7 @@ from emulators.explanation.executions import (
 from emulators.explanation.history import History
 from emulators.explanation.line_text import effect_of
 from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of, list_lines
+from emulators.explanation.mailboxes import events_of
 from emulators.explanation.positions import Position, position_of_cause, position_of_execution
 from emulators.explanation.statements import Kind
 from emulators.explanation.step_draft import StepDraft
@@ -109,7 +110,8 @@ class Timeline:
         openings = {draft.cause: draft for draft in special}
         for cause, executions in of_cause.items():
             entries += self._entries_of(cause, executions, openings.get(cause), entries)
-        return sorted(entries, key=lambda entry: entry.position)
+        # If a receipt and a special step begin with the same line, the receipt comes first.
+        return sorted(entries, key=lambda entry: (entry.position, entry in of_special.values()))
 
     def _is_overtaken(
         self, execution: Execution, draft: StepDraft, selected: Sequence[Execution]
@@ -135,14 +137,19 @@ class Timeline:
         """Return the steps of one cause. It takes several if it has many lines."""
         interruptions = [entry.position for entry in others if entry.executions]
         parts = list(self._split(executions, interruptions)) or [[]]
+        if executions and cause.kind == MESSAGE:
+            start = position_of_cause(self._history, cause)
+            end = position_of_execution(self._history, executions[0])
+            if any(start <= other < end for other in interruptions):
+                parts.insert(0, [])  # the receipt, then the other step, and then these lines
         shown = [*executions, *(other for entry in others for other in entry.executions)]
         effects = self._effects_to_tell(cause, shown)
 
         entries = []
         for index, part in enumerate(parts):
             is_last = index == len(parts) - 1
-            end = None if is_last else parts[index + 1][0].number
-            own = [effect for effect in effects if end is None or effect.clock <= end]
+            limit = None if is_last else parts[index + 1][0].number
+            own = [effect for effect in effects if limit is None or effect.clock <= limit]
             effects = effects[len(own) :]
             draft: StepDraft | None
             if index == 0 and opening is not None:
@@ -171,7 +178,7 @@ class Timeline:
     ) -> bool:
         previous = part[-1]
         execution = rest[0]
-        if execution.outer is previous:
+        if execution.outer is previous and _has_room(part, execution):
             return True
         start = position_of_execution(self._history, previous)
         end = position_of_execution(self._history, execution)
@@ -191,9 +198,11 @@ class Timeline:
         history = self._history
         effects = self._effects.get(cause, [])
         sent = history.sent_for(cause)
-        if not effects and sent:
+        has_line_that_sends = any(other.cause is cause and other.events for other in shown)
+        if not effects and sent and not has_line_that_sends:
             first = effect_of_event(history, history.sends[sent[0]])
-            more = f" (and {len(sent) - 1} more)" if len(sent) > 1 else ""
+            count = "" if history.gaps else f"{len(sent) - 1:,} "
+            more = f" (and {count}more)" if len(sent) > 1 else ""
             effects = [first._replace(text=first.text + more)]
         return [effect for effect in effects if not _is_told_by_line(effect, shown)]
 
@@ -235,7 +244,12 @@ class Timeline:
         root = _root_call(part[0])
         name = name_of(root.owner, history.names)
         if _is_constructing(part[0]) and is_opening:
-            return "At the start" if root.owner is None else f"{capitalize_first(name)} is created"
+            if root.owner is None:
+                return "At the start"
+            crashes = events_of(history, root.owner, "crash")
+            if any(crash.clock <= part[0].number for crash in crashes):
+                return f"{capitalize_first(name)} is created anew, for its restart"
+            return f"{capitalize_first(name)} is created"
         if cause.kind == OUTSIDE:
             owner = "" if root.owner is None else f" on {name}"
             return f"The check calls {root.function.shown.name}(){owner}"
@@ -247,8 +261,7 @@ class Timeline:
     def _finish(self, draft: StepDraft, lines: tuple[int, ...], printed: list[str]) -> WhyStep:
         envelope = draft.cause.envelope if draft.cause else None
         if len(printed) > _MAX_PRINTED_PER_STEP:
-            kept = _MAX_PRINTED_PER_STEP - 1
-            printed = [*printed[:kept], f"… and {len(printed) - kept:,} more lines"]
+            printed = [*printed[: _MAX_PRINTED_PER_STEP - 1], "… and more"]
         return WhyStep(
             replace_unprintable(draft.text),
             replace_unprintable(draft.effect),

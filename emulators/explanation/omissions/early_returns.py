@@ -11,7 +11,7 @@ from emulators.events.value_text import format_message
 from emulators.explanation.dependences import Graph
 from emulators.explanation.executions import Execution
 from emulators.explanation.history import Happening, History
-from emulators.explanation.omissions.mailboxes import (
+from emulators.explanation.mailboxes import (
     envelope_of,
     events_of,
     unread_by,
@@ -88,9 +88,10 @@ def _describe_undone(
 def _named_devices(history: History, leads: Sequence[Lead]) -> Iterator[int | None]:
     """Yield the devices from which a violation expected more, the most certain one first."""
     for lead in leads:
-        if lead.subject.kind == subjects.IGNORED and lead.happening and not lead.handled:
-            destination = envelope_of(lead.happening)[DESTINATION]
-            if lead.happening in unread_by(history, destination):
+        send = lead.happening if lead.subject.kind == subjects.IGNORED else None
+        if send is not None and send.kind == "send" and not lead.handled:
+            destination = envelope_of(send)[DESTINATION]
+            if send in unread_by(history, destination):
                 yield destination
     for lead in leads:
         if lead.subject.kind in (subjects.DEVICE, subjects.MISSING):
@@ -123,10 +124,11 @@ def _partners_of(history: History, stuck: Sequence[int]) -> Iterator[int]:
     for _, _, sender, envelope in history.events("send"):
         if sender in stuck and envelope[DESTINATION] in returned:
             yield envelope[DESTINATION]
-    for device in returned:
-        sends = events_of(history, device, "send")
-        if not sends or any(envelope_of(send)[DESTINATION] in stuck for send in sends):
-            yield device
+    sends = list(history.events("send"))
+    yield from (sender for _, _, sender, envelope in sends if envelope[DESTINATION] in stuck)
+    # A device that has never sent anything may be one that only listens.
+    yield from (sender for _, _, sender, _ in sends)
+    yield from returned
 
 
 def _describe_unsent(

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from emulators.base.device_names import capitalize_first, device_name
 from emulators.events.outlines import Collection
-from emulators.explanation.dependences import STABLE, Graph, lost_by
+from emulators.events.snapshots import ABSENT
+from emulators.explanation.dependences import STABLE, Graph
 from emulators.explanation.executions import Execution, Write
 from emulators.explanation.history import Happening, History
 from emulators.explanation.line_text import change_text
-from emulators.explanation.omissions.mailboxes import events_of
+from emulators.explanation.mailboxes import events_of
 from emulators.explanation.positions import position_of_event, position_of_execution
 from emulators.explanation.slicing import Reached
 from emulators.explanation.slicing_criteria import Lead
@@ -25,31 +27,38 @@ _MAX_COPIES = 6
 _MAX_LOOK_BACK = 200
 
 
+class _Loss(NamedTuple):
+    """A value that is lost in a restart: the `change` in words, and the constructor's line."""
+
+    restart: Happening
+    change: str
+    reset_by: Execution | None
+
+
 def find_loss_in_restart(
     graph: Graph, leads: Sequence[Lead], reached: Sequence[Reached]
 ) -> StepDraft | None:
     """Return the restart in which a device has lost a value that the failure depends on."""
     history = graph.history
-    restart, change = next(_losses_in_restarts(history, leads, reached), (None, ""))
-    if restart is None:
+    loss = next(_losses_in_restarts(history, leads, reached), None)
+    if loss is None:
         return None
-    _, _, device, _ = restart.event
-    declaration = graph.constant(STABLE, device)
+    _, _, device, _ = loss.restart.event
     name = capitalize_first(device_name(device, history.names))
     return StepDraft(
-        position_of_event(restart),
+        position_of_event(loss.restart),
         f"{name} crashes and restarts.",
         device,
-        restart.step,
-        evidence=[declaration] if declaration else [],
-        effect=f"{change}: lost in the restart",
+        loss.restart.step,
+        evidence=list(filter(None, [graph.constant(STABLE, device), loss.reset_by])),
+        effect=f"{loss.change}: lost in the restart",
         is_fault=True,
     )
 
 
 def _losses_in_restarts(
     history: History, leads: Sequence[Lead], reached: Sequence[Reached]
-) -> Iterator[tuple[Happening, str]]:
+) -> Iterator[_Loss]:
     for lead in leads:
         for change in reversed(lead.changes[-2:]):
             if not change.is_restart:
@@ -57,16 +66,23 @@ def _losses_in_restarts(
             restarts = events_of(history, lead.subject.device, "restart")
             earlier = [restart for restart in restarts if restart.clock <= change.clock]
             if earlier:
-                watched = history.values[lead.subject]
-                yield earlier[-1], describe_change(watched, change.old, change.new)
+                text = describe_change(history.values[lead.subject], change.old, change.new)
+                yield _Loss(earlier[-1], text, change.execution)
     for execution in _near(reached):
-        for _, write in execution.reads:
-            loss = lost_by(write)
-            if loss is None:
-                continue
+        for reset in filter(None, (_reset_behind(write) for _, write in execution.reads)):
             for restart in events_of(history, execution.cause.device, "restart"):
-                if restart.number == loss.restart:
-                    yield restart, change_text(loss.key, loss.old, loss.new)
+                if restart.number == reset.restart:
+                    text = change_text(reset.key, reset.old, reset.new)
+                    yield _Loss(restart, text, reset.execution)
+
+
+def _reset_behind(write: Write | None) -> Write | None:
+    """Return the write of a restart that a value still goes back to, as after ``self.n += 1``."""
+    if write is None or write.restart:
+        return write
+    before = write.before
+    is_update = any(read is before for _, read in write.execution.reads)
+    return before if before is not None and before.restart and is_update else None
 
 
 def _near(reached: Sequence[Reached]) -> list[Execution]:
@@ -181,22 +197,29 @@ def _has_restarted(history: History, origin: Execution, install: Execution) -> b
 
 def _size_of(history: History, device: int, name: str, before: int) -> int:
     """Return how many entries a collection of a device has at least, going by its writes."""
-    keys: set[object] = set()
+    is_present: dict[object, bool] = {}
     for write in _writes_of(history, device, before):
-        is_whole = write.key == name if write.is_attribute else write.key is None
-        if not write.is_attribute and _attribute_name(write) != name:
+        if not _is_write_to(write, name):
             continue
-        if is_whole:
-            return max(len(keys), write.new.length if _is_collection(write) else 0)
-        if not write.is_attribute:
-            keys.add(write.key)
-    return len(keys)
+        if write.is_attribute or write.key is None:
+            length = write.new.length if _is_collection(write) else 0
+            removed = list(is_present.values()).count(False)
+            return max(sum(is_present.values()), length - removed)
+        is_present.setdefault(write.key, write.new is not ABSENT)
+    return sum(is_present.values())
 
 
-def _attribute_name(write: Write) -> str:
-    """Return the attribute that holds the collection which a write changes, or else ""."""
-    owner = write.execution.statement.parts.get(write.target)
-    return owner.attr if isinstance(owner, ast.Attribute) else ""
+def _is_write_to(write: Write, name: str) -> bool:
+    """Return whether a write replaces an attribute, or changes the collection that it holds."""
+    if write.is_attribute:
+        return bool(write.key == name)
+    statement = write.execution.statement
+    match statement.parts.get(write.target):
+        case ast.Attribute(attr=attribute):
+            return attribute == name
+        case ast.Name(id=variable):
+            return name in statement.function.aliases.get(variable, ())
+    return False
 
 
 def _describe_transfer(

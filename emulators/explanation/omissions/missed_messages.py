@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
+import ast
 from collections.abc import Iterator, Sequence
 
 from emulators.base.device_names import device_name
-from emulators.events.envelopes import ARRIVES, SENDER, SENT
+from emulators.events.envelopes import ARRIVES, SENDER, SENT, SERIAL
 from emulators.events.value_text import format_message
 from emulators.explanation.dependences import Graph
 from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.history import Happening, History
-from emulators.explanation.omissions.mailboxes import (
+from emulators.explanation.mailboxes import (
     READS_WITHOUT_WAITING,
     envelope_of,
     events_of,
@@ -25,6 +26,7 @@ from emulators.properties import subjects
 
 _MAX_DISTANCE = 6.0
 """A read that is farther from the violation has too little to do with it."""
+_AS_CLOSE = 1.0
 
 
 def find_dropped_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
@@ -61,10 +63,21 @@ def _needed_receipts(
             continue
         # A stuck device may be waiting for a message that it has thrown away unopened.
         for happening in reversed(events_of(graph.history, device, "receive")):
-            if happening.cause is not None and not happening.cause.is_used:
+            if happening.cause is not None and _is_discarded(graph.history, happening.cause):
                 yield happening.cause, None
-        if lead.handled:
+        if lead.handled and lead.refusal is not None:
             yield lead.handled[0], lead.refusal
+
+
+def _is_discarded(history: History, receipt: Cause) -> bool:
+    """Return whether a loop has taken a message unopened, and has asked for the next one.
+
+    Otherwise, its mere arrival may have been a signal for the device to go on.
+    """
+    taker = receipt.taken_by
+    if receipt.is_used or taker is None:
+        return False
+    return history.by_statement[taker.statement, receipt.device][-1] is not taker
 
 
 def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | None:
@@ -73,20 +86,38 @@ def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | Non
     The failure must depend on that read, and the device must not simply have tried again.
     """
     history = graph.history
-    for distance, execution, _ in reached:
-        if distance > _MAX_DISTANCE or history.gaps:
+    for entry in reached:
+        execution = entry.execution
+        if entry.distance > _MAX_DISTANCE or history.gaps:
             break
         if not _is_empty_read(execution) or graph.is_given(execution.statement):
             continue
         pending = _on_the_way(history, execution)
         if not pending or _ends_a_batch(history, execution):
             continue
-        if not _is_tried_again(history, execution):
+        if _is_tried_again(history, execution):
+            continue
+        if not _is_made_up_for(history, pending, entry, reached):
             return _describe_early_read(history, execution, pending)
     return None
 
 
+def _is_made_up_for(
+    history: History, pending: Sequence[Happening], read: Reached, reached: Sequence[Reached]
+) -> bool:
+    """Return whether a line that the failure depends on as closely has got the mail later."""
+    receipts = [history.receipt_of(envelope_of(send)[SERIAL]) for send in pending]
+    takers = {receipt.taken_by for receipt in receipts if receipt is not None}
+    return any(
+        entry.execution in takers and entry.distance <= read.distance + _AS_CLOSE
+        for entry in reached
+    )
+
+
 def _is_empty_read(execution: Execution) -> bool:
+    parts = (part for node in execution.statement.nodes for part in ast.walk(node))
+    if any(isinstance(part, (ast.IfExp, ast.BoolOp)) for part in parts):
+        return False  # the call may not have been evaluated
     return (
         not execution.statement.effects.isdisjoint(READS_WITHOUT_WAITING)
         and not execution.messages
@@ -108,10 +139,12 @@ def _on_the_way(history: History, read: Execution) -> list[Happening]:
 
 def _ends_a_batch(history: History, read: Execution) -> bool:
     """Return whether a read has only found that there is no more mail after that just received."""
-    receipts = events_of(history, read.cause.device, "receive")
-    return any(
-        receipt.clock <= read.number and receipt.time == read.cause.time for receipt in receipts
-    )
+    for receipt in reversed(events_of(history, read.cause.device, "receive")):
+        if receipt.clock <= read.number:
+            taker = receipt.execution
+            is_just_now = receipt.time == read.cause.time
+            return is_just_now and (taker is None or _is_same_poll(read, taker))
+    return False
 
 
 def _is_tried_again(history: History, read: Execution) -> bool:

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import ast
+from collections.abc import Sequence
 
 from emulators.explanation.dependences import Graph
 from emulators.explanation.executions import Call, Execution
 from emulators.explanation.history import Happening
-from emulators.explanation.omissions.mailboxes import READS_OF_MAIL
+from emulators.explanation.mailboxes import READS_OF_MAIL
 from emulators.explanation.statements import Kind
 
 _MAX_LOOK_BACK = 200
@@ -19,7 +20,7 @@ def reasons_for_return(graph: Graph, end: Happening) -> list[Execution]:
     run = _call_of_run(graph, end)
     if run is None:
         return []
-    exit_point = _exit_of(run)
+    exit_point = _exit_of(graph, run)
     reasons = [exit_point]
     while (result := _result_in(reasons[0])) is not None:
         reasons.insert(0, result)
@@ -44,34 +45,68 @@ def _call_of_run(graph: Graph, end: Happening) -> Call | None:
     return None
 
 
-def _exit_of(call: Call) -> Execution:
-    """Return the execution after which a call has stopped taking messages.
+def _exit_of(graph: Graph, run: Call) -> Execution:
+    """Return the execution after which `run` has stopped taking messages.
 
-    That is the condition that has left its last loop or the function, or the head of a ``for`` loop
-    that has run out, or else the last statement that took a message.
+    That is the condition that has left the function or its last loop over messages, or the head of
+    such a ``for`` loop that has run out, or else the last statement that took a message.
     """
-    recent = call.executions[-_MAX_LOOK_BACK:]
-    for execution in reversed(recent):
-        if _leaves_loop_or_function(execution):
+    call = run
+    while True:
+        recent = call.executions[-_MAX_LOOK_BACK:]
+        candidates = (
+            execution
+            for execution in reversed(recent)
+            if _ends_reading(graph, execution, recent) or _reads_mail(execution)
+        )
+        execution = next(candidates, recent[-1])
+        if _ends_reading(graph, execution, recent) or not _reads_mail(execution):
             return execution
-        if not _reads_mail(execution):
-            continue
         if execution.statement.loop is not None:
             return _outermost_loop_around(execution)
-        callees = [inner for inner in execution.inner or () if isinstance(inner, Call)]
-        if callees and callees[-1].executions and not execution.statement.uses_result:
-            return _exit_of(callees[-1])  # the work is done in another method
-        return execution
-    return recent[-1]
+        callees = _callees_of(execution)
+        others = (other for other in recent if other is not execution)
+        shares_work = any(other.events or _reads_mail(other) for other in others)
+        if not callees or shares_work or execution.statement.uses_result:
+            return execution
+        call = callees[-1]  # all the work is done in another method
+
+
+def _ends_reading(graph: Graph, execution: Execution, recent: Sequence[Execution]) -> bool:
+    """Return whether a condition has left its function, or a loop that takes messages."""
+    statement = execution.statement
+    if statement.kind is not Kind.TEST or execution.outcome is None:
+        return False
+    if statement.is_while:
+        return not execution.outcome and not graph.skips(execution).isdisjoint(READS_OF_MAIL)
+
+    # `branches` has the code that an outcome skips, so the opposite one has the code that ran.
+    taken = [
+        node for node in statement.branches[not execution.outcome] if node.lineno in statement.block
+    ]
+    if any(isinstance(node, ast.Return) for node in taken):
+        return True
+    if not any(isinstance(node, ast.Break) for node in taken):
+        return False
+    in_loop = (other for other in recent if other.statement.lines[0] in (statement.loop or ()))
+    return any(map(_reads_mail, in_loop))
 
 
 def _reads_mail(execution: Execution) -> bool:
-    if not execution.statement.effects.isdisjoint(READS_OF_MAIL):
-        return True
-    callees = (inner for inner in execution.inner or () if isinstance(inner, Call))
-    return any(
-        _reads_mail(other) for call in callees for other in call.executions[-_MAX_LOOK_BACK:]
-    )
+    """Return whether an execution asks for a message, itself or in a function that it calls."""
+    pending = [execution]
+    while pending:
+        current = pending.pop()
+        if not current.statement.effects.isdisjoint(READS_OF_MAIL):
+            return True
+        for call in _callees_of(current):
+            pending += call.executions[-_MAX_LOOK_BACK:]
+    return False
+
+
+def _callees_of(execution: Execution) -> list[Call]:
+    inner = execution.inner or ()
+    return [call for call in inner if isinstance(call, Call) and call.executions]
 
 
 def _outermost_loop_around(execution: Execution) -> Execution:
@@ -87,23 +122,12 @@ def _outermost_loop_around(execution: Execution) -> Execution:
     return min(reversed(heads), key=lambda head: head.statement.lines[0])
 
 
-def _leaves_loop_or_function(execution: Execution) -> bool:
-    statement = execution.statement
-    if statement.kind is not Kind.TEST or execution.outcome is None:
-        return False
-    if statement.is_while:
-        return not execution.outcome
-    skipped_otherwise = statement.branches[not execution.outcome]
-    taken = [node for node in skipped_otherwise if node.lineno in statement.block]
-    return any(isinstance(node, (ast.Return, ast.Break)) for node in taken)
-
-
 def _result_in(execution: Execution) -> Execution | None:
     """Return the statement by which the last function that a condition calls has returned."""
     if execution.statement.kind not in (Kind.TEST, Kind.RETURN):
         return None
-    calls = [inner for inner in execution.inner or () if isinstance(inner, Call)]
-    if not calls or not calls[-1].executions:
+    calls = _callees_of(execution)
+    if not calls:
         return None
     last = calls[-1].executions[-1]
     if last.statement.kind is not Kind.RETURN:

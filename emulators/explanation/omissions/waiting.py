@@ -11,7 +11,7 @@ from emulators.explanation.executions import Execution
 from emulators.explanation.history import History
 from emulators.explanation.positions import Position
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.statements import Kind
+from emulators.explanation.statements import Kind, Statement
 from emulators.explanation.status_text import is_busy, is_stopped_early, last_message_to, place_of
 from emulators.explanation.step_draft import StepDraft
 from emulators.properties import subjects
@@ -57,15 +57,23 @@ def find_waiting_devices(
 
 def _describe_others(history: History, first: int, others: list[int]) -> Iterator[str]:
     """Yield a sentence for each place at which some of the other devices wait."""
+    statement = _statement_of(history, first)
+    alike = [other for other in others if statement and _statement_of(history, other) is statement]
     by_place: dict[str, list[int]] = {}
     for device in others:
-        by_place.setdefault(place_of(history, device), []).append(device)
-    if alike := by_place.pop(place_of(history, first), None):
+        if device not in alike:
+            by_place.setdefault(place_of(history, device), []).append(device)
+    if alike:
         names = capitalize_first(list_devices(alike, history.names))
         yield f"{names} {wait_or_waits(alike)} there too."
     for place, (device, *more) in list(by_place.items())[:_MAX_OTHER_PLACES]:
         name = capitalize_first(device_name(device, history.names))
         yield f"{name} {place} (and {len(more)} more)." if more else f"{name} {place}."
+
+
+def _statement_of(history: History, device: int) -> Statement | None:
+    waiting = history.waiting[device]
+    return waiting.statement if waiting else None
 
 
 def _loop_condition(waiting: Execution) -> Execution | None:

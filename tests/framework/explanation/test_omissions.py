@@ -153,7 +153,8 @@ def test_state_that_is_lost_in_a_restart_stands_with_the_declaration_of_what_sur
     network = Network(crashes=(Crash(0, "2r", "4r"),))
     why = explain(config_of(tmp_path, text, network=network), FAILURE)
     step, code = step_with(why, "Device 0 crashes and restarts")
-    assert (step.effect, code) == ("vote = 0, was 5: lost in the restart", ['stable = ("lives",)'])
+    assert step.effect == "vote = 0, was 5: lost in the restart"
+    assert code == ['stable = ("lives",)', "self.lives = self.vote = 0"]
 
 
 ASKS_THRICE = """
@@ -177,3 +178,60 @@ def test_the_crash_of_a_device_that_had_no_part_is_not_mentioned(tmp_path):
     why = explain(config, wrong(about.device(0)))
     assert line_with(why, "wait_for_message")
     assert "crashes" not in story(why)
+
+
+def test_losses_are_not_blamed_for_an_exception_that_needs_no_message(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.medium.send(Note(self.index, 1 - self.index))
+            self.medium.wait_for_next_round()
+            1 / self.index
+    """
+    why = explain(config_of(tmp_path, text, network=Network(loss=1.0)), FAILURE)
+    assert "lost" not in story(why)
+
+
+def test_a_message_that_serves_as_a_signal_is_not_called_dropped(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.medium.send(Note(self.index, 1 - self.index))
+            self.medium.wait_for_message()
+            self.medium.wait_for_next_round()
+            self.medium.wait_for_message()
+    """
+    assert "does nothing" not in story(explain(config_of(tmp_path, text), DEADLOCK))
+
+
+def test_an_entry_that_was_deleted_before_a_transfer_is_not_lost_in_it(tmp_path):
+    text = TRANSFER.format("dict(self.seen)").replace("state =", "del self.seen['client']; state =")
+    assert "copies its state" not in story(explain(config_of(tmp_path, text), FAILURE))
+
+
+def test_a_return_after_a_deep_recursion_is_explained(tmp_path):
+    text = """
+    class Node(Device):
+        def count(self, left):
+            return self.count(left - 1) + 1 if left else 0
+
+        def run(self):
+            if self.index == 1:
+                self.medium.wait_for_message()
+            self.count(400)
+    """
+    assert "device 0 returns from run()" in story(explain(config_of(tmp_path, text), DEADLOCK))
+
+
+def test_a_destination_of_the_students_own_class_is_never_compared(tmp_path):
+    text = """
+    class Address:
+        def __eq__(self, other):
+            return self.number == other.number
+
+    class Node(Device):
+        def run(self):
+            self.medium.send(Note(self.index, Address()))
+    """
+    why = explain(config_of(tmp_path, text), FAILURE)
+    assert line_with(why, "medium.send").values.endswith("to nobody")

@@ -5,8 +5,12 @@ from __future__ import annotations
 from emulators.events.envelopes import DESTINATION, SERIAL, RawEnvelope
 from emulators.explanation.history import Happening, History
 
-READS_WITHOUT_WAITING = frozenset({"receive()", "receive_all()", "receive_from()"})
-READS_OF_MAIL = READS_WITHOUT_WAITING | {"wait_for_message()", "wait_for_message_from()"}
+READS_WITHOUT_WAITING = frozenset({"receive()", "receive_all()"})
+READS_OF_MAIL = READS_WITHOUT_WAITING | {
+    "receive_from()",
+    "wait_for_message()",
+    "wait_for_message_from()",
+}
 """The methods of `Medium` that take messages, as `Statement.effects` names them."""
 
 
@@ -23,7 +27,7 @@ def sends_to(history: History, device: int | None) -> list[Happening]:
     return [
         send
         for serial, send in history.sends.items()
-        if envelope_of(send)[DESTINATION] == device and serial not in lost
+        if send.kind == "send" and serial not in lost and envelope_of(send)[DESTINATION] == device
     ]
 
 
