@@ -109,6 +109,12 @@ class Replay(Observer):
         expected = self._peek_event()
         return expected is not None and expected.e == kind  # `e` is the file's key for the kind
 
+    def skip_failure_of_run(self) -> None:
+        """Pass over the next recorded event if it is a failure of no device, such as a deadlock."""
+        expected = self._peek_event()
+        if expected is not None and expected.e == "fail" and expected.d is None:
+            self._expected_events.popleft()
+
     def on_event(self, event: RawEvent) -> None:
         """Compare an event with the next recorded one, and stop the replay if they differ."""
         if self._is_over:  # events while the results are printed are not in any recording

@@ -203,5 +203,8 @@ def _find_first_difference(stepper: Stepper, recorded: Recorded) -> int | None:
     with contextlib.suppress(ReplayDivergence):
         for event in stepper.trace:
             replay.on_event(event)
+    # Unlike a plain run, a stepped one reports no deadlock that comes after another failure.
+    if recorded.has_deadlock and stepper.emulator.diagnostics.has_failed:
+        replay.skip_failure_of_run()
     divergence = replay.finish_comparison()
     return replay.matched_events + 1 if divergence else None

@@ -2,6 +2,7 @@
 
 import json
 import re
+from contextlib import closing
 
 import pytest
 
@@ -10,11 +11,22 @@ from emulators.course.catalog import current_course
 from emulators.grading.recording_names import recording_name
 from emulators.grading.suites import suite
 from emulators.runs.config import RunConfig
+from emulators.runs.stepping.run_in_steps import open_recording
 from tests.framework.command_line import command, process, words_of
 from tests.framework.offers import FAILS, OFFERS, STORES, TESTS
 
 PRINTS = FAILS.replace(TESTS, f'print("offered", offer.price, "\\033[2J")\n        {TESTS}')
 PROGRAM = ("--lecture", 1, "--algorithm", "Talker", "--devices", 3)
+FAILS_AND_WAITS = """
+from emulators.Device import Device
+from emulators.MessageStub import MessageStub
+
+class Talker(Device):
+    def run(self):
+        if self.index == 0:
+            MISTAKE
+        self.medium.wait_for_message()
+"""
 
 
 def replay_command(folder, source, *options):
@@ -46,6 +58,17 @@ def test_a_property_from_a_file_stays_in_the_command(tmp_path):
     fields["options"]["checks"] = [f"{file}:cheap"]
     (tmp_path / "run.jsonl").write_text("\n".join([json.dumps(fields), *events, ""]), "utf-8")
     assert command(*arguments[:-2]).status == 2
+
+
+@pytest.mark.parametrize("network", ["sync", "async"])
+@pytest.mark.parametrize("mistake", ["self.medium.send(MessageStub(0, 7))", "1 / 0"])
+def test_a_run_in_which_all_wait_after_a_failure_can_be_stepped_through(tmp_path, network, mistake):
+    (tmp_path / "exercise1.py").write_text(FAILS_AND_WAITS.replace("MISTAKE", mistake), "utf-8")
+    recording = tmp_path / "run.jsonl"
+    command(*PROGRAM, "--type", network, "--exercises", tmp_path, "--record", recording)
+    _, stepper = open_recording(recording, tmp_path)
+    with closing(stepper):
+        assert stepper.emulator.failures[0].device == 0
 
 
 @pytest.mark.slow
