@@ -10,6 +10,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
+from emulators.base.errors import Unresponsive
 from emulators.base.phrases import listed
 from emulators.grading.graded_run import GradedRun
 from emulators.runs.config import RunConfig
@@ -100,6 +101,9 @@ class FurtherRuns:
             run = self._attempt(replace(config, max_messages=limit))
         except Exception:  # the checks are written for the runs of their case
             return None
+        except Unresponsive:  # a run that only the report asks for must not change the verdict
+            self._budget = 0
+            return None
         self._budget -= run.work
         if run.hangs or run.stopped_by == "messages":
             self._budget = 0
@@ -112,6 +116,15 @@ class FurtherRuns:
 
 def _with_seeds(config: RunConfig) -> list[RunConfig]:
     return [replace(config, seed=seed) for seed in range(1, _RUNS_PER_SIZE + 1)]
+
+
+def setup_of(config: RunConfig) -> tuple[object, ...]:
+    """Return the circumstances of a run that a statement on closeness cannot name.
+
+    Runs are compared only if these are equal. Otherwise, a failure that is due to the latency would
+    be put down to the number of devices, say.
+    """
+    return config.algorithm, config.settings, config.latency, config.fifo, config.load
 
 
 def fails_reliably(tried: Sequence[TriedRun]) -> bool:

@@ -36,15 +36,16 @@ def _hint_from_events(run: GradedRun, violation: Violation) -> str:
     end_times = {event.device: event.time for event in run.trace.of("end")}
     unread = _unread_by(device, run)
     if device in end_times:
-        return _hint_on_returning_early(device, end_times[device]) if unread else ""
+        has_waited = end_times[device] > 0 or _has_read(device, run)
+        return _hint_on_returning_early(device, has_waited) if unread else ""
     senders = {event.device for event in run.trace.of("send") if _is_for(device, event)} - {device}
     if violation.property in _WITH_GENERAL_HINTS and not unread and senders <= end_times.keys():
         return _hint_on_waiting_in_vain(device, senders)
     return ""
 
 
-def _hint_on_returning_early(device: int, end_time: int) -> str:
-    if end_time == 0:
+def _hint_on_returning_early(device: int, has_waited: bool) -> str:
+    if not has_waited:
         return (
             f"device {device} returns without ever waiting: receive() gives None while a message "
             "is still on its way, but wait_for_message() waits for it"
@@ -60,8 +61,8 @@ def _hint_on_waiting_in_vain(device: int, senders: set[int]) -> str:
         return f"nothing is ever sent to device {device}: which device should send to it?"
     verb = "has" if len(senders) == 1 else "have"
     return (
-        f"{devices(senders)} {verb} returned, so nothing more will come: is a last message "
-        f"missing, or does device {device} wait for too much?"
+        f"{devices(senders)} {verb} returned, and device {device} has read all its mail: is a "
+        "last message missing, or does it wait for too much?"
     )
 
 
@@ -72,13 +73,16 @@ def _hint_on_reading_too_early(run: GradedRun, violation: Violation) -> str:
     _, time, device, failure = violation.events[0]
     if device is None or not failure.problem.startswith(_ERRORS_OF_NO_INPUT):
         return ""
-    has_read = any(event.device == device for event in run.trace.of("receive"))
-    if has_read or not any(event.time <= time for event in _unread_by(device, run)):
+    if _has_read(device, run) or not any(event.time <= time for event in _unread_by(device, run)):
         return ""
     return (
         f"device {device} has read none of its messages: a message arrives in the round after it "
         "is sent, so call wait_for_next_round() before you receive"
     )
+
+
+def _has_read(device: int, run: GradedRun) -> bool:
+    return any(event.device == device for event in run.trace.of("receive"))
 
 
 def _unread_by(device: int, run: GradedRun) -> list[Event]:

@@ -8,7 +8,6 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import chain, groupby
-from operator import attrgetter
 from pathlib import Path
 from typing import NamedTuple
 
@@ -25,6 +24,7 @@ from emulators.grading.closeness import (
     describe_closeness,
     fails_only_with_scenario,
     fails_reliably,
+    setup_of,
 )
 from emulators.grading.coverage import Coverage
 from emulators.grading.current_case import CurrentCase
@@ -144,7 +144,6 @@ class Runs:
         judged = self.coverage.judged & {*map(_name_of, judgements)} if is_given else set()
         unjudged: dict[str, str] = {}
         long_runs = LongRuns(len(self))
-        preference = _usefulness if self.shown else attrgetter("length")
         tried: list[TriedRun] = []
         for configs in chain((list(same_size) for _, same_size in by_size), further):
             shortest = None
@@ -155,7 +154,7 @@ class Runs:
                 unjudged |= run.unjudged
                 silent = silent and not run.statistics.sent
                 if run.violations:
-                    shortest = run if shortest is None else min(shortest, run, key=preference)
+                    shortest = run if shortest is None else min(shortest, run, key=self._rank)
                     if self.until_failure:
                         break
             if shortest is not None:
@@ -174,6 +173,13 @@ class Runs:
             raise NothingToCheck(idle[0])
         self._passed_earlier(judgements).extend(tried)
 
+    def _rank(self, run: GradedRun) -> tuple[FailureKind, int]:
+        """Return a key by which to choose the failing run that is blamed: the lower, the better.
+
+        The kind counts even if no run is shown, because a case may award points by what has failed.
+        """
+        return kind_of_run(run), prospect(run) if self.shown else run.length
+
     @property
     def _has_scenario(self) -> bool:
         return self.adversary is not None or self.configs[0].network is not None
@@ -184,8 +190,9 @@ class Runs:
         return self.shown and self.coverage.rules.broken is None
 
     def _passed_earlier(self, judgements: Sequence[Judgement]) -> list[TriedRun]:
-        algorithms = {config.algorithm for config in self.configs[:1]}
-        return self.coverage.runs_with((algorithms, tuple(judgements)))
+        """Return the list of the case's passed runs that can be compared with these."""
+        setups = [setup_of(config) for config in self.configs[:1]]
+        return self.coverage.runs_with((setups, tuple(judgements)))
 
     def _blame_among(
         self,
@@ -404,11 +411,6 @@ def _run(
     if run.doubt is not None and not run.violations:
         raise run.doubt
     return run
-
-
-def _usefulness(run: GradedRun) -> tuple[FailureKind, int]:
-    """Return a key by which to choose the failing run that is shown: the lower, the better."""
-    return kind_of_run(run), prospect(run)
 
 
 def _name_of(judgement: Judgement) -> str:

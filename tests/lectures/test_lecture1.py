@@ -160,6 +160,18 @@ def never_received(run, index, missing, secret):
     return run.wrong(reason, hint=hint, at_end=True, about=untold(run, index, missing[0], secret))
 
 
+def send_after_learning(run, secret):
+    """The devices that send any message after they have received a secret."""
+    learners = set()
+    senders = set()
+    for event in run.trace.of("send", "receive"):
+        if event.kind == "receive" and secret & told(event):
+            learners.add(event.device)
+        elif event.kind == "send" and event.device in learners:
+            senders.add(event.device)
+    return senders
+
+
 def hint_on_spreading(run, index, owner, secret):
     """What the messages show of why the secret of `owner` has not reached a device."""
     messages = [event for event in run.trace.of("send") if event.envelope.destination == index]
@@ -173,7 +185,7 @@ def hint_on_spreading(run, index, owner, secret):
     ended = {event.device for event in run.trace.of("end")}
     senders = {event.device for event in messages}
     learners = {event.device for event in carrying(run, "receive", secret)} - {owner}
-    silent = (learners & senders & ended) - {event.device for event in sends}
+    silent = (learners & senders & ended) - send_after_learning(run, secret)
     if silent:
         return (
             f"device {min(silent)} learns this secret after its last send, and returns: "

@@ -67,7 +67,7 @@ class Findings:
         if self.ending == "nothing fails":
             return "No case has failed, so there is no line to look for."
         if self.ending == "finished" and not self.tried:
-            return f"{_NOT_FOUND}: the failing case reaches no line of yours that can be changed."
+            return f"{_NOT_FOUND}: no failing run reaches a line of yours that can be changed."
         lines = f"{self.tried_lines} of your lines"
         if self.ending == "finished":
             return (

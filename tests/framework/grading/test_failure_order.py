@@ -1,12 +1,17 @@
 """A report leads with the most useful failure, says how close the program is, and hints at it."""
 
+from functools import partial
+
 import pytest
 
-from emulators.grading import case
+from emulators.base.errors import Unresponsive
+from emulators.course.catalog import current_course
+from emulators.grading import Submission, case
 from emulators.grading.closeness import TriedRun, describe_closeness
+from emulators.grading.grader import judged
 from emulators.grading.outcome import FailureKind
 from emulators.grading.reports.causes import causes
-from emulators.grading.suites import cases_of
+from emulators.grading.suites import cases_of, suite
 from tests.framework.grading.submitting import handed_in, verdicts
 
 PROGRAM = """
@@ -80,6 +85,81 @@ def test_the_hint_of_a_case_is_shown_if_only_its_network_makes_the_program_fail(
     (verdict,) = graded(tmp_path, program(), checking(device_0_hears, network={"loss": 1}))
     assert verdict.evidence.run.endswith("fails on this case's network, passes on the usual one")
     assert verdict.hint == "the hint of the case"
+
+
+def test_a_device_that_has_waited_on_a_network_without_delay_is_not_said_never_to_wait(tmp_path):
+    source = program(then="self.heard = False; self.medium.send(MessageStub(self.index, 0))")
+    (verdict,) = graded(tmp_path, source, checking(device_0_hears, latency=(0, 0)))
+    assert verdict.hint.startswith("device 0 returns before it has read all")
+
+
+OWN_SECRET_ONLY = """
+class RingGossip(Gossip):
+    def run(self):
+        neighbors = {(self.index + step) % self.number_of_devices for step in (-1, 1)}
+        for _ in range(TURNS):
+            for other in sorted(neighbors):
+                self.medium.send(GossipMessage(self.index, other, {self.index}))
+            for _ in neighbors:
+                self._secrets.update(self.medium.wait_for_message().secrets)
+"""
+
+
+@pytest.mark.parametrize(("turns", "is_hinted"), [(1, True), (3, False)])
+def test_gossip_is_said_to_stop_sending_too_soon_only_if_it_does(tmp_path, turns, is_hinted):
+    template = current_course().template_path(1).read_text(encoding="utf-8")
+    source = template + OWN_SECRET_ONLY.replace("TURNS", str(turns))
+    (tmp_path / "exercise1.py").write_text(source, encoding="utf-8")
+    _, learning = (each for each in suite(1) if each.algorithm == "RingGossip")
+    verdict = judged(learning, Submission(1, tmp_path, evidence=False))
+    assert "never received the secret" in verdict.happened
+    assert ("after its last send" in verdict.hint) == is_hinted
+
+
+def test_a_failure_that_is_due_to_the_latency_is_not_put_down_to_the_size(tmp_path):
+    @case("PingPong")
+    def test_both(submission):
+        """A sentence."""
+        runs = partial(submission.runs, types=("async",), seeds=2)
+        runs(devices=(2,)).satisfy(device_0_hears)
+        runs(devices=(3,), latency=(2, 3)).satisfy(device_0_hears)
+
+    (verdict,) = graded(tmp_path, program(), test_both)
+    assert verdict.evidence.run.endswith("fails in every run with 3 devices")
+
+
+@pytest.mark.parametrize("evidence", [True, False])
+def test_points_do_not_depend_on_whether_a_run_is_shown(tmp_path, evidence):
+    def rule(run):
+        """A rule that the run in sync breaks with its first event."""
+        return run.wrong("broken", next(iter(run.trace))) if run.config.type == "sync" else None
+
+    @case("PingPong")
+    def test_rule(submission):
+        """A sentence."""
+        with submission.only_a_rule():
+            submission.runs(devices=(2,), seeds=1, latency=(2, 3)).satisfy(rule)
+
+    source = program(receive="wait_for_message()", then="assert self.medium.now() < 2")
+    submission = handed_in(tmp_path, source=source, evidence=evidence)
+    (verdict,) = verdicts(submission, cases_of(test_rule))
+    assert (verdict.points, verdict.failure_kind) == (0, FailureKind.ERROR)
+
+
+def test_an_endless_loop_in_a_run_that_only_the_report_needs_costs_no_points(tmp_path):
+    def rule(run):
+        """A rule."""
+        if run.config.devices > 3:
+            raise Unresponsive
+        return "it is broken"
+
+    @case("PingPong")
+    def test_rule(submission):
+        """A sentence."""
+        submission.runs(devices=(2, 3), seeds=1).satisfy(device_0_hears, rules=[rule])
+
+    (verdict,) = graded(tmp_path, program(receive="wait_for_message(timeout=3)"), test_rule)
+    assert verdict.only_rule
 
 
 def run_with(devices, has_failed, network="async", mix=()):
