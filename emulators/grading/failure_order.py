@@ -24,8 +24,8 @@ def order_in_run(violation: Violation) -> tuple[bool, bool, float]:
     What has happened is sorted by time. What is missing in the end comes after that, because it may
     be a consequence. That a device does not end says the least.
     """
-    time = max((event[1] for event in violation.events), default=float("inf"))
-    return is_omission(violation), violation.property == "termination", time
+    last_time = max((time for _, time, _, _ in violation.events), default=float("inf"))
+    return is_omission(violation), violation.property == "termination", last_time
 
 
 def is_omission(violation: Violation) -> bool:
@@ -98,7 +98,8 @@ def _wrong_address(run: GradedRun) -> Event | None:
     if violation.property == FAILS:
         return None
     for event in violation.events:
-        if event[0] == "undeliverable":
+        kind, _, _, _ = event
+        if kind == "undeliverable":
             return event
     return next(iter(run.trace.of("undeliverable")), None) if is_omission(violation) else None
 

@@ -20,7 +20,8 @@ def without_idle_limits(run: GradedRun) -> RunConfig:
 
 
 def _is_within_limits(run: GradedRun, config: RunConfig) -> bool:
-    limits, statistics = config.limits, run.statistics
+    limits = config.limits
+    statistics = run.statistics
     amounts_and_limits = [
         (statistics.rounds, limits.rounds),
         (seconds(statistics.time), limits.time),

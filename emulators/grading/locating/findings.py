@@ -10,7 +10,7 @@ from msgspec import structs
 
 from emulators.explanation.answer import Why
 
-Ending = Literal["finished", "out of time", "stopped", "nothing fails"]
+Ending = Literal["finished", "out of time", "stopped", "error", "nothing fails"]
 _NOT_FOUND = "No line was found"
 
 
@@ -66,6 +66,8 @@ class Findings:
         """What to say if no line is located."""
         if self.ending == "nothing fails":
             return "No case has failed, so there is no line to look for."
+        if self.ending == "error":
+            return f"{_NOT_FOUND}: the search ran into a bug in the framework; please report it."
         if self.ending == "finished" and not self.tried:
             return f"{_NOT_FOUND}: no failing run reaches a line of yours that can be changed."
         lines = f"{self.tried_lines} of your lines"

@@ -81,6 +81,8 @@ class _Search:
             ending = "stopped" if self._is_stopped else "out of time"
         except KeyboardInterrupt:
             ending = "stopped"
+        except Exception:  # The grade must not be lost, and the error's text could show an edit.
+            ending = "error"
         located = tuple(self._located.values())
         tried = self._tried_lines
         return Findings(located, ending, self._edit_count, len(tried), len(set(tried)))

@@ -196,6 +196,12 @@ def test_ctrl_c_keeps_the_report(program, monkeypatch):
     assert (result.status, result.as_dict()["locating"]["ended"]) == (1, "stopped")
 
 
+def test_an_error_of_the_search_keeps_the_report(program, monkeypatch):
+    monkeypatch.setattr(EditJudge, "test", lambda *_: 1 / 0)
+    result = graded(program, TOO_FEW)
+    assert (result.status, result.as_dict()["locating"]["ended"]) == (1, "error")
+
+
 def test_nothing_that_an_edited_program_prints_is_shown(program, capfd):
     graded(program, f"LIMIT = 0\nprint('limit', LIMIT)\n{TOO_FEW}")
     assert "limit 1" not in "".join(capfd.readouterr())
