@@ -155,7 +155,8 @@ def _faults_of_devices(
     envelopes = (step.cause.envelope for step in steps if step.cause)
     senders = {envelope[SENDER] for envelope in envelopes if envelope}
     unreachable = {envelope_of(loss)[DESTINATION] for loss in losses}
-    counted_on = senders | unreachable | _heard_from(history, devices)
+    # Devices that have exchanged no message yet may be waiting for any other one.
+    counted_on = (senders | unreachable | _partners_of(history, devices)) or set(history.devices)
     told = {step.device for step in steps if step.is_fault}
     for wanted in _OF_DEVICES:
         for fault in reversed(faults):
@@ -168,10 +169,15 @@ def _faults_of_devices(
                 yield fault
 
 
-def _heard_from(history: History, devices: Collection[int | None]) -> set[int]:
-    """Return the senders of the messages that some devices have received."""
-    receipts = history.events("receive")
-    return {envelope[SENDER] for _, _, device, envelope in receipts if device in devices}
+def _partners_of(history: History, devices: Collection[int | None]) -> set[int]:
+    """Return the devices that have written to some devices, or that these have written to."""
+    partners = set()
+    for _, _, sender, envelope in history.events("send"):
+        if sender in devices:
+            partners.add(envelope[DESTINATION])
+        if envelope[DESTINATION] in devices:
+            partners.add(sender)
+    return partners
 
 
 def _describe_fault(history: History, fault: Happening) -> StepDraft:

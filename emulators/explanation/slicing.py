@@ -66,7 +66,7 @@ def role_of(graph: Graph, execution: Execution) -> Role:
     """Return what an execution does."""
     statement, function = execution.statement, execution.statement.function
     node = statement.nodes[0] if statement.nodes else None
-    if statement.is_dispatch or node is None:
+    if statement.is_dispatch or node is None or _rules_out_a_kind(execution):
         is_unhandled = node and execution.cause.event and not graph.has_had_effect(execution.cause)
         return Role.UNHANDLED if is_unhandled else Role.DISPATCH
     if function.is_body:
@@ -87,6 +87,17 @@ _ROLES = {
     **dict.fromkeys((Kind.TEST, Kind.FILTER, Kind.ITEM), Role.CONDITION),
     Kind.LOOP: Role.LOOP,
 }
+
+
+def _rules_out_a_kind(execution: Execution) -> bool:
+    """Return whether an execution is, or is called by, a false test like ``message.is_grant()``."""
+    test = execution if execution.statement.kind is Kind.TEST else execution.call.caller
+    if test is None or test.outcome is not False or not test.messages:
+        return False
+    match test.statement.nodes:
+        case [ast.Call(func=ast.Attribute(value=ast.Name(id=name)), args=[])]:
+            return name != "self"
+    return False
 
 
 def _passes_over_itself(execution: Execution) -> bool:

@@ -47,8 +47,8 @@ def _hint_from_events(run: GradedRun, violation: Violation) -> str:
 def _hint_on_returning_early(device: int, has_waited: bool) -> str:
     if not has_waited:
         return (
-            f"device {device} returns without ever waiting: receive() gives None while a message "
-            "is still on its way, but wait_for_message() waits for it"
+            f"device {device} returns without ever waiting: check the condition on which `run` "
+            "ends. While a message is on its way, receive() gives None and wait_for_message() waits"
         )
     return (
         f"device {device} returns before it has read all that is sent to it: "

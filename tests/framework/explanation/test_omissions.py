@@ -235,3 +235,13 @@ def test_a_destination_of_the_students_own_class_is_never_compared(tmp_path):
     """
     why = explain(config_of(tmp_path, text), FAILURE)
     assert line_with(why, "medium.send").values.endswith("to nobody")
+
+
+def test_a_crash_before_any_message_is_named_if_the_others_wait(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.medium.wait_for_message()
+    """
+    config = config_of(tmp_path, text, network=Network(crashes=(Crash(1, "1r"),)))
+    assert "Device 1 crashes." in story(explain(config, wrong(about.device(0))))
