@@ -48,18 +48,21 @@ def limited(config, each):
     return replace(config, max_messages=min(each * max(3, config.devices) ** 2, 100_000))
 
 
-def runs(submission, **options):
-    """Runs in async, which the tasks are for."""
-    seconds, each = patience_with(submission)
+def runs(submission, patience=None, **options):
+    """Runs in async, which the tasks are for.
+
+    Finding the `patience` for a flood takes long, so a case with several series does that once.
+    """
+    seconds, each = patience or patience_with(submission)
     made = submission.runs(types=("async",), max_time=seconds, **options)
     return replace(made, configs=[limited(config, each) for config in made.configs])
 
 
-def attacked(submission, devices, seeds=10, **options):
+def attacked(submission, devices, seeds=10, patience=None, **options):
     """Runs against the adversary; plain ones for the original course, which asks for less."""
     if submission.is_original:
-        return runs(submission, devices=devices, seeds=seeds, **options)
-    seconds, each = patience_with(submission)
+        return runs(submission, patience, devices=devices, seeds=seeds, **options)
+    seconds, each = patience or patience_with(submission)
     made = submission.stress(runs=2 * seeds, devices=devices, limits=Limits(1000, seconds))
     models = [replace(model, config=limited(model.config, each)) for model in made.models]
     return replace(made, models=models)
@@ -89,6 +92,8 @@ def own_secrets(run):
     heard = [set() for _ in run.devices]
     unknown = set()  # the devices that an opaque message may have told anything
     for event in run.trace.of("send", "receive"):
+        if all(own):
+            break
         device = event.device
         if own[device]:
             continue
@@ -111,11 +116,15 @@ def origins(run, own):
     An opaque message counts as carrying everything that its sender can know.
     """
     reached = [{index} for index in range(len(own))]
+    if not run.statistics.received:
+        return reached
     carried = {}
     for event in run.trace.of("send", "receive"):
         serial = event.envelope.original
         if event.kind == "receive":
             reached[event.device] |= carried[serial]
+            if all(len(owners) == len(own) for owners in reached):
+                break  # the rest of the run, which may be a flood, cannot add anything
             continue
         secrets = secrets_carried(event)
         owners = reached[event.device]
@@ -383,9 +392,11 @@ def tasks_done(submission):
 )
 def test_everybody_knows_everything(submission):
     """Every device learns every secret."""
-    runs(submission, devices=(2, 3), seeds=10).satisfy(everybody_learns_everything)
-    runs(submission, devices=(5, 11), seeds=3).satisfy(everybody_learns_everything)
-    attacked(submission, (3, 7), latency=(0, 1.0)).satisfy(everybody_learns_everything)
+    patience = patience_with(submission)
+    runs(submission, patience, devices=(2, 3), seeds=10).satisfy(everybody_learns_everything)
+    runs(submission, patience, devices=(5, 11), seeds=3).satisfy(everybody_learns_everything)
+    delayed = attacked(submission, (3, 7), patience=patience, latency=(0, 1.0))
+    delayed.satisfy(everybody_learns_everything)
     require_learning(submission)
 
 
@@ -421,12 +432,13 @@ def test_every_run_returns(submission):
 )
 def test_fifty_devices(submission):
     """The algorithm also works with many devices."""
-    run = next(iter(runs(submission, devices=(10,), seeds=1)))
+    patience = patience_with(submission)
+    run = next(iter(runs(submission, patience, devices=(10,), seeds=1)))
     many = 50 if run.statistics.sent < CHATTY else 20
     ends = (
         [textbook.Termination] if run.ended == "done" else []
     )  # else that has cost its point already
-    runs(submission, devices=(many,), seeds=2).satisfy(everybody_learns_everything, *ends)
+    runs(submission, patience, devices=(many,), seeds=2).satisfy(everybody_learns_everything, *ends)
     require_learning(submission)
 
 
@@ -448,8 +460,9 @@ def test_improved_everybody_knows_everything(submission):
 def test_improved_sends_fewer_messages(submission):
     """ImprovedGossip: it sends fewer messages than when everybody tells everybody."""
     saves = everybody_learns_everything, NothingInvented, fewer_than_everybody_to_everybody
-    runs(submission, devices=(4, 10), seeds=2).satisfy(*saves)
-    attacked(submission, (4, 5), seeds=3).satisfy(*saves)
+    patience = patience_with(submission)
+    runs(submission, patience, devices=(4, 10), seeds=2).satisfy(*saves)
+    attacked(submission, (4, 5), seeds=3, patience=patience).satisfy(*saves)
     require_learning(submission)
 
 
@@ -464,8 +477,9 @@ def test_improved_is_optimal(submission):
     """ImprovedGossip: it sends no more messages than necessary."""
     optimal = everybody_learns_everything, fewest_between_devices
     rules = [no_extra_message_to_itself]
-    runs(submission, devices=(2, 3, 4, 5, 8, 13), seeds=2).satisfy(*optimal, rules=rules)
-    attacked(submission, (4, 5), seeds=3).satisfy(*optimal, rules=rules)
+    patience = patience_with(submission)
+    runs(submission, patience, devices=(2, 3, 4, 5, 8, 13), seeds=2).satisfy(*optimal, rules=rules)
+    attacked(submission, (4, 5), seeds=3, patience=patience).satisfy(*optimal, rules=rules)
     require_learning(submission)
 
 

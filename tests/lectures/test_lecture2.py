@@ -162,6 +162,15 @@ def table_history():
 # -- judgements
 
 
+class NoEarlyStop(AllRoutes):
+    """`AllRoutes` for routers that need not stop: a run in which none stops satisfies it.
+
+    If such a run had nothing to check, a flood that was cut short would be done again in full.
+    """
+
+    vacuous = ("", "")
+
+
 def finite_routes(rows, devices):
     """The rows that are routes, without those whose distance means infinity or unknown."""
     pairs = {
@@ -629,7 +638,7 @@ def test_the_devices_form_a_ring(submission):
 )
 def test_the_tables_are_right(submission):
     """In the end, every table has the shortest routes, as found by breadth-first search."""
-    right = (AllRoutes, ShortestRoutes(ring_of))
+    right = (NoEarlyStop, ShortestRoutes(ring_of))
     rules = ["offer_rule", "whole_merge"]
     usual = ring_runs(submission, devices=(3, 4, 7, 11), seeds=3)
     late = ring_runs(submission, types=("async",), devices=(10,), seeds=5, latency=(0, 0.5))

@@ -111,6 +111,13 @@ def test_tables_that_flood_the_network_are_judged_in_few_and_short_runs(tmp_path
     assert (right, flooding) == ((10, 4_000), (4, 1_000))
 
 
+def test_routers_that_never_stop_leave_no_check_open_for_which_a_flood_would_be_redone():
+    (case,) = (case for case in suite(2) if case.name == "the_tables_are_right")
+    verdict = judged(case, Submission(2, SOLUTIONS, seeds=1, in_turns=True))
+    assert verdict.outcome is Outcome.PASSED
+    assert "all_routes" not in verdict.looked_at
+
+
 def test_a_total_order_that_is_given_gets_no_points(tmp_path):
     text = (EXERCISES / "exercise5.py").read_text(encoding="utf-8")
     text = text.replace('todo("total order that is FIFO order too")', "print(message_id)")
