@@ -92,7 +92,8 @@ def chain(
     raising = _raising_executions(leads)
     required = raising + omissions.evidence
     reached = omissions.reached
-    if omissions.certain or raising or _is_misaddressed(leads):
+    is_line_known = bool(omissions.certain or raising or _is_misaddressed(leads))
+    if is_line_known:
         # The line at which things went wrong is known, so the rest of the run matters less.
         reached = _slice_from_known_line(graph, starts, omissions)
     if omissions.certain is None:
@@ -100,11 +101,13 @@ def chain(
 
     parts = _Parts(
         leads=followed,
-        selected=select_executions(graph, reached, required, _central_causes(central)),
+        selected=select_executions(
+            graph, reached, required, _central_causes(central), is_line_known
+        ),
         omissions=omissions.steps,
         marked=raising,
         clock=history.moment,
-        notes=list(notes_on(graph, leads, omissions.has_return)),
+        notes=list(notes_on(graph, leads, omissions.tells_of_mail)),
     )
     return _fit(graph, parts)
 

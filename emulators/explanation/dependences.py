@@ -6,6 +6,7 @@ from a read to the conditions that have skipped a write of that attribute.
 
 from __future__ import annotations
 
+import ast
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
@@ -59,7 +60,7 @@ class Link(Enum):
     WAITS = "waits", 1.7, 0.3
     SUBJECT = "further subject", 0.0, 0.8
 
-    VARIABLE = "variable", 2.7, 1.3
+    VARIABLE = "variable", 1.9, 1.3
     CONSTANT = "constant", 2.0, 0.0
     ARGUMENT = "argument", 1.0, 0.0
     RESULT = "result", 0.1, 0.4
@@ -393,10 +394,10 @@ def is_idle(execution: Execution) -> bool:
         return False
     names = {name.lstrip("_") for name, _ in execution.reads}
     if execution.statement.kind is Kind.TEST:
+        if names or isinstance(execution.statement.nodes[0], ast.Attribute):
+            return False
         values = [value for _, value in execution.values]
-        return not names and (
-            values[0] in (None, OPAQUE) if values else execution.statement.is_endless
-        )
+        return values[0] in (None, OPAQUE) if values else execution.statement.is_endless
     return names == {"medium"} or (execution.cause.kind == BATCH and not names)
 
 

@@ -9,15 +9,19 @@ from emulators.explanation.dependences import FRAMEWORK_ATTRIBUTES, Graph, Link
 from emulators.explanation.executions import OUTSIDE, Cause, Execution
 from emulators.explanation.listing import MAX_LINES_PER_STEP, code_lines_of
 from emulators.explanation.same_turn import add_consistently
-from emulators.explanation.slicing import BESIDE, Reached, role_of
+from emulators.explanation.slicing import BESIDE, Reached, Role, role_of
 from emulators.explanation.statements import Kind, Statement
 
 _USUAL_LINES = 6
 _MAX_LINES = 8
 """A statement of several lines is shown whole, even if it goes beyond the usual number."""
 _MAX_CAUSES = 4
-_MAX_SCORE = 5.0
+_MAX_SCORE = 7.5
 """A line with a higher score would only be padding."""
+_MAX_SCORE_IF_STRICT = 5.0
+_MAX_SCORE_OF_ROUTINE = 4.5
+"""The same for a line that only passes something on, such as a plain call or a wait."""
+_ROUTINE = frozenset({Role.COPY, Role.DISPATCH, Role.WAIT, Role.OUTPUT, Role.POLL})
 _TO_TEXT = ("__str__", "__repr__")
 
 # What is added to the score of a line.
@@ -36,11 +40,13 @@ def select_executions(
     reached: Sequence[Reached],
     required: Sequence[Execution],
     central: Sequence[Cause] = (),
+    is_strict: bool = False,
 ) -> list[Execution]:
     """Return the executions to show, the most important first, and each statement only once.
 
     Given lines are shown only if none of the student's own is within reach. The `central` causes
-    are those that the violation names, and their executions are preferred.
+    are those that the violation names, and their executions are preferred. A selection
+    `is_strict` if the `required` lines may be enough.
     """
     own = [entry for entry in reached if not graph.is_given(entry.execution.statement)]
     if all(entry.execution.statement.function.is_body for entry in own):
@@ -53,17 +59,20 @@ def select_executions(
         if _is_new(execution, selected) and _count_lines(selected) < _USUAL_LINES:
             selected.append(execution)
 
-    scores = {
-        entry.execution: _score(graph, entry, central)
-        for entry in own
-        if _is_informative(entry.execution)
-    }
+    scores = {}
+    for entry in own:
+        score = _score(graph, entry, central)
+        is_routine = role_of(graph, entry.execution) in _ROUTINE or _is_fixed(entry.execution)
+        is_padding = is_routine and score > _MAX_SCORE_OF_ROUTINE
+        if _is_informative(entry.execution) and not is_padding:
+            scores[entry.execution] = score
+    max_score = _MAX_SCORE_IF_STRICT if is_strict else _MAX_SCORE
     while scores and _count_lines(selected) < _USUAL_LINES:
         totals = {
             other: score + _cost_of_adding(other, selected) for other, score in scores.items()
         }
         best = min(totals, key=totals.__getitem__)
-        if totals[best] > _MAX_SCORE and selected:
+        if totals[best] > max_score and selected:
             break
         del scores[best]
         if _is_new(best, selected):
@@ -76,7 +85,10 @@ def select_executions(
 def _score(graph: Graph, entry: Reached, central: Sequence[Cause]) -> float:
     """Return how little an execution tells about the violation."""
     execution = entry.execution
-    score = entry.distance + role_of(graph, execution).added
+    role = role_of(graph, execution)
+    # A line that takes a message tells a lot if its result, such as None, is the value in question.
+    has_given_value = role is Role.WAIT and entry.link is Link.VARIABLE
+    score = entry.distance if has_given_value else entry.distance + role.added
     if execution.cause in central:
         score += _EVENT_IN_CENTRAL_STEP if execution.events else _IN_CENTRAL_STEP
     if _is_initialization(execution) and entry.link is not Link.VARIABLE:

@@ -78,6 +78,8 @@ def role_of(graph: Graph, execution: Execution) -> Role:
         return Role.WAIT
     if execution.cause.kind == RESUME and not graph.has_had_effect(execution.cause):
         return Role.POLL
+    if statement.kind is Kind.LOOP and execution.outcome == 0:  # it has skipped its body
+        return Role.CONDITION
     if _passes_over_itself(execution):
         return Role.DISPATCH
     return _ROLES.get(statement.kind) or _role_of_simple(execution, node)

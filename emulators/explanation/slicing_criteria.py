@@ -187,8 +187,30 @@ class Leads:
             yield from _turning_away(refusals)
             yield from self._handling(receipt)
             yield from self._followed(receipt, lead)
+            yield from edges(self._taking_up(receipt), Link.HANDLES)
         if sender := self._graph.behind(lead.happening):
             yield Edge(sender, Link.SENT if receipt else Link.DECIDES)
+
+    def _taking_up(self, receipt: Cause) -> list[Execution]:
+        """Return the lines that next take something out of a collection to which a message has led.
+
+        If the message was put aside, as in a hold-back queue, that is where its handling goes on.
+        """
+        writes = (write for other in self._graph.done_for(receipt) for write in other.writes)
+        for stored in (write for write in writes if not write.is_attribute):
+            later = self._history.collections.get(id(stored.owner))
+            taker = None
+            while later is not None and later.execution.number > stored.execution.number:
+                is_elsewhere = later.execution.cause is not receipt
+                if is_elsewhere and later.execution.statement is not stored.execution.statement:
+                    taker = later.execution
+                later = later.before
+            if taker is not None:
+                rest = (other for other in taker.call.executions if other.number >= taker.number)
+                return [
+                    other for other in islice(rest, _MOST_CHANGES) if other.cause is taker.cause
+                ]
+        return []
 
     def _refusals(self, cause: Cause, effects: Collection[str] = ()) -> list[Execution]:
         """Return the conditions that have skipped some effects, or any, for a cause."""

@@ -12,7 +12,7 @@ from emulators.events.wording import WORDINGS
 from emulators.explanation.dependences import Graph
 from emulators.explanation.history import History
 from emulators.explanation.slicing_criteria import Lead
-from emulators.explanation.step_text import name_of
+from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, name_of
 from emulators.properties import subjects
 
 
@@ -83,7 +83,7 @@ def fate_of(graph: Graph, serial: int) -> str:
     return "was not received so far" if is_cut_off else "was not received"
 
 
-def notes_on(graph: Graph, leads: Sequence[Lead], has_early_return: bool) -> Iterator[str]:
+def notes_on(graph: Graph, leads: Sequence[Lead], is_mail_told: bool) -> Iterator[str]:
     """Yield what no step can say: that a value was never set, or a message never received."""
     history = graph.history
     for lead in leads[:1]:
@@ -91,7 +91,7 @@ def notes_on(graph: Graph, leads: Sequence[Lead], has_early_return: bool) -> Ite
         if subject in history.values and not lead.changes and len(subject.path) == 1:
             name = capitalize_first(name_of(subject.device, history.names))
             yield f"{name} has never had a value for {subject.path[0]}."
-    if has_early_return:  # its step tells of the unread messages
+    if is_mail_told:  # a step already says what was not received
         return
     lost = {envelope[SERIAL] for _, _, _, envelope in history.events("lose")}
     for lead in leads[:2]:
@@ -102,4 +102,5 @@ def notes_on(graph: Graph, leads: Sequence[Lead], has_early_return: bool) -> Ite
             sender = device_name(envelope[SENDER], history.names)
             destination = device_name(envelope[DESTINATION], history.names)
             fate = fate_of(graph, envelope[SERIAL])
-            yield f"{format_message(envelope)} from {sender} to {destination} {fate}."
+            message = format_message(envelope, MAX_MESSAGE_LENGTH)
+            yield f"{message} from {sender} to {destination} {fate}."

@@ -5,10 +5,15 @@ from __future__ import annotations
 from emulators.base.device_names import Names, capitalize_first, device_name
 from emulators.base.time_units import seconds
 from emulators.events.event_text import EventDescriber
+from emulators.events.model import MESSAGE_KINDS, RawEvent
+from emulators.events.value_text import format_message
 from emulators.explanation.executions import BATCH, MESSAGE, START, TIMER, Cause
 from emulators.explanation.history import Happening, History
 from emulators.explanation.line_text import change_text
 from emulators.explanation.watched_values import WatchedValue
+
+MAX_MESSAGE_LENGTH = 48
+"""Of a message in the sentence of a step. The lines below it have the values that matter."""
 
 
 def name_of(device: int | None, names: Names) -> str:
@@ -30,7 +35,7 @@ def when_of(history: History, time: int, number: int) -> str:
 def cause_text(history: History, cause: Cause) -> str:
     """Return why a device runs, as a sentence without its full stop."""
     if cause.kind == MESSAGE and cause.event is not None:
-        return history.describer.sentence(cause.event)
+        return with_short_message(history.describer.sentence(cause.event), cause.event)
     name = name_of(cause.device, history.names)
     if cause.kind == START:
         return f"{capitalize_first(name)} starts"
@@ -40,6 +45,14 @@ def cause_text(history: History, cause: Cause) -> str:
     if cause.kind == TIMER:
         return f"{when}, a timer of {name} fires"
     return f"{when}, {name} continues"
+
+
+def with_short_message(text: str, event: RawEvent) -> str:
+    """Return the description of an event, with less of its message if that is long."""
+    kind, _, _, envelope = event
+    if kind not in MESSAGE_KINDS:
+        return text
+    return text.replace(format_message(envelope), format_message(envelope, MAX_MESSAGE_LENGTH), 1)
 
 
 def describer_at(history: History, happening: Happening) -> EventDescriber:

@@ -17,14 +17,13 @@ from emulators.explanation.mailboxes import (
     unread_by,
 )
 from emulators.explanation.omissions.return_reasons import reasons_for_return
+from emulators.explanation.omissions.unsent_messages import message_classes
 from emulators.explanation.positions import position_of_event
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.status_text import is_stopped_early
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import when_of
+from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, when_of
 from emulators.properties import subjects
-
-_MAX_MESSAGE_LENGTH = 48
 
 
 def find_early_return(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
@@ -168,9 +167,7 @@ def _describe_unsent(
 
 def _expected_classes(history: History, device: int, leads: Sequence[Lead]) -> Iterator[str]:
     """Yield the classes of messages that the violation misses from a device."""
-    known = {envelope_of(send)[CLASS].__name__ for send in history.sends.values()}
-    for functions in history.functions.values():
-        known.update(body.owner or body.name for body in functions if "MessageStub" in body.bases)
+    known = message_classes(history)
     for lead in leads:
         if lead.subject.kind == subjects.MISSING and lead.subject.device in (device, None):
             name = str(lead.subject.path[0])
@@ -188,4 +185,4 @@ def _describe_unread(history: History, send: Happening, others: int) -> str:
 
 
 def _message_of(happening: Happening) -> str:
-    return format_message(envelope_of(happening), _MAX_MESSAGE_LENGTH)
+    return format_message(envelope_of(happening), MAX_MESSAGE_LENGTH)

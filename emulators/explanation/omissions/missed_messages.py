@@ -21,7 +21,7 @@ from emulators.explanation.positions import position_of_cause, position_of_execu
 from emulators.explanation.slicing import Reached
 from emulators.explanation.slicing_criteria import Lead
 from emulators.explanation.step_draft import StepDraft
-from emulators.explanation.step_text import cause_text, when_of
+from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, cause_text, when_of
 from emulators.properties import subjects
 
 _MAX_DISTANCE = 6.0
@@ -102,6 +102,24 @@ def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | Non
     return None
 
 
+def find_read_before_answer(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
+    """Return a read that has found no mail, if another line then threw away what it missed."""
+    history = graph.history
+    for lead in leads:
+        receipt = (
+            lead.handled[0] if lead.subject.kind == subjects.IGNORED and lead.handled else None
+        )
+        if receipt is None or receipt.taken_by is None or lead.happening is None or history.gaps:
+            continue
+        if receipt.is_used and not graph.is_given(receipt.taken_by.statement):
+            continue
+        for read in graph.last_executions(receipt.device, receipt.taken_by.number):
+            is_own = not graph.is_given(read.statement)
+            if is_own and _is_empty_read(read) and not _is_same_poll(read, receipt.taken_by):
+                return _describe_early_read(history, read, [lead.happening])
+    return None
+
+
 def _is_made_up_for(
     history: History, pending: Sequence[Happening], read: Reached, reached: Sequence[Reached]
 ) -> bool:
@@ -175,11 +193,13 @@ def _describe_early_read(history: History, read: Execution, pending: list[Happen
 
     envelope = envelope_of(pending[0])
     if len(pending) == 1:
-        mail = f"{format_message(envelope)} from {device_name(envelope[SENDER], history.names)}"
+        sender = device_name(envelope[SENDER], history.names)
+        mail = f"{format_message(envelope, MAX_MESSAGE_LENGTH)} from {sender}"
         text += f" The message {mail}"
     else:
         text += f" The {len(pending)} messages sent to it"
-    if history.run is not None and history.run.in_rounds:
+    is_sent = envelope[SENT] <= read.cause.time
+    if history.run is not None and history.run.in_rounds and is_sent:
         text += " can be read only in the next round."
     else:
         text += " cannot have arrived yet."

@@ -9,7 +9,15 @@ from emulators.explanation.dependences import Graph
 from emulators.explanation.executions import Execution
 from emulators.explanation.omissions.early_returns import find_early_return, find_return_of_partner
 from emulators.explanation.omissions.lost_state import find_loss_in_restart, find_loss_in_transfer
-from emulators.explanation.omissions.missed_messages import find_dropped_message, find_early_read
+from emulators.explanation.omissions.missed_messages import (
+    find_dropped_message,
+    find_early_read,
+    find_read_before_answer,
+)
+from emulators.explanation.omissions.unsent_messages import (
+    find_message_to_itself,
+    find_unsent_message,
+)
 from emulators.explanation.omissions.waiting import find_waiting_devices
 from emulators.explanation.slicing import Reached, nearest
 from emulators.explanation.slicing_criteria import Lead
@@ -28,7 +36,8 @@ class Omissions:
     """The slice of the violation, which also follows the lines of the omissions."""
     certain: StepDraft | None
     """A step that explains the failure by itself, if there is one."""
-    has_return: bool
+    tells_of_mail: bool
+    """Whether a step says what has become of the messages to a device."""
 
     @property
     def evidence(self) -> list[Execution]:
@@ -49,17 +58,24 @@ def find_omissions(
     any_return = early_return or find_return_of_partner(graph, central)
     dropped = find_dropped_message(graph, central)
     waiting = find_waiting_devices(graph, leads, any_return is not None)
-    steps = list(filter(None, [any_return, dropped, waiting]))
+    to_itself = find_message_to_itself(graph, any_return.device) if any_return else None
+    if any_return and to_itself:  # the address is at fault, and not the reason for the return
+        any_return.evidence = []
+    unsent = find_unsent_message(graph, central)
+    steps = list(filter(None, [unsent, to_itself, any_return, dropped, waiting]))
     reached = nearest(graph, [*starts, *_starts_in(steps)])
 
     # These omissions count only if the slice has come to them.
     early_read = find_early_read(graph, reached)
-    steps += filter(None, [early_read, find_loss_in_restart(graph, leads, reached)])
+    hasty_read = None if early_read else find_read_before_answer(graph, central)
+    steps += filter(None, [early_read, hasty_read, find_loss_in_restart(graph, leads, reached)])
     steps += find_loss_in_transfer(graph, reached)
 
     is_unopened = dropped is not None and dropped.cause is not None and not dropped.cause.is_used
-    certain = early_return or early_read or (dropped if is_unopened else None)
-    return Omissions(steps, reached, certain, any_return is not None)
+    certain = (
+        unsent or to_itself or early_return or early_read or (dropped if is_unopened else None)
+    )
+    return Omissions(steps, reached, certain, tells_of_mail=bool(any_return or waiting))
 
 
 def _starts_in(steps: Sequence[StepDraft]) -> list[Reached]:

@@ -1,0 +1,59 @@
+"""Messages that never went where they were needed: not sent at all, or sent to the sender."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from emulators.base.device_names import device_name
+from emulators.events.envelopes import CLASS, SENDER
+from emulators.explanation.dependences import Graph, Link
+from emulators.explanation.history import History
+from emulators.explanation.mailboxes import envelope_of, unread_by
+from emulators.explanation.positions import position_of_event, position_of_execution
+from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.step_draft import StepDraft
+from emulators.explanation.step_text import describer_at, when_of, with_short_message
+from emulators.properties import subjects
+
+
+def message_classes(history: History) -> set[str]:
+    """Return the names of the classes of messages that a program has defined or sent."""
+    names = {envelope_of(send)[CLASS].__name__ for send in history.sends.values()}
+    for functions in history.functions.values():
+        names.update(body.owner or body.name for body in functions if "MessageStub" in body.bases)
+    return names
+
+
+def find_unsent_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
+    """Return the step in which a device creates a message of a class that is then never sent."""
+    history = graph.history
+    sent = {envelope_of(send)[CLASS].__name__ for send in history.sends.values()}
+    unsent = set() if history.gaps else message_classes(history) - sent
+    for lead in leads:
+        if lead.subject.kind != subjects.MISSING or lead.subject.path[0] not in unsent:
+            continue
+        name = lead.subject.path[0]
+        for execution, link, _ in lead.starts:
+            cause = execution.cause
+            # The statement names the class, and has really called its constructor.
+            if link is Link.LEAVES and execution.inner and cause.device is not None:
+                when = when_of(history, cause.time, cause.number)
+                who = device_name(cause.device, history.names)
+                text = f"{when}, {who} creates a {name}, but never sends it."
+                position = position_of_execution(history, execution)
+                return StepDraft(position, text, cause.device, execution.step, evidence=[execution])
+    return None
+
+
+def find_message_to_itself(graph: Graph, device: int | None) -> StepDraft | None:
+    """Return the step in which a device that later returns sends itself what it never reads."""
+    history = graph.history
+    unread = unread_by(history, device)
+    if not unread or any(envelope_of(send)[SENDER] != device for send in unread):
+        return None
+    send = unread[0]
+    if send.execution is None or graph.is_given(send.execution.statement):
+        return None
+    clause = with_short_message(describer_at(history, send).clause(send.event), send.event)
+    text = f"{when_of(history, send.time, send.number)}, {clause}."
+    return StepDraft(position_of_event(send), text, device, send.step, evidence=[send.execution])
