@@ -284,9 +284,14 @@ class Judging:
         lost = [earlier for earlier in self.verdicts_before(case) if not earlier.earns]
         failures = [earlier for earlier in lost if earlier.outcome is Outcome.FAILED]
         harmful = [failure for failure in failures if not failure.only_rule]
-        cause = min(harmful, key=lambda failure: failure.failure_kind, default=None)
+        reported = [failure for failure in harmful if self.is_asked_for(failure.case)]
+        cause = min(reported or harmful, key=lambda failure: failure.failure_kind, default=None)
         verdict = self._tested_after_failure(case) if cause else self._tested(case)
-        if cause and _says_more(verdict, cause):
+        # If the report leaves out the earlier case, this failure needs an explanation of its own.
+        is_first_shown = (
+            not reported and verdict.outcome is Outcome.FAILED and self.is_asked_for(case)
+        )
+        if cause and (is_first_shown or _says_more(verdict, cause)):
             return self._with_evidence(verdict)
         if verdict.only_rule and failures:
             cause = cause or failures[0]

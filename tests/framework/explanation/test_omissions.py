@@ -245,3 +245,29 @@ def test_a_crash_before_any_message_is_named_if_the_others_wait(tmp_path):
     """
     config = config_of(tmp_path, text, network=Network(crashes=(Crash(1, "1r"),)))
     assert "Device 1 crashes." in story(explain(config, wrong(about.device(0))))
+
+
+def test_a_message_that_is_built_but_never_sent_is_shown_where_it_is_built(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            note = Note(self.index, 1 - self.index)
+    """
+    why = explain(config_of(tmp_path, text), wrong(about.missing(0, "Note")))
+    _, code = step_with(why, "device 0 creates a Note, but never sends it")
+    assert code == ["note = Note(self.index, 1 - self.index)"]
+
+
+def test_an_answer_that_goes_to_its_own_sender_leads_to_its_address(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            if self.index == 1:
+                self.medium.send(Note(1, 0))
+            question = self.medium.wait_for_message()
+            answer = Note(question.source, question.destination)
+            self.medium.send(answer)
+    """
+    why = explain(config_of(tmp_path, text), DEADLOCK)
+    assert "device 0 sends Note(number=0) to itself" in story(why)
+    assert line_with(why, "answer = ")

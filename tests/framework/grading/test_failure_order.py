@@ -4,6 +4,7 @@ from functools import partial
 
 import pytest
 
+from emulators.api import scripts
 from emulators.base.errors import Unresponsive
 from emulators.course.catalog import current_course
 from emulators.grading import Submission, case
@@ -190,3 +191,13 @@ def run_with(devices, has_failed, network="async", mix=()):
 )
 def test_closeness_names_what_separates_the_failing_runs_from_the_others(runs, text):
     assert describe_closeness(runs) == text
+
+
+def test_a_failure_is_explained_if_the_case_that_it_follows_was_not_asked_for(tmp_path):
+    solution = current_course().solution_path(1)
+    wrong = solution.read_text(encoding="utf-8").replace(
+        "self._secrets.update(message.secrets)", "self._secrets = set(message.secrets)"
+    )
+    (tmp_path / solution.name).write_text(wrong, encoding="utf-8")
+    result = scripts.grade(1, algorithm="ImprovedRingGossip", exercises=tmp_path, jobs=1)
+    assert any("self._secrets = set(" in line.code for line in result.why.lines)
