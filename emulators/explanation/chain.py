@@ -16,7 +16,11 @@ from emulators.explanation.history import History
 from emulators.explanation.omissions.lost_state import find_loss_in_restart
 from emulators.explanation.omissions.search import Omissions, find_omissions
 from emulators.explanation.reporting import with_device_names
-from emulators.explanation.selection import select_executions
+from emulators.explanation.selection import (
+    MAX_SCORE_BESIDE_KNOWN_LINE,
+    USUAL_MAX_SCORE,
+    select_executions,
+)
 from emulators.explanation.slicing import (
     BESIDE,
     Reached,
@@ -92,18 +96,17 @@ def chain(
     raising = _raising_executions(leads)
     required = raising + omissions.evidence
     reached = omissions.reached
-    is_line_known = bool(omissions.certain or raising or _is_misaddressed(leads))
-    if is_line_known:
+    max_score = USUAL_MAX_SCORE
+    if omissions.certain or raising or _is_misaddressed(leads):
         # The line at which things went wrong is known, so the rest of the run matters less.
         reached = _slice_from_known_line(graph, starts, omissions)
+        max_score = MAX_SCORE_BESIDE_KNOWN_LINE
     if omissions.certain is None:
         required += _decisive_executions(graph, leads)[:1]
 
     parts = _Parts(
         leads=followed,
-        selected=select_executions(
-            graph, reached, required, _central_causes(central), is_line_known
-        ),
+        selected=select_executions(graph, reached, required, _central_causes(central), max_score),
         omissions=omissions.steps,
         marked=raising,
         clock=history.moment,

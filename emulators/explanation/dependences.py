@@ -437,9 +437,12 @@ def turn_of(execution: Execution) -> Execution | None:
 
 
 def lost_by(write: Write | None) -> Write | None:
-    """Return the write by which a restart has lost a value, if it is this one or the one before."""
-    last = (write, write.before) if write else ()
-    return next((other for other in last if other and other.restart), None)
+    """Return the write of a restart that a value still goes back to, as after ``self.n += 1``."""
+    if write is None or write.restart:
+        return write
+    before = write.before
+    is_update = any(read is before for _, read in write.execution.reads)
+    return before if before is not None and before.restart and is_update else None
 
 
 def _binds(execution: Execution, name: str) -> bool:

@@ -155,8 +155,10 @@ def _faults_of_devices(
     envelopes = (step.cause.envelope for step in steps if step.cause)
     senders = {envelope[SENDER] for envelope in envelopes if envelope}
     unreachable = {envelope_of(loss)[DESTINATION] for loss in losses}
-    # Devices that have exchanged no message yet may be waiting for any other one.
-    counted_on = (senders | unreachable | _partners_of(history, devices)) or set(history.devices)
+    counted_on = senders | unreachable | _partners_of(history, devices)
+    if not counted_on and any(device in history.waiting for device in devices):
+        # Devices that have exchanged no message yet may be waiting for any other one.
+        counted_on = set(history.devices)
     told = {step.device for step in steps if step.is_fault}
     for wanted in _OF_DEVICES:
         for fault in reversed(faults):

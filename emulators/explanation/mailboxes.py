@@ -6,6 +6,7 @@ from emulators.events.envelopes import DESTINATION, SERIAL, RawEnvelope
 from emulators.explanation.history import Happening, History
 
 READS_WITHOUT_WAITING = frozenset({"receive()", "receive_all()"})
+"""Without `receive_from`, which may find nothing although the mailbox is full."""
 READS_OF_MAIL = READS_WITHOUT_WAITING | {
     "receive_from()",
     "wait_for_message()",

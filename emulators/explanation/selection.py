@@ -16,11 +16,11 @@ _USUAL_LINES = 6
 _MAX_LINES = 8
 """A statement of several lines is shown whole, even if it goes beyond the usual number."""
 _MAX_CAUSES = 4
-_MAX_SCORE = 7.5
-"""A line with a higher score would only be padding."""
-_MAX_SCORE_IF_STRICT = 5.0
+USUAL_MAX_SCORE = 7.5
+MAX_SCORE_BESIDE_KNOWN_LINE = 5.0
+"""The limit once the line is known at which things went wrong."""
 _MAX_SCORE_OF_ROUTINE = 4.5
-"""The same for a line that only passes something on, such as a plain call or a wait."""
+"""The limit for a line that only passes something on, such as a plain call or a wait."""
 _ROUTINE = frozenset({Role.COPY, Role.DISPATCH, Role.WAIT, Role.OUTPUT, Role.POLL})
 _TO_TEXT = ("__str__", "__repr__")
 
@@ -40,13 +40,13 @@ def select_executions(
     reached: Sequence[Reached],
     required: Sequence[Execution],
     central: Sequence[Cause] = (),
-    is_strict: bool = False,
+    max_score: float = USUAL_MAX_SCORE,
 ) -> list[Execution]:
     """Return the executions to show, the most important first, and each statement only once.
 
     Given lines are shown only if none of the student's own is within reach. The `central` causes
-    are those that the violation names, and their executions are preferred. A selection
-    `is_strict` if the `required` lines may be enough.
+    are those that the violation names, and their executions are preferred. Beyond the
+    `required` ones, a line with a score above `max_score` would only be padding.
     """
     own = [entry for entry in reached if not graph.is_given(entry.execution.statement)]
     if all(entry.execution.statement.function.is_body for entry in own):
@@ -66,7 +66,6 @@ def select_executions(
         is_padding = is_routine and score > _MAX_SCORE_OF_ROUTINE
         if _is_informative(entry.execution) and not is_padding:
             scores[entry.execution] = score
-    max_score = _MAX_SCORE_IF_STRICT if is_strict else _MAX_SCORE
     while scores and _count_lines(selected) < _USUAL_LINES:
         totals = {
             other: score + _cost_of_adding(other, selected) for other, score in scores.items()

@@ -9,7 +9,7 @@ from itertools import islice
 from emulators.events.model import MESSAGE_KINDS
 from emulators.events.snapshots import ABSENT, attribute_names_in, scalars_in, snapshot
 from emulators.explanation.dependences import STABLE, Edge, Graph, Link, edges, has_turns, is_idle
-from emulators.explanation.executions import Call, Cause, Execution
+from emulators.explanation.executions import Call, Cause, Execution, Write
 from emulators.explanation.history import Happening
 from emulators.explanation.statements import Kind
 from emulators.explanation.watched_values import Change
@@ -192,25 +192,29 @@ class Leads:
             yield Edge(sender, Link.SENT if receipt else Link.DECIDES)
 
     def _taking_up(self, receipt: Cause) -> list[Execution]:
-        """Return the lines that next take something out of a collection to which a message has led.
+        """Return the lines that next change a collection which the handling of a message changed.
 
-        If the message was put aside, as in a hold-back queue, that is where its handling goes on.
+        If the message was put aside there, as in a hold-back queue, its handling goes on in them.
         """
         writes = (write for other in self._graph.done_for(receipt) for write in other.writes)
-        for stored in (write for write in writes if not write.is_attribute):
-            later = self._history.collections.get(id(stored.owner))
-            taker = None
-            while later is not None and later.execution.number > stored.execution.number:
-                is_elsewhere = later.execution.cause is not receipt
-                if is_elsewhere and later.execution.statement is not stored.execution.statement:
-                    taker = later.execution
-                later = later.before
-            if taker is not None:
-                rest = (other for other in taker.call.executions if other.number >= taker.number)
-                return [
-                    other for other in islice(rest, _MOST_CHANGES) if other.cause is taker.cause
-                ]
-        return []
+        writers = (self._next_other_writer(write) for write in writes if not write.is_attribute)
+        writer = next(filter(None, writers), None)
+        if writer is None:
+            return []
+        rest = (other for other in writer.call.executions if other.number >= writer.number)
+        return [other for other in islice(rest, _MOST_CHANGES) if other.cause is writer.cause]
+
+    def _next_other_writer(self, write: Write) -> Execution | None:
+        """Return the first later write to a collection by another statement, in another step."""
+        first = write.execution
+        writer = None
+        later = self._history.collections.get(id(write.owner))
+        while later is not None and later.execution.number > first.number:
+            other = later.execution
+            if other.cause is not first.cause and other.statement is not first.statement:
+                writer = other
+            later = later.before
+        return writer
 
     def _refusals(self, cause: Cause, effects: Collection[str] = ()) -> list[Execution]:
         """Return the conditions that have skipped some effects, or any, for a cause."""

@@ -41,7 +41,7 @@ def find_return_of_partner(graph: Graph, leads: Sequence[Lead]) -> StepDraft | N
     """
     history = graph.history
     stuck = _stuck_devices(graph, leads)
-    devices = chain(_partners_of(history, stuck), _named_devices(history, leads))
+    devices = chain(_partners_of(graph, stuck), _named_devices(history, leads))
     for end, reasons in _returns_of(graph, devices):
         return _draft_step(history, end, reasons, _describe_undone(graph, leads, end, stuck))
     return None
@@ -112,10 +112,11 @@ def _stuck_devices(graph: Graph, leads: Sequence[Lead]) -> list[int]:
     ]
 
 
-def _partners_of(history: History, stuck: Sequence[int]) -> Iterator[int]:
+def _partners_of(graph: Graph, stuck: Sequence[int]) -> Iterator[int]:
     """Yield the devices that stuck ones may wait for, first those that they have written to."""
     if not stuck:
         return
+    history = graph.history
     returned = [device for _, _, device, _ in history.events("end")]
     for device in returned:
         if any(envelope_of(send)[SENDER] in stuck for send in unread_by(history, device)):
@@ -125,6 +126,9 @@ def _partners_of(history: History, stuck: Sequence[int]) -> Iterator[int]:
             yield envelope[DESTINATION]
     sends = list(history.events("send"))
     yield from (sender for _, _, sender, envelope in sends if envelope[DESTINATION] in stuck)
+    yield from (
+        device for device in returned if graph.skipped(["send()"], device, -1, history.moment)
+    )
     # A device that has never sent anything may be one that only listens.
     yield from (sender for _, _, sender, _ in sends)
     yield from returned
@@ -137,6 +141,8 @@ def _describe_unsent(
     if history.gaps:
         return ""
     sends = events_of(history, device, "send")
+    if not sends and events_of(history, device, "undeliverable"):
+        return "None of its messages had a valid address."
     if not sends:
         return "It never sent a message."
 

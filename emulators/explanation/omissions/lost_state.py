@@ -9,7 +9,7 @@ from typing import NamedTuple
 from emulators.base.device_names import capitalize_first, device_name
 from emulators.events.outlines import Collection
 from emulators.events.snapshots import ABSENT
-from emulators.explanation.dependences import STABLE, Graph
+from emulators.explanation.dependences import STABLE, Graph, lost_by
 from emulators.explanation.executions import Execution, Write
 from emulators.explanation.history import Happening, History
 from emulators.explanation.line_text import change_text
@@ -69,20 +69,11 @@ def _losses_in_restarts(
                 text = describe_change(history.values[lead.subject], change.old, change.new)
                 yield _Loss(earlier[-1], text, change.execution)
     for execution in _near(reached):
-        for reset in filter(None, (_reset_behind(write) for _, write in execution.reads)):
+        for reset in filter(None, (lost_by(write) for _, write in execution.reads)):
             for restart in events_of(history, execution.cause.device, "restart"):
                 if restart.number == reset.restart:
                     text = change_text(reset.key, reset.old, reset.new)
                     yield _Loss(restart, text, reset.execution)
-
-
-def _reset_behind(write: Write | None) -> Write | None:
-    """Return the write of a restart that a value still goes back to, as after ``self.n += 1``."""
-    if write is None or write.restart:
-        return write
-    before = write.before
-    is_update = any(read is before for _, read in write.execution.reads)
-    return before if before is not None and before.restart and is_update else None
 
 
 def _near(reached: Sequence[Reached]) -> list[Execution]:

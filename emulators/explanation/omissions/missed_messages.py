@@ -20,6 +20,7 @@ from emulators.explanation.mailboxes import (
 from emulators.explanation.positions import position_of_cause, position_of_execution
 from emulators.explanation.slicing import Reached
 from emulators.explanation.slicing_criteria import Lead
+from emulators.explanation.statements import Statement, effects_of
 from emulators.explanation.step_draft import StepDraft
 from emulators.explanation.step_text import MAX_MESSAGE_LENGTH, cause_text, when_of
 from emulators.properties import subjects
@@ -27,6 +28,7 @@ from emulators.properties import subjects
 _MAX_DISTANCE = 6.0
 """A read that is farther from the violation has too little to do with it."""
 _AS_CLOSE = 1.0
+"""Two lines whose distances differ by no more than this matter equally."""
 
 
 def find_dropped_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None:
@@ -70,14 +72,21 @@ def _needed_receipts(
 
 
 def _is_discarded(history: History, receipt: Cause) -> bool:
-    """Return whether a loop has taken a message unopened, and has asked for the next one.
+    """Return whether a ``while`` loop has taken a message unopened, and asked for the next one.
 
-    Otherwise, its mere arrival may have been a signal for the device to go on.
+    Otherwise, its mere arrival may have been a signal to go on, or may have been counted.
     """
     taker = receipt.taken_by
     if receipt.is_used or taker is None:
         return False
-    return history.by_statement[taker.statement, receipt.device][-1] is not taker
+    last = history.by_statement[taker.statement, receipt.device][-1]
+    return last is not taker and last.call is taker.call and _is_in_while_loop(taker)
+
+
+def _is_in_while_loop(execution: Execution) -> bool:
+    statement = execution.statement
+    heads = (other for other in statement.function.statements if other.is_while)
+    return statement.loop is not None and any(head.lines[0] == statement.loop[0] for head in heads)
 
 
 def find_early_read(graph: Graph, reached: Sequence[Reached]) -> StepDraft | None:
@@ -113,7 +122,11 @@ def find_read_before_answer(graph: Graph, leads: Sequence[Lead]) -> StepDraft | 
             continue
         if receipt.is_used and not graph.is_given(receipt.taken_by.statement):
             continue
+        # The message can be the answer only to something that the device had sent by then.
+        sends = events_of(history, receipt.device, "send")
         for read in graph.last_executions(receipt.device, receipt.taken_by.number):
+            if not sends or read.number < sends[0].clock:
+                break
             is_own = not graph.is_given(read.statement)
             if is_own and _is_empty_read(read) and not _is_same_poll(read, receipt.taken_by):
                 return _describe_early_read(history, read, [lead.happening])
@@ -133,15 +146,26 @@ def _is_made_up_for(
 
 
 def _is_empty_read(execution: Execution) -> bool:
-    parts = (part for node in execution.statement.nodes for part in ast.walk(node))
-    if any(isinstance(part, (ast.IfExp, ast.BoolOp)) for part in parts):
-        return False  # the call may not have been evaluated
+    if _may_skip_read(execution.statement):
+        return False
     return (
         not execution.statement.effects.isdisjoint(READS_WITHOUT_WAITING)
         and not execution.messages
         and execution.cause.kind != OUTSIDE
         and any(name.lstrip("_") == "medium" for name, _ in execution.reads)
     )
+
+
+def _may_skip_read(statement: Statement) -> bool:
+    """Return whether a read of mail lies in an operand that a statement need not evaluate."""
+    optional: list[ast.expr] = []
+    for node in statement.nodes:
+        for part in ast.walk(node):
+            if isinstance(part, ast.IfExp):
+                optional += [part.body, part.orelse]
+            elif isinstance(part, ast.BoolOp):
+                optional += part.values[1:]
+    return not effects_of(optional, statement.function).isdisjoint(READS_WITHOUT_WAITING)
 
 
 def _on_the_way(history: History, read: Execution) -> list[Happening]:

@@ -51,25 +51,32 @@ def _exit_of(graph: Graph, run: Call) -> Execution:
     That is the condition that has left the function or its last loop over messages, or the head of
     such a ``for`` loop that has run out, or else the last statement that took a message.
     """
-    call = run
-    while True:
-        recent = call.executions[-_MAX_LOOK_BACK:]
-        candidates = (
-            execution
-            for execution in reversed(recent)
-            if _ends_reading(graph, execution, recent) or _reads_mail(execution)
-        )
-        execution = next(candidates, recent[-1])
-        if _ends_reading(graph, execution, recent) or not _reads_mail(execution):
+    execution = _last_reader(graph, run)
+    while (callee := _delegate_of(execution)) is not None:
+        execution = _last_reader(graph, callee)
+    if execution.statement.kind is Kind.TEST or not _reads_mail(execution):
+        return execution
+    return _outermost_loop_around(execution)
+
+
+def _last_reader(graph: Graph, call: Call) -> Execution:
+    """Return the last execution of a call that takes a message or ends that, or else its last."""
+    recent = call.executions[-_MAX_LOOK_BACK:]
+    for execution in reversed(recent):
+        if _ends_reading(graph, execution, recent) or _reads_mail(execution):
             return execution
-        if execution.statement.loop is not None:
-            return _outermost_loop_around(execution)
-        callees = _callees_of(execution)
-        others = (other for other in recent if other is not execution)
-        shares_work = any(other.events or _reads_mail(other) for other in others)
-        if not callees or shares_work or execution.statement.uses_result:
-            return execution
-        call = callees[-1]  # all the work is done in another method
+    return recent[-1]
+
+
+def _delegate_of(execution: Execution) -> Call | None:
+    """Return the call to which a statement leaves all the sending and receiving of its function."""
+    statement = execution.statement
+    callees = _callees_of(execution)
+    if not callees or statement.loop or statement.uses_result or not _reads_mail(execution):
+        return None
+    recent = execution.call.executions[-_MAX_LOOK_BACK:]
+    others = (other for other in recent if other is not execution)
+    return None if any(other.events or _reads_mail(other) for other in others) else callees[-1]
 
 
 def _ends_reading(graph: Graph, execution: Execution, recent: Sequence[Execution]) -> bool:

@@ -67,8 +67,8 @@ def find_omissions(
 
     # These omissions count only if the slice has come to them.
     early_read = find_early_read(graph, reached)
-    hasty_read = None if early_read else find_read_before_answer(graph, central)
-    steps += filter(None, [early_read, hasty_read, find_loss_in_restart(graph, leads, reached)])
+    empty_read = early_read or find_read_before_answer(graph, central)
+    steps += filter(None, [empty_read, find_loss_in_restart(graph, leads, reached)])
     steps += find_loss_in_transfer(graph, reached)
 
     is_unopened = dropped is not None and dropped.cause is not None and not dropped.cause.is_used

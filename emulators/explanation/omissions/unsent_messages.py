@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from emulators.base.device_names import device_name
 from emulators.events.envelopes import CLASS, SENDER
 from emulators.explanation.dependences import Graph, Link
+from emulators.explanation.executions import Call, Execution
 from emulators.explanation.history import History
 from emulators.explanation.mailboxes import envelope_of, unread_by
 from emulators.explanation.positions import position_of_event, position_of_execution
@@ -32,17 +33,23 @@ def find_unsent_message(graph: Graph, leads: Sequence[Lead]) -> StepDraft | None
     for lead in leads:
         if lead.subject.kind != subjects.MISSING or lead.subject.path[0] not in unsent:
             continue
-        name = lead.subject.path[0]
+        name = str(lead.subject.path[0])
         for execution, link, _ in lead.starts:
             cause = execution.cause
-            # The statement names the class, and has really called its constructor.
-            if link is Link.LEAVES and execution.inner and cause.device is not None:
+            if link is Link.LEAVES and _constructs(execution, name) and cause.device is not None:
                 when = when_of(history, cause.time, cause.number)
                 who = device_name(cause.device, history.names)
                 text = f"{when}, {who} creates a {name}, but never sends it."
                 position = position_of_execution(history, execution)
                 return StepDraft(position, text, cause.device, execution.step, evidence=[execution])
     return None
+
+
+def _constructs(execution: Execution, class_name: str) -> bool:
+    functions = (inner.function for inner in execution.inner or () if isinstance(inner, Call))
+    return any(
+        (function.owner, function.name) == (class_name, "__init__") for function in functions
+    )
 
 
 def find_message_to_itself(graph: Graph, device: int | None) -> StepDraft | None:
@@ -54,6 +61,11 @@ def find_message_to_itself(graph: Graph, device: int | None) -> StepDraft | None
     send = unread[0]
     if send.execution is None or graph.is_given(send.execution.statement):
         return None
+    # A loop over all devices sends its own device a copy, which does no harm.
+    for other in history.sends.values():
+        is_same_line = other.execution and other.execution.statement is send.execution.statement
+        if is_same_line and other.device == device and other not in unread:
+            return None
     clause = with_short_message(describer_at(history, send).clause(send.event), send.event)
     text = f"{when_of(history, send.time, send.number)}, {clause}."
     return StepDraft(position_of_event(send), text, device, send.step, evidence=[send.execution])
