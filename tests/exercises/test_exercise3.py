@@ -16,7 +16,8 @@ def report(tmp_path, algorithm, old, new, kind="async"):
     assert old in source
     (tmp_path / "exercise3.py").write_text(source.replace(old, new), encoding="utf-8")
     asked = ("--lecture", 3, "--algorithm", algorithm, "--type", kind, "--seed", 1)
-    return command(*asked, "--exercises", tmp_path, "--quiet", "--check", "all").out
+    answer = command(*asked, "--exercises", tmp_path, "--quiet", "--check", "all")
+    return answer.out + answer.err
 
 
 def test_wall_clocks_let_a_message_arrive_before_it_is_sent():
