@@ -62,8 +62,7 @@ def select_executions(
     scores = {}
     for entry in own:
         score = _score(graph, entry, central)
-        is_routine = role_of(graph, entry.execution) in _ROUTINE or _is_fixed(entry.execution)
-        is_padding = is_routine and score > _MAX_SCORE_OF_ROUTINE
+        is_padding = _is_routine(graph, entry.execution) and score > _MAX_SCORE_OF_ROUTINE
         if _is_informative(entry.execution) and not is_padding:
             scores[entry.execution] = score
     while scores and _count_lines(selected) < _USUAL_LINES:
@@ -96,6 +95,16 @@ def _score(graph: Graph, entry: Reached, central: Sequence[Cause]) -> float:
     if is_late and entry.link in BESIDE:
         score += _AFTER_VIOLATION
     return score
+
+
+def _is_routine(graph: Graph, execution: Execution) -> bool:
+    statement = execution.statement
+    if statement.function.name == "__new__":  # it only chooses the class of a device
+        return True
+    match statement.nodes:
+        case [ast.Expr(value=ast.Call(args=[], keywords=[]))] if execution.inner:
+            return True  # the lines of the method that it calls say more
+    return role_of(graph, execution) in _ROUTINE or _is_fixed(execution)
 
 
 def _is_initialization(execution: Execution) -> bool:
