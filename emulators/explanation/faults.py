@@ -131,12 +131,13 @@ def _faults_of_messages(
     """Yield the last duplication, delay and forgery of a message that a step receives."""
     receipts = [receipt for cause in causes for receipt in (cause, *cause.batch)]
     serials = {receipt.envelope[SERIAL] for receipt in receipts if receipt.envelope}
-    originals = {history.original_of(serial) for serial in serials | _named_messages(leads)}
+    ignored = [lead for lead in leads if lead.subject.kind == subjects.IGNORED]
+    originals = {history.original_of(serial) for serial in serials | _named_messages(ignored)}
     receivers = {cause.device for cause in causes}
     kinds = {"duplicate", "delay", "corrupt"}
     for fault in reversed(faults):
         kind, _, device, envelope = fault.event
-        if kind not in kinds:
+        if kind not in kinds or (kind == "duplicate" and envelope[SERIAL] not in history.receipts):
             continue
         is_forged_for_step = isinstance(envelope, ForgedEnvelope) and device in receivers
         if is_forged_for_step or history.original_of(envelope[SERIAL]) in originals:

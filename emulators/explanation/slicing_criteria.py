@@ -357,7 +357,7 @@ class Leads:
             yield Edge(waiting, Link.WAITS)
         lately = self._graph.last_executions(device, self._clock)
         if device not in history.waiting:
-            yield from edges(lately[:1], Link.DECIDES)
+            yield from edges(self._last_action(lately), Link.DECIDES)
         polls = (execution for execution in lately if waiting and execution.cause is waiting.cause)
         yield from edges(
             [
@@ -385,6 +385,18 @@ class Leads:
             yield from self._followed(sent.cause, lead)
         yield from self._lately(device)
         yield from self._last_sends()
+
+    def _last_action(self, lately: Sequence[Execution]) -> list[Execution]:
+        """Return what stands for a device that has ended, out of its last executions.
+
+        If a violation only names devices and all have ended, it is about their final state.
+        """
+        is_about_state = not self._history.waiting and all(
+            subject.kind == subjects.DEVICE for subject in self._about
+        )
+        own = [other for other in lately if other.statement.function.name != "__init__"]
+        changes = [other for other in own if other.writes] if is_about_state else []
+        return (changes or own)[:1]
 
     def _last_sends(self) -> Iterator[Edge]:
         """Return the last send of each class of message, and its handling; the oldest first."""

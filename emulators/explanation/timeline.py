@@ -108,8 +108,9 @@ class Timeline:
         entries = [constants]
         entries += [entry for draft, entry in of_special.items() if draft.cause is None]
         openings = {draft.cause: draft for draft in special}
+        specials = list(entries)
         for cause, executions in of_cause.items():
-            entries += self._entries_of(cause, executions, openings.get(cause), entries)
+            entries += self._entries_of(cause, executions, openings.get(cause), specials, selected)
         # If a receipt and a special step begin with the same line, the receipt comes first.
         return sorted(entries, key=lambda entry: (entry.position, entry in of_special.values()))
 
@@ -132,17 +133,22 @@ class Timeline:
         cause: Cause,
         executions: list[Execution],
         opening: StepDraft | None,
-        others: Sequence[_Entry],
+        specials: Sequence[_Entry],
+        shown: Sequence[Execution],
     ) -> list[_Entry]:
         """Return the steps of one cause. It takes several if it has many lines."""
-        interruptions = [entry.position for entry in others if entry.executions]
-        parts = list(self._split(executions, interruptions)) or [[]]
+        interruptions = [entry.position for entry in specials if entry.executions]
+        other_lines = [
+            position_of_execution(self._history, other)
+            for other in shown
+            if other.cause is not cause and other.statement.kind is not Kind.LOOP
+        ]
+        parts = list(self._split(executions, [*interruptions, *other_lines])) or [[]]
         if executions and cause.kind == MESSAGE:
             start = position_of_cause(self._history, cause)
             end = position_of_execution(self._history, executions[0])
             if any(start <= other < end for other in interruptions):
                 parts.insert(0, [])  # the receipt, then the other step, and then these lines
-        shown = [*executions, *(other for entry in others for other in entry.executions)]
         effects = self._effects_to_tell(cause, shown)
 
         entries = []

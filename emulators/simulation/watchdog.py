@@ -575,14 +575,18 @@ class _WatchdogMonitor:
         """Wait, with glances and samples in the meantime. Return False if the thread has to end."""
         for _ in range(_SAMPLES_PER_CHECK):
             glances = _GLANCES_PER_SAMPLE if _endless_loops else 1
+            sample_time = time.monotonic() + _CHECK_INTERVAL / _SAMPLES_PER_CHECK
             for number in range(1, glances + 1):
                 if stop_event.wait(_CHECK_INTERVAL / _SAMPLES_PER_CHECK / glances):
                     return False
-                is_sample_due = number == glances
+                # A busy program makes each wait last longer, which must not delay the checks.
+                is_sample_due = number == glances or time.monotonic() >= sample_time
                 if is_sample_due:
                     self.sample_suite()
                 for watchdog in list(self.watchdogs)[-1:]:  # the innermost run
                     watchdog.glance(is_after_sample=is_sample_due)
+                if is_sample_due:
+                    break
         return True
 
     def sample_suite(self) -> None:

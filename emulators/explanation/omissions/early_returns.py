@@ -43,8 +43,16 @@ def find_return_of_partner(graph: Graph, leads: Sequence[Lead]) -> StepDraft | N
     stuck = _stuck_devices(graph, leads)
     devices = chain(_partners_of(graph, stuck), _named_devices(history, leads))
     for end, reasons in _returns_of(graph, devices):
-        return _draft_step(history, end, reasons, _describe_undone(graph, leads, end, stuck))
+        undone = _describe_undone(graph, leads, end, stuck)
+        if stuck or undone or not _is_about_all_devices(history, leads):
+            return _draft_step(history, end, reasons, undone)
     return None
+
+
+def _is_about_all_devices(history: History, leads: Sequence[Lead]) -> bool:
+    """Return whether a violation names all devices, as one does that has no subjects."""
+    named = {lead.subject.device for lead in leads if lead.subject.kind == subjects.DEVICE}
+    return named == set(history.devices)
 
 
 def _returns_of(
@@ -163,7 +171,12 @@ def _describe_unsent(
         if receipt.number > last_send.number
     )
     last_receipt = next(later_receipts, None)
-    is_about_others = any(lead.subject.device not in (None, device) for lead in leads)
+    # Some device has to receive the last message, so this matters only if another needs more.
+    is_about_others = any(
+        lead.subject.device not in (None, device)
+        for lead in leads
+        if lead.subject.kind != subjects.DEVICE
+    )
     if last_receipt is None or not (is_about_others or history.waiting):
         return ""
     received = _message_of(last_receipt)

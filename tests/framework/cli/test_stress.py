@@ -125,7 +125,7 @@ def test_the_last_line_says_what_is_broken_and_how_short_the_run_is():
         r"(Shrunk from .* to|The run has) 4 messages and a restart\.",
         last(answer),
     )
-    assert "Device 2 restarts" in answer.out
+    assert "Device 2 crashes and restarts" in answer.out
     assert "device 2 receives Ask" not in answer.out  # no second account
 
 

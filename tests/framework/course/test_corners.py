@@ -4,11 +4,13 @@ import json
 
 import pytest
 
+from emulators.scenarios.corners import describe_mix
 from tests.framework.command_line import command
 
 GIVEN = """
 import random
 import time
+from emulators.scenarios.corners import describe_mix
 from emulators.api.lectures import mix
 from emulators.api.students import Device, MessageStub
 
@@ -108,7 +110,7 @@ SEARCH = ("--runs", 40, "--jobs", 1)
 def test_stress_finds_a_mistake_that_needs_a_corner_and_names_the_corner(till, corner):
     found = command("stress", *till(MISTAKES[corner]), *SEARCH)
     assert found.status == 1
-    assert corner in found.out
+    assert describe_mix([corner.replace(" ", "_")]).removeprefix("with ") in found.out
 
 
 @pytest.mark.slow

@@ -273,7 +273,9 @@ def test_a_mutant_gets_the_points_of_grade_and_a_run_with_its_lines(exercises, n
     mutant.write(exercises)
     case = next(case for case in suite(1) if case.name == mutant.caught_by[0])
     result = assert_points_of_grade(1, case.algorithm).results[case.name]
-    assert "self.medium." in lines_of(data_of(result)["why"])
+    shown = lines_of(data_of(result)["why"])
+    edited = [line.strip() for _, new in mutant.replaced for line in new.strip().splitlines()]
+    assert any(line in shown for line in edited)
     assert result["run"]["step"] > 0
 
 

@@ -12,7 +12,7 @@ import pytest
 from emulators.base.errors import UsageError
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.course_platforms import FORMS, write
-from tests.framework.command_line import command
+from tests.framework.command_line import ROOT, command
 from tests.framework.grading.submitting import handed_in, report
 
 
@@ -54,6 +54,7 @@ class Page(HTMLParser):
         self.text += data
 
 
+PLAYER = ROOT / "emulators/export/player.html"
 UNUSUAL = {
     "emoji": "'😀' + str(self.index)",
     "half a character": "'\\ud800' + str(self.index)",
@@ -70,7 +71,7 @@ def test_whatever_a_device_prints_can_be_written_and_read_in_every_form(says, tm
     for form in FORMS:
         write(made, form, tmp_path / "report")
         text = (tmp_path / "report").read_text(encoding="utf-8")
-        assert len(text) < (150_000 if form == "html" else 20_000)  # the player is in it
+        assert len(text) < (PLAYER.stat().st_size + 31_000 if form == "html" else 20_000)
         assert not re.search("[\x00-\x08\x0b-\x1f\u202e]", text)
         {"junit": ET.fromstring, "html": Page}.get(form, json.loads)(text)
 
