@@ -78,7 +78,7 @@ test("a device may wait in the middle of a generator", async () => {
 
 test("a search finds an error, and a device that waits for ever", async () => {
   assert.match(await run(device("1 / 0"), `explore ${SUBJECT}`), /ZeroDivisionError/);
-  assert.match(await log(), /demo\.py.*\s+> +4 +1 \/ 0/);
+  assert.match(await log(), /in demo\.py:\s+1\. .*\s+> +4 +1 \/ 0/);
   assert.match(await run(device("while not self.medium.receive():", "    self.medium.wait_for_next_round()"), `explore ${SUBJECT}`), /deadlock/i);
 });
 
