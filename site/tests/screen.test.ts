@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 import type { Browser, BrowserContext, Locator, Page } from "playwright-core";
 import { barriersIn } from "./accessibility.js";
-import { launch, serve, SITE, type Server } from "./browser.js";
+import { isFirefox, launch, serve, SITE, type Server } from "./browser.js";
 import { inProject, LAPTOP, solved, Student } from "./student.js";
 
 const PHONE = { width: 390, height: 844 };
@@ -200,6 +200,8 @@ describe("a student of lecture 1", () => {
     assert.match(await student.text("#located"), /^With one small change to line \d+, and nothing else.*number_of_devices - 1:$/);
     await page.locator(".marked-line", { hasText: "number_of_devices - 1" }).waitFor();
     assert.equal((await states())[0], "failed");
+    // Stop ends a busy worker, which Firefox reports as an exception without a value.
+    if (isFirefox && student.errors.at(-1) === "undefined") student.errors.pop();
   });
 
   test("is shown the line of a syntax error", async () => {

@@ -4,13 +4,11 @@ import json
 
 import pytest
 
-from emulators.scenarios.corners import describe_mix
 from tests.framework.command_line import command
 
 GIVEN = """
 import random
 import time
-from emulators.scenarios.corners import describe_mix
 from emulators.api.lectures import mix
 from emulators.api.students import Device, MessageStub
 
@@ -82,6 +80,7 @@ MISTAKES = {
     "one node": "message.source % 2 != self.index",
     "11 devices": "str(message.source) < '2'",
 }
+PHRASES = {"long backlog": "many requests in a row", "one node": "all requests to one node"}
 
 
 @pytest.fixture
@@ -110,7 +109,7 @@ SEARCH = ("--runs", 40, "--jobs", 1)
 def test_stress_finds_a_mistake_that_needs_a_corner_and_names_the_corner(till, corner):
     found = command("stress", *till(MISTAKES[corner]), *SEARCH)
     assert found.status == 1
-    assert describe_mix([corner.replace(" ", "_")]).removeprefix("with ") in found.out
+    assert PHRASES.get(corner, corner) in found.out
 
 
 @pytest.mark.slow

@@ -271,3 +271,29 @@ def test_an_answer_that_goes_to_its_own_sender_leads_to_its_address(tmp_path):
     why = explain(config_of(tmp_path, text), DEADLOCK)
     assert "device 0 sends Note(number=0) to itself" in story(why)
     assert line_with(why, "answer = ")
+
+
+def test_messages_that_are_only_counted_are_not_called_dropped(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            self.medium.send(Note(self.index, 1 - self.index))
+            for _ in range(2):
+                self.medium.wait_for_message()
+    """
+    assert "does nothing" not in story(explain(config_of(tmp_path, text), DEADLOCK))
+
+
+def test_the_own_copy_of_a_broadcast_is_not_a_wrong_address(tmp_path):
+    text = """
+    class Node(Device):
+        def run(self):
+            if self.index == 0:
+                for other in range(2):
+                    self.medium.send(Note(0, other))
+                return
+            while True:
+                self.number = self.medium.wait_for_message().number
+    """
+    why = explain(config_of(tmp_path, text), DEADLOCK)
+    assert step_with(why, "returns from run()")[1] == ["return"]
