@@ -63,8 +63,10 @@ class GradeResult(CommandResult):
         super().__init__(
             text_and_json.summary(graded), _tone(graded), status=graded.status, table=table
         )
-        self._lines = [*(text_and_json.line(verdict, io.StringIO()) for verdict in graded.verdicts)]
-        self._lines += [note] * bool(note) + [*terminal_layout.rest(graded, io.StringIO())]
+        self._lines = [text_and_json.line(verdict, io.StringIO()) for verdict in graded.verdicts]
+        if note:
+            self._lines.append(note)
+        self._lines += terminal_layout.rest(graded, io.StringIO())
         leading = [cause.verdict for cause in causes(graded.verdicts)]
         failed = (verdict for verdict in leading if verdict.outcome in _FAULTS_OF_SUBMISSION)
         if first := next(failed, None):
