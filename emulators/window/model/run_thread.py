@@ -32,7 +32,8 @@ from emulators.window.widgets.basic import signal
 
 Request = tuple[str, tuple[Any, ...]]
 _STEPS = ("step", "back", "change", "next_round")
-_MOST_STEPS = 2
+_MAX_REPEATS = 2
+"""Equal steps that may wait in a row, so that the run stops soon after a held key is released."""
 _AT_ONCE = frozenset(
     {
         *("pause", "go_to", "run", "finish", "restart", "travel", "open"),
@@ -96,7 +97,7 @@ class RunThread(QObject):
                 waiting.pop()
             elif name == "why":
                 waiting = self._requests = deque(one for one in waiting if one[0] != name)
-            elif name in _STEPS and sum(other == name for other, _ in waiting) >= _MOST_STEPS:
+            elif name in _STEPS and self._repeats_at_end(name) >= _MAX_REPEATS:
                 return self._asked
             elif name == "pause" and self._walk.is_searching:  # steps that wait would search again
                 others = (request for request in waiting if request[0] not in _STEPS)
@@ -105,6 +106,15 @@ class RunThread(QObject):
             waiting.append((name, arguments))
             self._change.notify()
             return self._asked
+
+    def _repeats_at_end(self, name: str) -> int:
+        """Count the requests with this name at the end of the queue. The caller holds the lock."""
+        count = 0
+        for other, _ in reversed(self._requests):
+            if other != name:
+                break
+            count += 1
+        return count
 
     def acknowledge(self) -> None:
         """Confirm that the last snapshot is displayed, so that the next one may be made."""

@@ -28,6 +28,21 @@ def test_dragging_through_the_run_shows_where_it_ends(session):
     assert session.events == seen[6]
 
 
+@pytest.mark.parametrize(
+    ("keys", "position"),
+    [(["step"] * 9, 2), (["step", "step", "back", "step"], 2), (["step", "back", "step"] * 3, 3)],
+    ids=["held", "changed", "alternating"],
+)
+def test_a_busy_run_skips_only_the_repeats_of_a_held_key(keys, position, tmp_path):
+    session = Session(config(tmp_path))
+    for key in keys:  # they all wait, since the run is not loaded yet
+        session.request(key)
+    session.start()
+    settled(session)
+    assert session.close()
+    assert session.snapshot.position == position
+
+
 def test_running_stops_when_it_is_told_to(session):
     running = Heard(session.running)
     session.run(200)
