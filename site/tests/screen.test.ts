@@ -193,10 +193,13 @@ describe("a student of lecture 1", () => {
   test("can stop the search for the faulty line, and is shown that line by the next", async () => {
     await student.write(OFF_BY_ONE);
     await student.press("#main");
-    await page.click("#next-task");
-    await student.press("#stop");
+    // Both clicks come at once, since the search may be over before a second one from outside arrives.
+    await page.evaluate(() => ["next-task", "stop"].forEach((id) => document.getElementById(id)!.click()));
+    await student.waitForEnd();
     assert.match(await student.text("#located"), /the search was stopped/);
     await student.press("#next-task");
+    // The Python that replaces a stopped one is slow at first, and the search has a limit in real time.
+    if (/the time ran out/.test(await student.text("#located"))) await student.press("#next-task");
     assert.match(await student.text("#located"), /^With one small change to line \d+, and nothing else.*number_of_devices - 1:$/);
     await page.locator(".marked-line", { hasText: "number_of_devices - 1" }).waitFor();
     assert.equal((await states())[0], "failed");
