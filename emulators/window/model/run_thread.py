@@ -97,7 +97,7 @@ class RunThread(QObject):
                 waiting.pop()
             elif name == "why":
                 waiting = self._requests = deque(one for one in waiting if one[0] != name)
-            elif name in _STEPS and self._repeats_at_end(name) >= _MAX_REPEATS:
+            elif name in _STEPS and self._repeats_at_end((name, arguments)) >= _MAX_REPEATS:
                 return self._asked
             elif name == "pause" and self._walk.is_searching:  # steps that wait would search again
                 others = (request for request in waiting if request[0] not in _STEPS)
@@ -107,11 +107,11 @@ class RunThread(QObject):
             self._change.notify()
             return self._asked
 
-    def _repeats_at_end(self, name: str) -> int:
-        """Count the requests with this name at the end of the queue. The caller holds the lock."""
+    def _repeats_at_end(self, request: Request) -> int:
+        """Count how often a request stands at the end of the queue. The caller holds the lock."""
         count = 0
-        for other, _ in reversed(self._requests):
-            if other != name:
+        for waiting in reversed(self._requests):
+            if waiting != request:
                 break
             count += 1
         return count

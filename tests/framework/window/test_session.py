@@ -7,6 +7,7 @@ import threading
 import pytest
 
 from emulators.simulation import watchdog
+from emulators.window.model.run_thread import RunThread
 from emulators.window.model.session import NONE, Session, garbage_collector
 from tests.framework.window.walking import LOOP, TALK, Heard, config, settled, wait
 
@@ -41,6 +42,12 @@ def test_a_busy_run_skips_only_the_repeats_of_a_held_key(keys, position, tmp_pat
     settled(session)
     assert session.close()
     assert session.snapshot.position == position
+
+
+def test_a_step_in_the_other_direction_is_no_repeat(tmp_path):
+    thread = RunThread(config(tmp_path))
+    numbers = [thread.request("change", forwards) for forwards in (True, True, False)]
+    assert numbers == [1, 2, 3]
 
 
 def test_running_stops_when_it_is_told_to(session):
