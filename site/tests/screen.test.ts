@@ -57,6 +57,15 @@ async function outOfSight(): Promise<string[]> {
   return missing;
 }
 
+/** Wait until the editor has scrolled to a marked line with some text. */
+async function waitForMarkInSight(text: string): Promise<void> {
+  await page.waitForFunction((wanted) => {
+    const editor = document.querySelector("#editor .cm-scroller")!.getBoundingClientRect();
+    const line = [...document.querySelectorAll(".marked-line")].find((marked) => marked.textContent!.includes(wanted))?.getBoundingClientRect();
+    return line && line.top >= editor.top - 1 && line.top < editor.bottom;
+  }, text);
+}
+
 /** Press Tab until an element has the focus, and then Enter. */
 async function reach(selector: string): Promise<void> {
   for (let presses = 0; presses < 80; presses++) {
@@ -190,21 +199,38 @@ describe("a student of lecture 1", () => {
     await page.click("#show-options");
   });
 
-  test("can stop the search for the faulty line, and is shown that line by the next", async () => {
+  test("can stop the search for the faulty line, and is offered it again", async () => {
     await student.write(OFF_BY_ONE);
     await student.press("#main");
     // Both clicks come at once, since the search may be over before a second one from outside arrives.
     await page.evaluate(() => ["next-task", "stop"].forEach((id) => document.getElementById(id)!.click()));
     await student.waitForEnd();
     assert.match(await student.text("#located"), /the search was stopped/);
+    assert.equal(await page.innerText("#next-task"), "Find the line");
+    assert.ok(await page.isVisible("#next-task"));
+    // Stop ends a busy worker, which Firefox reports as an exception without a value.
+    await student.waitForPython();
+    if (isFirefox && student.errors.at(-1) === "undefined") student.errors.pop();
+  });
+
+  test("is shown the faulty line by a search that goes to its end", async () => {
+    await student.press("#main");
     await student.press("#next-task");
-    // The Python that replaces a stopped one is slow at first, and the search has a limit in real time.
-    if (/the time ran out/.test(await student.text("#located"))) await student.press("#next-task");
     assert.match(await student.text("#located"), /^With one small change to line \d+, and nothing else.*number_of_devices - 1:$/);
     await page.locator(".marked-line", { hasText: "number_of_devices - 1" }).waitFor();
     assert.equal((await states())[0], "failed");
-    // Stop ends a busy worker, which Firefox reports as an exception without a value.
-    if (isFirefox && student.errors.at(-1) === "undefined") student.errors.pop();
+  });
+
+  test("is taken from the located line to the line of each step", async () => {
+    const distant = `\n${"        # far away\n".repeat(80)}        while len(self._secrets) <`;
+    await student.write(OFF_BY_ONE.replace("\n        while len(self._secrets) <", distant));
+    await student.press("#main");
+    await student.press("#next-task");
+    await page.waitForFunction(() => document.querySelectorAll("#stage iframe").length === 1);
+    await waitForMarkInSight("number_of_devices - 1");
+    await student.player.locator("#first").click();
+    await student.player.locator("#next").click();
+    await waitForMarkInSight("message = self.medium.receive()");
   });
 
   test("is shown the line of a syntax error", async () => {

@@ -62,8 +62,8 @@ export type News =
 /** The answer to why, with the question in words. */
 export interface Answer { question: string; why: Why }
 
-/** What Python says at the end. After what `isRefusal`, the run stays as it is. */
-export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null; answer?: Answer | null; isRefusal?: boolean; located?: Located | null }
+/** What Python says at the end. After what `isRefusal`, the run stays as it is. The page itself adds `isStopped` after Stop. */
+export interface Outcome { verdict: Verdict | null; run: Run | null; table: Table | null; answer?: Answer | null; isRefusal?: boolean; isStopped?: boolean; located?: Located | null }
 
 /** What the worker says to the page, beside news. `if stopped` is the verdict that Stop would deserve from now on;
  * `judged` is that of the job, which Stop does not lose.

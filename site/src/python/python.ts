@@ -65,7 +65,8 @@ export class Python {
   /** End the job, whatever it does. If it has begun, its worker ends with it. */
   stop(): void {
     if (!this.#work) return;
-    this.#end(only(stopped(this.#work, performance.now() - this.#lastHeard > SILENT)));
+    const verdict = stopped(this.#work, performance.now() - this.#lastHeard > SILENT);
+    this.#end({ ...only(verdict), isStopped: true });
     if (this.#isReady) this.#replaceWorker();
   }
 

@@ -6,13 +6,11 @@ import type { Place } from "../python/messages.js";
 import { Work } from "../work/work.js";
 import "./code.css";
 import type { Editor, Viewer } from "./editor.js";
-import { sameLine } from "./same_line.js";
+import { nameOf, sameLine } from "./same_line.js";
 import { isPhone } from "./views.js";
 
 export interface Mark { place: Place; note: string; isFailure: boolean; isFaint?: boolean }
 export interface CodeEvents { changed(): void; link(): URLSearchParams }
-
-const nameOf = (path: string) => path.split("/").pop()!;
 
 export class Code {
   readonly work: Work;

@@ -8,6 +8,7 @@ import { isSupported, Python } from "../python/python.js";
 import type { Code, Mark } from "./code.js";
 import { Log } from "./log.js";
 import { hintOf, say, sentence, showChain, showTable, showWorking } from "./report.js";
+import { nameOf } from "./same_line.js";
 import { Stage } from "./stage.js";
 import { revealRun, unfold } from "./views.js";
 
@@ -20,6 +21,14 @@ const NO_PYTHON = "This browser cannot run programs. Chrome and Edge can, and so
 
 /** Milliseconds after which the page shows that it waits for an answer to why. A quicker one moves nothing. */
 const QUICK = 1500;
+
+/** Add the located line to some marks. The editor scrolls to the first mark, which is that line if it `leads`. */
+function withLocated(marks: Mark[], located: Mark, leads: boolean): Mark[] {
+  const isElsewhere = ({ place }: Mark) => place.line !== located.place.line || nameOf(place.file) !== nameOf(located.place.file);
+  const others = marks.filter(isElsewhere);
+  const [first] = marks;
+  return !leads && first && isElsewhere(first) ? [...others, located] : [located, ...others];
+}
 
 export class Desk {
   /** The card with the code, once it is loaded. */
@@ -34,6 +43,8 @@ export class Desk {
   #kept: Mark[] = [];
   /** The line that a search has found. It stays marked at every step of the run. */
   #located: Mark | null = null;
+  /** Whether the player has yet to report the first step of a run. Until then, the editor scrolls to the located line. */
+  #isOpening = false;
   #isBusy = false;
 
   constructor(private readonly course: Course) {
@@ -41,6 +52,7 @@ export class Desk {
       moved: (marks, isChosen) => {
         if (isChosen) this.code?.reveal();
         if (this.#shown) this.#mark(marks.length ? marks : this.#kept, this.#shown.files);
+        this.#isOpening = false;
       },
       ask: (step, question) => this.#askWhy(step, question),
       act: (step, action) => this.#act(step, action),
@@ -159,6 +171,7 @@ export class Desk {
    * With `saysFailure` the caller says what has gone wrong in it. `located` is the line that a search has found. */
   draw(run: Run | null, mark: Mark | null, files: Files, saysFailure: boolean, located: Mark | null = null): Node | string {
     this.#located = located;
+    this.#isOpening = true;
     const marks = mark ? [mark] : [];
     this.#kept = run ? [] : marks;
     if (run) {
@@ -168,6 +181,7 @@ export class Desk {
       this.#stage.show(run, mark, saysFailure);
     } else this.#stage.forgetVerdict();
     this.#mark(marks, files);
+    this.#isOpening = run !== null;
     if (run || !(this.#shown || this.#lecture.watch)) return "";
     return make("span", { className: "aside" }, this.#shown ? "The picture shows an earlier run." : "The picture still shows the example.");
   }
@@ -197,8 +211,7 @@ export class Desk {
   }
 
   #mark(marks: Mark[], files: Files): void {
-    const located = this.#located;
-    const all = located ? [located, ...marks.filter(({ place }) => place.line !== located.place.line)] : marks;
+    const all = this.#located ? withLocated(marks, this.#located, this.#isOpening) : marks;
     this.code?.mark(all, files[`exercises/${this.#lecture.file}`] ?? "");
   }
 }

@@ -7,7 +7,7 @@ import { get } from "../elements.js";
 import type { CaseResult, Located, Outcome } from "../python/messages.js";
 import { type Desk, type Files, STOPS } from "./desk.js";
 import { fingerprint, Progress } from "./progress.js";
-import { capitalized, hintOf, locatedOf, offer, say, showChain, showTable } from "./report.js";
+import { capitalized, hintOf, locatedOf, offer, say, sentence, showChain, showTable } from "./report.js";
 import { listTasks, showTaskBar } from "./task_bar.js";
 import { foldText, showChecklist, showOpenedRow, showTask, type Activity } from "./task_card.js";
 import { isPhone, revealRun } from "./views.js";
@@ -166,8 +166,8 @@ export class Tasks {
     const outcome = await this.desk.ask(request, known.files, "Trying small changes to your lines");
     if (!outcome) return;
     const { located, verdict } = outcome;
-    const reason = verdict?.tone === "bad" ? verdict.text : "the search was stopped";
-    known.located = located ?? { text: `No line was found: ${reason}.`, place: null, listing: "" };
+    const reason = !verdict || outcome.isStopped ? "the search was stopped" : verdict.text;
+    known.located = located ?? { text: sentence(`No line was found: ${reason}`), place: null, listing: "" };
     this.#explain(name);
   }
 
