@@ -4,7 +4,7 @@ import ast
 import json
 import signal
 import textwrap
-import time
+from unittest.mock import Mock
 
 import pytest
 
@@ -147,12 +147,13 @@ def test_no_edit_gives_a_break_to_another_loop():
     assert "if-while" not in {edit.kind for edit in edits.edits_of(branch)}
 
 
-def test_an_endless_loop_is_located_long_before_the_watchdog_would_notice_it(program):
+def test_an_endless_loop_is_located_without_waiting_for_the_watchdog(program, monkeypatch):
+    interrupt = Mock(wraps=watchdog._raise_in_thread)
+    monkeypatch.setattr(watchdog, "_raise_in_thread", interrupt)
     endless = RIGHT.replace("self.heard = 0", "self.heard = 0\n        while True: pass")
     judging = Judging(suite(42), Submission(42, written(program, endless).parent))
-    began = time.process_time()
     assert [found.line for found in search.locate(judging, {"two": []}).located] == [12]
-    assert time.process_time() - began < watchdog.STALL_TIMEOUT
+    interrupt.assert_not_called()
 
 
 def test_an_edit_that_repairs_only_one_case_is_not_reported(program):
@@ -202,8 +203,14 @@ def test_an_error_of_the_search_keeps_the_report(program, monkeypatch):
     assert (result.status, result.as_dict()["locating"]["ended"]) == (1, "error")
 
 
-def test_nothing_that_an_edited_program_prints_is_shown(program, capfd):
-    graded(program, f"LIMIT = 0\nprint('limit', LIMIT)\n{TOO_FEW}")
+def test_nothing_that_an_edited_program_prints_is_shown(program, capfd, monkeypatch):
+    limits = []
+    monkeypatch.setattr("builtins.note_limit", limits.append, raising=False)
+    printing = """self.heard = limit = 0
+        print("limit", limit)
+        note_limit(limit)"""
+    graded(program, TEMPLATE.replace('todo("count")', printing))
+    assert 1 in limits
     assert "limit 1" not in "".join(capfd.readouterr())
 
 

@@ -173,13 +173,13 @@ def test_each_device_in_an_endless_loop_fails_without_a_time_limit(monkeypatch):
             pass
 
     proofs = []
-    start = LoopProof.start
+    note_proven_loop = watchdog.Watchdog._note_proven_loop
 
-    def count_and_start(proof, frame):
-        proofs.append(proof)
-        start(proof, frame)
+    def count_and_note(self):
+        proofs.append(self)
+        note_proven_loop(self)
 
-    monkeypatch.setattr(LoopProof, "start", count_and_start)
+    monkeypatch.setattr(watchdog.Watchdog, "_note_proven_loop", count_and_note)
     monkeypatch.setattr(watchdog, "STALL_TIMEOUT", float("inf"))
     watchdog.forget_endless_loops()
     assert making.run(AsyncEmulator, spinner).problems == [str(Unresponsive())] * 2

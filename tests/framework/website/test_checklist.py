@@ -311,3 +311,12 @@ def test_the_faulty_line_of_a_failed_case_is_located(course):
     located = ask(kind="locate", lecture=42, case="second")["located"]
     assert located["place"] == {"file": FILE, "line": 9}
     assert located["listing"] == ">    9  self.medium.receive()"
+
+
+def test_a_line_is_located_by_a_python_that_has_not_checked_the_program(course):
+    """That is the situation after Stop, which replaces the browser's Python."""
+    suite_text = SUITE[: SUITE.index('@case("Listener")')]
+    Path("tests/lectures/test_lecture42.py").write_text(suite_text)
+    Path(FILE).write_text(PROGRAM.replace(LAST, "self.medium.receive()  # never checked"))
+    located = ask(kind="locate", lecture=42, case="second")["located"]
+    assert located["place"] == {"file": FILE, "line": 9}
