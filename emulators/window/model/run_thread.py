@@ -96,7 +96,7 @@ class RunThread(QObject):
             if name == "go_to" and waiting and waiting[-1][0] == "go_to":
                 waiting.pop()
             elif name == "why":
-                waiting = self._requests = deque(one for one in waiting if one[0] != name)
+                waiting = self._requests = deque(other for other in waiting if other[0] != name)
             elif name in _STEPS and self._repeats_at_end((name, arguments)) >= _MAX_REPEATS:
                 return self._asked
             elif name == "pause" and self._walk.is_searching:  # steps that wait would search again

@@ -12,6 +12,7 @@ from emulators.visualization.why_questions.question_parser import question_of
 from emulators.window.actions import Actions
 from emulators.window.model.answers import Answer
 from emulators.window.model.session import Session
+from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import Questions
 from emulators.window.views.state_view import Lines
 from emulators.window.views.why_html import WhyHtml, name_of_step
@@ -34,6 +35,8 @@ class WhyPane(QWidget):
         super().__init__()
         self._session, self._questions = session, questions
         self._room: tuple[object, ...] = ()
+        # Once the reader steps through the answer, the pane no longer scrolls to the marked line.
+        self._keeps_place = False
         describe_widget(self, "Why", "The answer to the last question")
         self.question = QLabel()
         self.question.setTextFormat(Qt.TextFormat.PlainText)
@@ -59,7 +62,7 @@ class WhyPane(QWidget):
         self.steps.anchorClicked.connect(self._on_link)
         self.steps.tip_of = lambda target: _TIPS[target.partition("/")[0]]
         questions.changed.connect(self._show_anew)
-        session.moved.connect(lambda snapshot: self.refresh())
+        session.moved.connect(self._on_moved)
         session.theme_changed.connect(lambda theme: self.refresh())
 
     def _lay_out(self) -> None:
@@ -85,15 +88,24 @@ class WhyPane(QWidget):
         """Adapt the texts to another size of the pane or of its type."""
         result = super().event(event)
         if changes_room(event):
-            self.steps.scroll_to_top()
+            if not self._keeps_place:
+                self.steps.scroll_to_top()
             self.refresh()
         return result
 
     def _show_anew(self) -> None:
         self._room = ()
+        self._keeps_place = False
         if self._questions.answer is None:
             self.more.setChecked(False)
         self.steps.show_html("")
+        self.refresh()
+
+    def _on_moved(self, snapshot: Snapshot) -> None:
+        answer = self._questions.answer
+        # A new answer takes the run to its own step, which is not the reader's doing.
+        if answer is not None and snapshot.position not in (answer.position, answer.why.step):
+            self._keeps_place = True
         self.refresh()
 
     def refresh(self) -> None:
@@ -122,7 +134,8 @@ class WhyPane(QWidget):
         )
         rows = list(formatter.rows(why))
         marked = [number for number, row in enumerate(rows) if row.is_marked]
-        self.steps.show_html("".join(row.html for row in rows), marked[:1])
+        in_view = [] if self._keeps_place else marked[:1]
+        self.steps.show_html("".join(row.html for row in rows), in_view)
         room = answer.number, self.width(), self.steps.fontInfo().pixelSize()
         if room != self._room:
             self._room = room

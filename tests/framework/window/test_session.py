@@ -34,7 +34,7 @@ def test_dragging_through_the_run_shows_where_it_ends(session):
     [(["step"] * 9, 2), (["step", "step", "back", "step"], 2), (["step", "back", "step"] * 3, 3)],
     ids=["held", "changed", "alternating"],
 )
-def test_a_busy_run_skips_only_the_repeats_of_a_held_key(keys, position, tmp_path):
+def test_a_busy_run_skips_only_steps_that_repeat_the_last_two(keys, position, tmp_path):
     session = Session(config(tmp_path))
     for key in keys:  # they all wait, since the run is not loaded yet
         session.request(key)

@@ -254,6 +254,19 @@ def test_an_answer_goes_with_its_branch(at):
 
 
 @pytest.mark.slow
+def test_an_answer_stays_where_it_was_scrolled_to_while_one_steps(at):
+    shown = at(7, FAILS)
+    shown.why.steps.setFixedHeight(40)
+    shown.why.refresh()
+    bar = shown.why.steps.verticalScrollBar()
+    assert bar.value() > 0  # at the line of the exception
+    bar.setValue(0)
+    go_to(shown, 3)
+    assert shown.why.isVisible()
+    assert bar.value() == 0
+
+
+@pytest.mark.slow
 def test_an_enlarged_answer_returns_the_room_of_the_diagrams_when_it_is_closed(at):
     shown = at(7, FAILS)
     shown.why.more.setChecked(True)
