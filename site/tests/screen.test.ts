@@ -19,6 +19,7 @@ const OFF_BY_ONE = TEMPLATE.replace(/todo\(".*/, `self.medium.broadcast(GossipMe
             self._secrets.update(self.medium.wait_for_message().secrets)`);
 
 let browser: Browser, context: BrowserContext, server: Server, student: Student, page: Page;
+let hasStopped = false;
 
 before(async () => {
   [browser, server] = await Promise.all([launch(), serve({ course: SITE })]);
@@ -35,6 +36,10 @@ function visiting(python: boolean): void {
   });
   after(async () => {
     await context.close();
+    // Stop ends a busy worker, which Firefox reports at some later time as an exception without a value.
+    const index = student.errors.indexOf("undefined");
+    if (isFirefox && hasStopped && index >= 0) student.errors.splice(index, 1);
+    hasStopped = false;
     assert.deepEqual(student.errors, []);
   });
 }
@@ -208,9 +213,7 @@ describe("a student of lecture 1", () => {
     assert.match(await student.text("#located"), /the search was stopped/);
     assert.equal(await page.innerText("#next-task"), "Find the line");
     assert.ok(await page.isVisible("#next-task"));
-    // Stop ends a busy worker, which Firefox reports as an exception without a value.
-    await student.waitForPython();
-    if (isFirefox && student.errors.at(-1) === "undefined") student.errors.pop();
+    hasStopped = true;
   });
 
   test("is shown the faulty line by a search that goes to its end", async () => {
@@ -222,8 +225,8 @@ describe("a student of lecture 1", () => {
   });
 
   test("is taken from the located line to the line of each step", async () => {
-    const distant = `\n${"        # far away\n".repeat(80)}        while len(self._secrets) <`;
-    await student.write(OFF_BY_ONE.replace("\n        while len(self._secrets) <", distant));
+    const gap = "        # far away\n".repeat(80);
+    await student.write(OFF_BY_ONE.replace(/^.*number_of_devices - 1:\n/m, (line) => gap + line + gap));
     await student.press("#main");
     await student.press("#next-task");
     await page.waitForFunction(() => document.querySelectorAll("#stage iframe").length === 1);
@@ -231,6 +234,10 @@ describe("a student of lecture 1", () => {
     await student.player.locator("#first").click();
     await student.player.locator("#next").click();
     await waitForMarkInSight("message = self.medium.receive()");
+    await student.player.locator("#first").click(); // the start has no line of its own
+    await page.locator(".marked-line", { hasText: "message = self.medium.receive()" }).waitFor({ state: "detached" });
+    await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+    assert.ok(await page.locator(".cm-line", { hasText: "A first conversation" }).isVisible());
   });
 
   test("is shown the line of a syntax error", async () => {

@@ -1,5 +1,6 @@
 /** Python, as the page sees it: one job at a time, which can be stopped. */
 
+import { fileName } from "../file_name.js";
 import { workerAddress } from "../offline/address.js";
 import { Lines } from "./printing.js";
 import type { Job, News, Outcome, Place, Report, Verdict } from "./messages.js";
@@ -21,7 +22,7 @@ export const isSupported = (): boolean => "Suspending" in WebAssembly;
 
 const only = (verdict: Verdict): Outcome => ({ verdict, run: null, table: null });
 
-const named = ({ file, line }: Place) => `line ${line} of ${file.split("/").pop()}`;
+const named = ({ file, line }: Place) => `line ${line} of ${fileName(file)}`;
 
 /** Return the verdict on a job that is stopped. */
 function stopped({ seen: place, ifStopped, judged }: Work, isSilent: boolean): Verdict {

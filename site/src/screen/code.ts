@@ -2,14 +2,16 @@
 
 import type { Lecture, Names, Task } from "../course/course.js";
 import { get } from "../elements.js";
+import { fileName } from "../file_name.js";
 import type { Place } from "../python/messages.js";
 import { Work } from "../work/work.js";
 import "./code.css";
 import type { Editor, Viewer } from "./editor.js";
-import { nameOf, sameLine } from "./same_line.js";
+import { sameLine } from "./same_line.js";
 import { isPhone } from "./views.js";
 
-export interface Mark { place: Place; note: string; isFailure: boolean; isFaint?: boolean }
+/** A marked line. The editor never scrolls to one that `isPassive`. */
+export interface Mark { place: Place; note: string; isFailure: boolean; isFaint?: boolean; isPassive?: boolean }
 export interface CodeEvents { changed(): void; link(): URLSearchParams }
 
 export class Code {
@@ -56,8 +58,8 @@ export class Code {
   showFile(path: string): boolean {
     const text = this.#lecture.given[path];
     if (text === undefined) {
-      if (nameOf(path) === this.#lecture.file) this.#showTab("program");
-      return nameOf(path) === this.#lecture.file;
+      if (fileName(path) === this.#lecture.file) this.#showTab("program");
+      return fileName(path) === this.#lecture.file;
     }
     get<HTMLSelectElement>("given-file").value = path;
     this.#showTab("given");
@@ -79,11 +81,12 @@ export class Code {
   mark(marks: Mark[], program: string): void {
     const { text } = this;
     const found = marks.flatMap((mark) => {
-      const line = nameOf(mark.place.file) === this.#lecture.file ? sameLine(mark.place.line, program, text) : null;
+      const line = fileName(mark.place.file) === this.#lecture.file ? sameLine(mark.place.line, program, text) : null;
       return line ? [{ ...mark, line }] : [];
     });
-    if (found[0]?.isFailure) this.#showTab("program");
-    this.#editor.mark(found);
+    const target = found.find((mark) => !mark.isPassive);
+    if (target?.isFailure) this.#showTab("program");
+    this.#editor.mark(found, target);
   }
 
   /** Bring the program into sight. */

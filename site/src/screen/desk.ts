@@ -3,12 +3,12 @@
 import { unanswered } from "../../../player/src/why.js";
 import type { Course, Lecture } from "../course/course.js";
 import { get, make } from "../elements.js";
+import { fileName } from "../file_name.js";
 import type { Action, Answer, Command, Job, News, Outcome, Request, Run, Verdict } from "../python/messages.js";
 import { isSupported, Python } from "../python/python.js";
 import type { Code, Mark } from "./code.js";
 import { Log } from "./log.js";
 import { hintOf, say, sentence, showChain, showTable, showWorking } from "./report.js";
-import { nameOf } from "./same_line.js";
 import { Stage } from "./stage.js";
 import { revealRun, unfold } from "./views.js";
 
@@ -22,12 +22,12 @@ const NO_PYTHON = "This browser cannot run programs. Chrome and Edge can, and so
 /** Milliseconds after which the page shows that it waits for an answer to why. A quicker one moves nothing. */
 const QUICK = 1500;
 
-/** Add the located line to some marks. The editor scrolls to the first mark, which is that line if it `leads`. */
+/** Add the located line to the marks of a step. The editor scrolls to that line only if it `leads`, or if the step is about it. */
 function withLocated(marks: Mark[], located: Mark, leads: boolean): Mark[] {
-  const isElsewhere = ({ place }: Mark) => place.line !== located.place.line || nameOf(place.file) !== nameOf(located.place.file);
-  const others = marks.filter(isElsewhere);
-  const [first] = marks;
-  return !leads && first && isElsewhere(first) ? [...others, located] : [located, ...others];
+  const isLocated = ({ place }: Mark) => place.line === located.place.line && fileName(place.file) === fileName(located.place.file);
+  if (leads) return [located, ...marks.filter((mark) => !isLocated(mark))];
+  if (marks.some(isLocated)) return marks.map((mark) => (isLocated(mark) ? located : mark));
+  return [...marks, { ...located, isPassive: true }];
 }
 
 export class Desk {
@@ -51,7 +51,7 @@ export class Desk {
     this.#stage = new Stage(get("stage"), {
       moved: (marks, isChosen) => {
         if (isChosen) this.code?.reveal();
-        if (this.#shown) this.#mark(marks.length ? marks : this.#kept, this.#shown.files);
+        if (this.#shown) this.#mark(marks.length ? marks : this.#kept, this.#shown.files, this.#isOpening);
         this.#isOpening = false;
       },
       ask: (step, question) => this.#askWhy(step, question),
@@ -171,7 +171,7 @@ export class Desk {
    * With `saysFailure` the caller says what has gone wrong in it. `located` is the line that a search has found. */
   draw(run: Run | null, mark: Mark | null, files: Files, saysFailure: boolean, located: Mark | null = null): Node | string {
     this.#located = located;
-    this.#isOpening = true;
+    this.#isOpening = run !== null;
     const marks = mark ? [mark] : [];
     this.#kept = run ? [] : marks;
     if (run) {
@@ -180,8 +180,7 @@ export class Desk {
       get("stage").classList.remove("outdated");
       this.#stage.show(run, mark, saysFailure);
     } else this.#stage.forgetVerdict();
-    this.#mark(marks, files);
-    this.#isOpening = run !== null;
+    this.#mark(marks, files, true);
     if (run || !(this.#shown || this.#lecture.watch)) return "";
     return make("span", { className: "aside" }, this.#shown ? "The picture shows an earlier run." : "The picture still shows the example.");
   }
@@ -210,8 +209,8 @@ export class Desk {
     return answer ?? none(verdict?.text ?? "");
   }
 
-  #mark(marks: Mark[], files: Files): void {
-    const all = this.#located ? withLocated(marks, this.#located, this.#isOpening) : marks;
+  #mark(marks: Mark[], files: Files, locatedLeads = false): void {
+    const all = this.#located ? withLocated(marks, this.#located, locatedLeads) : marks;
     this.code?.mark(all, files[`exercises/${this.#lecture.file}`] ?? "");
   }
 }

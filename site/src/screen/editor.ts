@@ -102,12 +102,12 @@ export class Editor {
     this.#view.dispatch({ selection: { anchor: to }, effects: EditorView.scrollIntoView(to, { y: "center" }) });
   }
 
-  /** Mark some lines, or none. Only the editor scrolls to the first, and not the page. */
-  mark(marks: LineMark[]): void {
-    const [view, [mark]] = [this.#view, marks];
+  /** Mark some lines, or none. Only the editor scrolls to the `target`, and not the page. */
+  mark(marks: LineMark[], target?: LineMark): void {
+    const view = this.#view;
     view.dispatch({ effects: setMarks.of(marks) });
-    if (!mark) return;
-    const position = view.state.doc.line(mark.line).from;
+    if (!target) return;
+    const position = view.state.doc.line(target.line).from;
     const show = (tries: number) => view.requestMeasure({
       read: () => view.lineBlockAt(Math.min(position, view.state.doc.length)),
       write: ({ top, bottom }) => {

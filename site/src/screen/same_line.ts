@@ -17,6 +17,3 @@ export function sameLine(line: number, before: string, after: string): number | 
     .sort((first, other) => other.equal - first.equal);
   return best && best.equal !== second?.equal ? best.place + 1 : null;
 }
-
-/** Return the name of a file without its folders. */
-export const nameOf = (path: string): string => path.split("/").pop()!;

@@ -166,8 +166,8 @@ export class Tasks {
     const outcome = await this.desk.ask(request, known.files, "Trying small changes to your lines");
     if (!outcome) return;
     const { located, verdict } = outcome;
-    const reason = !verdict || outcome.isStopped ? "the search was stopped" : verdict.text;
-    known.located = located ?? { text: sentence(`No line was found: ${reason}`), place: null, listing: "" };
+    const text = !verdict || outcome.isStopped ? "No line was found: the search was stopped." : `No line was found. ${sentence(verdict.text)}`;
+    known.located = located ?? { text, place: null, listing: "" };
     this.#explain(name);
   }
 
