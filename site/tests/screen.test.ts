@@ -237,7 +237,7 @@ describe("a student of lecture 1", () => {
     await student.player.locator("#first").click(); // the start has no line of its own
     await page.locator(".marked-line", { hasText: "message = self.medium.receive()" }).waitFor({ state: "detached" });
     await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
-    assert.ok(await page.locator(".cm-line", { hasText: "A first conversation" }).isVisible());
+    assert.ok(await page.locator(".cm-line", { hasText: "# A first conversation" }).isVisible());
   });
 
   test("is shown the line of a syntax error", async () => {

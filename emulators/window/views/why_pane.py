@@ -12,7 +12,6 @@ from emulators.visualization.why_questions.question_parser import question_of
 from emulators.window.actions import Actions
 from emulators.window.model.answers import Answer
 from emulators.window.model.session import Session
-from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import Questions
 from emulators.window.views.state_view import Lines
 from emulators.window.views.why_html import WhyHtml, name_of_step
@@ -35,8 +34,7 @@ class WhyPane(QWidget):
         super().__init__()
         self._session, self._questions = session, questions
         self._room: tuple[object, ...] = ()
-        # Once the reader steps through the answer, the pane no longer scrolls to the marked line.
-        self._keeps_place = False
+        self._reader_has_scrolled = False
         describe_widget(self, "Why", "The answer to the last question")
         self.question = QLabel()
         self.question.setTextFormat(Qt.TextFormat.PlainText)
@@ -60,9 +58,11 @@ class WhyPane(QWidget):
         self.away.clicked.connect(questions.close)
         self._lay_out()
         self.steps.anchorClicked.connect(self._on_link)
+        if (bar := self.steps.verticalScrollBar()) is not None:
+            bar.actionTriggered.connect(self._on_scrolled_by_reader)
         self.steps.tip_of = lambda target: _TIPS[target.partition("/")[0]]
         questions.changed.connect(self._show_anew)
-        session.moved.connect(self._on_moved)
+        session.moved.connect(lambda snapshot: self.refresh())
         session.theme_changed.connect(lambda theme: self.refresh())
 
     def _lay_out(self) -> None:
@@ -88,24 +88,22 @@ class WhyPane(QWidget):
         """Adapt the texts to another size of the pane or of its type."""
         result = super().event(event)
         if changes_room(event):
-            if not self._keeps_place:
+            if not self._reader_has_scrolled:
                 self.steps.scroll_to_top()
             self.refresh()
         return result
 
+    def _on_scrolled_by_reader(self) -> None:
+        """Stop scrolling to the marked line, until there is a new answer."""
+        self._reader_has_scrolled = True
+        self.steps.marked = ()
+
     def _show_anew(self) -> None:
         self._room = ()
-        self._keeps_place = False
+        self._reader_has_scrolled = False
         if self._questions.answer is None:
             self.more.setChecked(False)
         self.steps.show_html("")
-        self.refresh()
-
-    def _on_moved(self, snapshot: Snapshot) -> None:
-        answer = self._questions.answer
-        # A new answer takes the run to its own step, which is not the reader's doing.
-        if answer is not None and snapshot.position not in (answer.position, answer.why.step):
-            self._keeps_place = True
         self.refresh()
 
     def refresh(self) -> None:
@@ -134,7 +132,7 @@ class WhyPane(QWidget):
         )
         rows = list(formatter.rows(why))
         marked = [number for number, row in enumerate(rows) if row.is_marked]
-        in_view = [] if self._keeps_place else marked[:1]
+        in_view = [] if self._reader_has_scrolled else marked[:1]
         self.steps.show_html("".join(row.html for row in rows), in_view)
         room = answer.number, self.width(), self.steps.fontInfo().pixelSize()
         if room != self._room:

@@ -196,7 +196,8 @@ def test_a_recording_opens_with_what_the_program_has_printed(opened, tmp_path):
     source = FAILS.replace(TESTS, f'print("offered", offer.price)\n        {TESTS}')
     shown = opened(source)
     recording = tmp_path / "run.jsonl"
-    run(lecture=1, algorithm="Talker", devices=3, type="sync", exercises=tmp_path, record=recording)
+    options = {"devices": 3, "type": "sync", "seed": 1}  # with this seed, the 5 arrives first
+    run(lecture=1, algorithm="Talker", exercises=tmp_path, record=recording, **options)
     shown.session.request("open", str(recording))
     settled(shown.session)
     snapshot = shown.session.snapshot
@@ -259,11 +260,15 @@ def test_an_answer_stays_where_it_was_scrolled_to_while_one_steps(at):
     shown.why.steps.setFixedHeight(40)
     shown.why.refresh()
     bar = shown.why.steps.verticalScrollBar()
-    assert bar.value() > 0  # at the line of the exception
-    bar.setValue(0)
+    at_the_exception = bar.value()
+    bar.triggerAction(bar.SliderAction.SliderToMinimum)
+    bar.triggerAction(bar.SliderAction.SliderSingleStepAdd)
+    scrolled_to = bar.value()
     go_to(shown, 3)
+    shown.resize(shown.width(), shown.height() + 40)
+    settled(shown.session)
     assert shown.why.isVisible()
-    assert bar.value() == 0
+    assert 0 < bar.value() == scrolled_to < at_the_exception
 
 
 @pytest.mark.slow
