@@ -95,6 +95,9 @@ class WhyPane(QWidget):
 
     def _on_scrolled_by_reader(self) -> None:
         """Stop scrolling to the marked line, until there is a new answer."""
+        bar = self.steps.verticalScrollBar()
+        if bar is None or bar.maximum() == 0:  # Qt also reports a wheel that moves nothing
+            return
         self._reader_has_scrolled = True
         self.steps.marked = ()
 
@@ -150,6 +153,7 @@ class WhyPane(QWidget):
 
     def _enlarge(self, on: bool) -> None:
         self.more.setText("Shrink" if on else "Enlarge")
+        self._reader_has_scrolled = False  # the old position means nothing at the new size
         self.laid_out.emit()
 
     def _follow(self) -> None:
