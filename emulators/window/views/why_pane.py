@@ -96,7 +96,8 @@ class WhyPane(QWidget):
     def _on_scrolled_by_reader(self) -> None:
         """Stop scrolling to the marked line, until there is a new answer."""
         bar = self.steps.verticalScrollBar()
-        if bar is None or bar.maximum() == 0:  # Qt also reports a wheel that moves nothing
+        # Qt reports an action before it applies it, and also one that moves nothing.
+        if bar is None or bar.sliderPosition() == bar.value():
             return
         self._reader_has_scrolled = True
         self.steps.marked = ()
