@@ -84,6 +84,11 @@ class Timeline:
     def _entries(
         self, selected: Sequence[Execution], causes: Sequence[Cause], special: Sequence[StepDraft]
     ) -> list[_Entry]:
+        """Put each execution under a step, and return the steps in order of time.
+
+        An execution goes under the earliest special step that claims it, if that has room.
+        Otherwise it goes under its cause, unless it only defines a constant of the program.
+        """
         history = self._history
         constants = _Entry(Position(-1, False, 0), None)
         of_special = {draft: _Entry(draft.position, draft) for draft in special}
@@ -91,13 +96,7 @@ class Timeline:
         of_cause.update({draft.cause: [] for draft in special if draft.cause})
 
         for execution in sorted(selected, key=lambda other: position_of_execution(history, other)):
-            owners = (
-                draft
-                for draft in special
-                if _belongs_to(execution, draft)
-                and not self._is_overtaken(execution, draft, selected)
-            )
-            owner = min(owners, key=lambda draft: draft.position, default=None)
+            owner = self._claiming_step(execution, special, selected)
             if owner is not None and _has_room(of_special[owner].executions, execution):
                 of_special[owner].executions.append(execution)
             elif execution.statement.function.is_body:
@@ -105,14 +104,26 @@ class Timeline:
             else:
                 of_cause.setdefault(execution.cause, []).append(execution)
 
-        entries = [constants]
-        entries += [entry for draft, entry in of_special.items() if draft.cause is None]
+        # A special step that has a cause is told as the first step of that cause.
         openings = {draft.cause: draft for draft in special}
-        specials = list(entries)
+        causeless = [constants]
+        causeless += [entry for draft, entry in of_special.items() if draft.cause is None]
+        entries = list(causeless)
         for cause, executions in of_cause.items():
-            entries += self._entries_of(cause, executions, openings.get(cause), specials, selected)
+            entries += self._entries_of(cause, executions, openings.get(cause), causeless, selected)
         # If a receipt and a special step begin with the same line, the receipt comes first.
         return sorted(entries, key=lambda entry: (entry.position, entry in of_special.values()))
+
+    def _claiming_step(
+        self, execution: Execution, special: Sequence[StepDraft], selected: Sequence[Execution]
+    ) -> StepDraft | None:
+        """Return the earliest of the special steps under which an execution may stand."""
+        candidates = [
+            draft
+            for draft in special
+            if _belongs_to(execution, draft) and not self._is_overtaken(execution, draft, selected)
+        ]
+        return min(candidates, key=lambda draft: draft.position, default=None)
 
     def _is_overtaken(
         self, execution: Execution, draft: StepDraft, selected: Sequence[Execution]
