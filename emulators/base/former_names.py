@@ -675,6 +675,7 @@ MOVED = {
     "simulation.timing": "simulation.timing.interface",
     "simulation.timing.event_timing": "base.time_units",
     "simulation.timing.untimed": "simulation.timing.schedule_options",
+    "simulation.watchdog": "simulation.garbage_collection",
     "stand_ins": "stand_ins.from_source",
     "stand_ins.loader": "stand_ins.built_ins stand_ins.output_capture",
     "stand_ins.threads": "stand_ins.synchronization",
@@ -2212,6 +2213,10 @@ RENAMED = {
         "FaultInjector.which": "resolve_device",
         "Split": "ActivePartition",
     },
+    "simulation.garbage_collection": {
+        "OBJECTS_OF_MANY_RUNS": "GC_THRESHOLD_MANY_RUNS",
+        "OBJECTS_OF_ONE_RUN": "GC_THRESHOLD_ONE_RUN",
+    },
     "simulation.hints.address_checker": {
         "AddressChecker.check_order": "check_swapped_addresses",
         "WrongAddresses": "AddressChecker",
@@ -2317,8 +2322,6 @@ RENAMED = {
     },
     "simulation.watchdog": {
         "MOST_INTERRUPTS": "MAX_INTERRUPTS",
-        "OBJECTS_OF_MANY_RUNS": "GC_THRESHOLD_MANY_RUNS",
-        "OBJECTS_OF_ONE_RUN": "GC_THRESHOLD_ONE_RUN",
         "PATIENCE": "STALL_TIMEOUT",
         "Watchdog.look": "check",
         "Watched": "ProgressSource",

@@ -22,7 +22,7 @@ from emulators.runs.device_names import read_device_names
 from emulators.runs.prepared_run import Run, prepared
 from emulators.runs.program import substitute_syntax_tree
 from emulators.runs.recording_reader import read_recording
-from emulators.simulation.watchdog import rare_garbage_collection
+from emulators.simulation.garbage_collection import rare_garbage_collection
 from emulators.stand_ins.loader import ProgramCode, compile_program_file
 from emulators.stand_ins.output_capture import listening_to_output, suppress_output
 

@@ -80,6 +80,7 @@ from emulators.runs.program import load
 from emulators.runs.run_network import build_network
 from emulators.scenarios.network import Network, fixed_byzantine_devices
 from emulators.simulation import watchdog
+from emulators.simulation.garbage_collection import rare_garbage_collection
 from emulators.stand_ins.output_capture import suppress_output
 
 NO_CLOCK_REASON = "it measures time, and a search has no clock"
@@ -314,7 +315,7 @@ class Explorer:
         with contextlib.closing(system), suppress_output(), watchdog.Watchdog(self):
             checker = StateChecker(system, self._quiescent_checks)
             search = strategy(checker, options, self.on_progress)
-            with watchdog.rare_garbage_collection():
+            with rare_garbage_collection():
                 search.run()
             system.monitors.caller.reject_external_state()
             return search, self._answer_of(search)

@@ -15,7 +15,7 @@ from emulators.runs.default_checks import with_default_checks
 from emulators.runs.recording_header import with_recorded_checks, with_recorded_violation
 from emulators.runs.recording_reader import raise_if_damaged, read_recording
 from emulators.runs.run import Result, config_of, prepared
-from emulators.simulation.watchdog import rare_garbage_collection
+from emulators.simulation.garbage_collection import rare_garbage_collection
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
 

@@ -46,6 +46,7 @@ from emulators.runs.program import load
 from emulators.runs.stuck_code import ENDLESS_LOOP_HINT
 from emulators.scenarios.network import Network
 from emulators.simulation import watchdog
+from emulators.simulation.call_stacks import frame_of_thread
 from emulators.stand_ins.output_capture import TextCapture
 
 _GRACE_SECONDS = 0.5
@@ -355,7 +356,7 @@ def _interrupt_busy_code(timing: RealTiming) -> None:
     thread_id = timing.scheduler.thread_id
     while not timing.simulation.closed:
         time.sleep(_GRACE_SECONDS)
-        student_location = location_of_frame(watchdog.frame_of_thread(thread_id))
+        student_location = location_of_frame(frame_of_thread(thread_id))
         if student_location is not None and isinstance(timing.scheduler.current, Task):
             timing.was_interrupted = True
             # Only the C API can raise an exception in another thread.

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from emulators.base.file_cache import assume_files_unchanged
-from emulators.simulation.watchdog import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
+from emulators.simulation.garbage_collection import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
 
 _GC_OBJECT_THRESHOLD = 25_000
 """The number of new objects, those of several runs, at which a collection is worthwhile."""

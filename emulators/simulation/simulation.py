@@ -35,6 +35,7 @@ from emulators.simulation.device_code import DeviceCode, print_device_result
 from emulators.simulation.device_lifecycle import DeviceLifecycle
 from emulators.simulation.diagnostics import Diagnostics
 from emulators.simulation.faults.fault_injector import FaultInjector
+from emulators.simulation.garbage_collection import rare_garbage_collection
 from emulators.simulation.observers import Observers
 from emulators.simulation.port import ControlledPort, Port, Serializer, Transmit
 from emulators.simulation.property_checkers import (
@@ -46,7 +47,7 @@ from emulators.simulation.servers import ServerMonitor
 from emulators.simulation.suite_time import runs_program
 from emulators.simulation.timing.interface import Timing
 from emulators.simulation.transport import Transport
-from emulators.simulation.watchdog import Watchdog, rare_garbage_collection
+from emulators.simulation.watchdog import Watchdog
 from emulators.stand_ins.patch_imported_files import ActiveRun
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used

@@ -14,37 +14,41 @@ lets loop_proof.py examine a stall of a few hundredths of a second.
 While a test case is graded, the same thread takes the samples for suite_time.py, and stops a suite
 that does not end. A browser has no threads, so a signal handler calls `check_from_this_thread`
 instead. Devices that wait forever are not a stall: deadlock.py finds those.
-
-`rare_garbage_collection` is here too, because a module of its own would slow down every start.
 """
 
 from __future__ import annotations
 
-import ctypes
 import faulthandler
-import gc
 import os
 import sys
 import threading
 import time
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from functools import partial
-from types import CodeType, FrameType
-from typing import Any, Protocol
+from types import FrameType
+from typing import Protocol
 
 from emulators.base.errors import Unresponsive
 from emulators.base.source_locations import (
     SourceLocation,
-    is_framework_file,
-    is_library_file,
     location_of_frame,
 )
 from emulators.bootstrap.file_locations import IN_BROWSER
 from emulators.simulation import suite_time
+from emulators.simulation.call_stacks import (
+    CallStack,
+    frame_of_thread,
+    is_importing,
+    is_student_frame,
+    may_have_real_threads,
+    student_call_stack,
+    waits_for_user,
+)
 from emulators.simulation.memory import MAX_MEMORY_GROWTH, track_memory_growth
 from emulators.simulation.suite_time import SuiteTimer, program_real_time, program_time
+from emulators.simulation.thread_interrupts import MainThreadCaller, raise_in_thread
 
 STALL_TIMEOUT = 7.0 if IN_BROWSER else 3.5
 """Real seconds without progress after which student code is interrupted; a browser is slower."""
@@ -64,8 +68,6 @@ _MIN_PROOF_DELAY = 0.015
 """CPU seconds without progress after which the first attempt is made to prove an endless loop."""
 _MAX_PROOF_DELAY = 1.0
 """The delay doubles with each attempt that fails, so a slow program hardly pays for them."""
-_MAX_SECONDS_OF_CALL = 1.0
-"""Real seconds for which interrupts wait while the main thread is asked to start a proof."""
 _ALARM_TIMEOUT = 15.0
 """Real seconds without a check after which the process ends with a traceback. A call into C, such
 as ``sum(range(10**13))``, may hold the interpreter, so that the watchdog's thread cannot run."""
@@ -77,18 +79,6 @@ _MAX_IDLE_CHECKS = 4
 """Checks with nothing to watch after which the watchdog's thread ends."""
 _MAX_RECENT_STACKS = 48
 """How many call stacks from the looks before an interrupt are taken to belong to the loop."""
-_WAITING_MODULES = (
-    "emulators.stand_ins.built_ins",
-    "emulators.stand_ins.loader",
-    "pdb",
-    "bdb",
-    "cmd",
-    "code",
-    "pydevd",
-    "_pydevd",
-    "debugpy",
-)
-"""Prefixes of the names of modules that wait for the user or for an import."""
 
 on_unresponsive: Callable[[SourceLocation], object] | None = None
 """Called in the watchdog's thread with the location of code that cannot be interrupted. Then the
@@ -96,9 +86,7 @@ process ends with status 1. If this is None, the process does not end. A command
 on_suite_time: Callable[[], object] | None = None
 """Called in the watchdog's thread when time has been charged to a suite. A sandbox sets it."""
 
-_CallStack = tuple[tuple[CodeType, int], ...]
-"""The code and the line number of each of the student's frames, the innermost first."""
-_endless_loops: set[_CallStack] = set()
+_endless_loops: set[CallStack] = set()
 _proof_delay = _MIN_PROOF_DELAY
 # `strict_watchdog` sets these two for the duration of its block.
 _memory_growth: Callable[[], int] | None = None
@@ -153,37 +141,9 @@ def check_from_this_thread() -> float:
     return stalled_seconds
 
 
-def _student_call_stack(frame: FrameType | None) -> _CallStack:
-    """Return the code and the line of each call in the student's code that has led to a frame."""
-    calls = []
-    while frame is not None:
-        if _is_student_frame(frame):
-            calls.append((frame.f_code, frame.f_lineno))
-        frame = frame.f_back
-    return tuple(calls)
-
-
-def _is_known_loop(stack: _CallStack, cpu_seconds: float) -> bool:
+def _is_known_loop(stack: CallStack, cpu_seconds: float) -> bool:
     """Return whether a stall of this duration is in a loop that was endless before."""
     return stack in _endless_loops and cpu_seconds >= _MIN_CPU_SECONDS_OF_KNOWN_LOOP
-
-
-def _is_importing(frame: FrameType | None) -> bool:
-    """Return whether the student's innermost call has led to an import, which is under way."""
-    while frame is not None and not _is_student_frame(frame):
-        if frame.f_code.co_filename.startswith("<frozen importlib"):
-            return True
-        frame = frame.f_back
-    return False
-
-
-def _may_have_real_threads() -> bool:
-    """Return whether the program may have another real thread, which could end a loop."""
-    return any(
-        isinstance(thread, threading.Timer) or _student_call_stack(frame_of_thread(thread.ident))
-        for thread in threading.enumerate()
-        if thread.ident is not None and thread is not threading.current_thread()
-    )
 
 
 def _first_frame_outside_signal_handler() -> FrameType | None:
@@ -193,11 +153,6 @@ def _first_frame_outside_signal_handler() -> FrameType | None:
         frame = frame.f_back
     handler = frame.f_back if frame else None
     return handler.f_back if handler else None
-
-
-def _is_student_frame(frame: FrameType) -> bool:
-    file = frame.f_code.co_filename
-    return not is_framework_file(file) and not is_library_file(file)
 
 
 def scale_timeouts(part: float) -> None:
@@ -233,7 +188,7 @@ class Watchdog:
         self._thread_id = 0
         self._entered_from: FrameType | None = None  # the frame of the outermost `with` block
         self._interrupt_count = 0
-        self._recent_stacks: deque[_CallStack] = deque(maxlen=_MAX_RECENT_STACKS)
+        self._recent_stacks: deque[CallStack] = deque(maxlen=_MAX_RECENT_STACKS)
         # The readings from the last check that saw progress.
         self._last_progress: int | None = None
         self._last_real_time = 0.0
@@ -269,7 +224,7 @@ class Watchdog:
         Time that goes to the user or to a test suite does not count as a stall of the run.
         """
         progress = self._run.progress()
-        if progress != self._last_progress or _waits_for_user(frame_of_thread(self._thread_id)):
+        if progress != self._last_progress or waits_for_user(frame_of_thread(self._thread_id)):
             self._record_progress(progress)
             return 0.0
         suite = _monitor.suite
@@ -298,8 +253,8 @@ class Watchdog:
         if self._interrupt_count > 0 or (suite is not None and suite.timer.is_suite_running):
             return
         frame = frame_of_thread(self._thread_id)
-        stack = _student_call_stack(frame)
-        if not stack or _waits_for_user(frame):
+        stack = student_call_stack(frame)
+        if not stack or waits_for_user(frame):
             return
 
         if _memory_growth is not None:  # inside `strict_watchdog`
@@ -325,7 +280,7 @@ class Watchdog:
 
         if frame is None or sys.gettrace() is not None or not is_stalled():
             return
-        if not self._is_in_student_code() or _is_importing(frame) or _may_have_real_threads():
+        if not self._is_in_student_code() or is_importing(frame) or may_have_real_threads():
             return
         from emulators.simulation.loop_proof import LoopProof
 
@@ -364,7 +319,7 @@ class Watchdog:
         memory_growth = _memory_growth  # read once, because the run's thread may reset it
         if memory_growth is None:  # outside `strict_watchdog`
             return has_timed_out
-        stack = _student_call_stack(frame_of_thread(self._thread_id))
+        stack = student_call_stack(frame_of_thread(self._thread_id))
         if not stack:
             return has_timed_out
 
@@ -394,13 +349,13 @@ class Watchdog:
             # Since the check, the run may have left the `with` block, or entered it for another
             # step. Entering it resets `_last_progress`.
             if self._depth > 0 and self._last_progress is not None:
-                _raise_in_thread(self._thread_id)
+                raise_in_thread(self._thread_id)
 
     def _is_in_student_code(self) -> bool:
         """Return whether the run is in a student's call. The script that started it is not one."""
         frame = frame_of_thread(self._thread_id)
         while frame is not None and frame is not self._entered_from:
-            if _is_student_frame(frame):
+            if is_student_frame(frame):
                 return True
             frame = frame.f_back
         return False
@@ -438,7 +393,7 @@ class SuiteWatchdog:
         It is also interrupted if it has called a function of the program that does not return.
         """
         frame = frame_of_thread(self._thread_id)
-        if _waits_for_user(frame):
+        if waits_for_user(frame):
             self.timer.discard_elapsed_time()
             return
         timer = self.timer
@@ -459,54 +414,10 @@ class SuiteWatchdog:
             _give_up(location)
         with _monitor.lock:
             if _monitor.suite is self:  # the test case may have ended since the sample
-                _raise_in_thread(self._thread_id)
+                raise_in_thread(self._thread_id)
 
 
-def _raise_in_thread(thread_id: int) -> None:
-    """Make another thread raise `Unresponsive` as soon as it runs Python code."""
-    ctypes.pythonapi.PyThreadState_SetAsyncExc(
-        ctypes.c_ulong(thread_id), ctypes.py_object(Unresponsive)
-    )
-
-
-class _MainThreadCaller:
-    """Makes the main thread call a function between two of its instructions.
-
-    Only one call is under way at a time. Python 3.11 hangs if a second one is requested while the
-    first is running with a trace function.
-    """
-
-    def __init__(self) -> None:
-        self._function: Callable[[FrameType], object] | None = None
-        self._requested_at = 0.0
-        self._callback: Any = None  # C code holds no reference to it
-
-    @property
-    def is_busy(self) -> bool:
-        """Whether a call is under way. An interrupt would land in it, and be lost."""
-        is_recent = time.monotonic() - self._requested_at < _MAX_SECONDS_OF_CALL
-        return self._function is not None and is_recent
-
-    def request(self, function: Callable[[FrameType], object]) -> None:
-        """Have a function called with the main thread's frame, unless another is still due."""
-        if self._function is not None:
-            return
-        self._function = function
-        self._requested_at = time.monotonic()
-        with suppress(MemoryError):  # some systems do not allow callbacks from C
-            if self._callback is None:
-                self._callback = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p)(self._call)
-            ctypes.pythonapi.Py_AddPendingCall(self._callback, None)
-
-    def _call(self, _: object) -> int:
-        with suppress(Exception, Unresponsive):  # an exception cannot pass through C
-            if self._function is not None:
-                self._function(sys._getframe(1))
-        self._function = None
-        return 0
-
-
-_main_thread = _MainThreadCaller()
+_main_thread = MainThreadCaller()
 
 
 class _WatchdogMonitor:
@@ -652,35 +563,6 @@ if hasattr(os, "register_at_fork"):
     )
 
 
-def frame_of_thread(thread: int) -> FrameType | None:
-    """Return the frame that a thread is running, or None if the thread has ended.
-
-    Python 3.11 may collect garbage while `sys._current_frames` holds the lock on all threads, and a
-    finalizer can then block the process forever. So the collector is disabled during that call.
-    """
-    if thread == threading.get_ident():  # in a browser, each of its stacks would count as a thread
-        return sys._getframe(1)
-    was_enabled = gc.isenabled()
-    gc.disable()
-    try:
-        return sys._current_frames().get(thread)
-    finally:
-        if was_enabled:
-            gc.enable()
-
-
-def _waits_for_user(frame: FrameType | None) -> bool:
-    """Return whether a thread is in a debugger, or waits for keyboard input or for an import.
-
-    `frame` is the thread's innermost frame. Only calls made since the student's last one count.
-    """
-    while frame is not None and not _is_student_frame(frame):
-        if frame.f_globals.get("__name__", "").startswith(_WAITING_MODULES):
-            return True
-        frame = frame.f_back
-    return False
-
-
 def _give_up(location: SourceLocation) -> None:
     """Report code that cannot be interrupted and end the process, if `on_unresponsive` is set."""
     if on_unresponsive is None:
@@ -695,29 +577,3 @@ def _give_up(location: SourceLocation) -> None:
         sys.stdout.flush()
         sys.stderr.flush()
         os._exit(1)
-
-
-# -- garbage collection
-
-GC_THRESHOLD_ONE_RUN = 50_000
-"""New objects after which garbage is collected during a run. Python's own threshold is 700."""
-GC_THRESHOLD_MANY_RUNS = 1_000_000
-"""The threshold for a caller that collects after each run. It is more than a usual run allocates,
-and amounts to some 100 MB at most."""
-_GC_THRESHOLDS_OF_OLDER_GENERATIONS = (20, 10)
-
-
-@contextmanager
-def rare_garbage_collection(objects: int = GC_THRESHOLD_ONE_RUN) -> Iterator[None]:
-    """Context manager in which garbage is collected only after `objects` new objects.
-
-    A threshold that is already higher is kept.
-    """
-    previous_thresholds = gc.get_threshold()
-    youngest_generation_threshold, _, _ = previous_thresholds
-    threshold = max(objects, youngest_generation_threshold)
-    gc.set_threshold(threshold, *_GC_THRESHOLDS_OF_OLDER_GENERATIONS)
-    try:
-        yield
-    finally:
-        gc.set_threshold(*previous_thresholds)

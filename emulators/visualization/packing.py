@@ -16,7 +16,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import astuple
 
-from emulators.simulation.watchdog import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
+from emulators.simulation.garbage_collection import GC_THRESHOLD_MANY_RUNS, rare_garbage_collection
 
 _TUPLE = -1
 _DIGITS = "0123456789abcdefghijklmnopqrstuvwxyz"

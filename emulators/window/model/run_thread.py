@@ -21,7 +21,7 @@ from PyQt6.QtCore import QObject
 from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.runs.run import RunConfig
-from emulators.simulation.watchdog import frame_of_thread
+from emulators.simulation.call_stacks import frame_of_thread
 from emulators.window.model.answers import answer
 from emulators.window.model.bookmarking import Bookmarking
 from emulators.window.model.comparison import avoid, compare

@@ -148,8 +148,8 @@ def test_no_edit_gives_a_break_to_another_loop():
 
 
 def test_an_endless_loop_is_located_without_waiting_for_the_watchdog(program, monkeypatch):
-    interrupt = Mock(wraps=watchdog._raise_in_thread)
-    monkeypatch.setattr(watchdog, "_raise_in_thread", interrupt)
+    interrupt = Mock(wraps=watchdog.raise_in_thread)
+    monkeypatch.setattr(watchdog, "raise_in_thread", interrupt)
     endless = RIGHT.replace("self.heard = 0", "self.heard = 0\n        while True: pass")
     judging = Judging(suite(42), Submission(42, written(program, endless).parent))
     assert [found.line for found in search.locate(judging, {"two": []}).located] == [12]

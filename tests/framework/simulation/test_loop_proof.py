@@ -10,6 +10,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import Unresponsive
 from emulators.simulation import watchdog
 from emulators.simulation.loop_proof import LoopProof
+from emulators.simulation.thread_interrupts import MainThreadCaller
 from emulators.stand_ins.output_capture import capture_output
 from tests.framework import making
 
@@ -151,7 +152,7 @@ def test_a_file_that_was_edited_since_the_last_proof_is_read_again(tmp_path, mon
 
 
 def test_no_second_call_of_the_main_thread_is_requested_during_the_first():
-    caller = watchdog._MainThreadCaller()
+    caller = MainThreadCaller()
     calls = []
 
     def first(frame):

@@ -16,6 +16,7 @@ from emulators.AsyncEmulator import AsyncEmulator
 from emulators.base.errors import Unresponsive
 from emulators.runs.stuck_code import SingleThreadOutput, on_stuck_code
 from emulators.simulation import diagnostics, watchdog
+from emulators.simulation.call_stacks import waits_for_user
 from emulators.stand_ins.output_capture import capture_output
 from tests.framework import making
 from tests.framework.command_line import FAILURES, process, refusal, write_exercise
@@ -129,8 +130,8 @@ def as_library(source, name=""):
 
 def test_a_person_at_a_debugger_may_take_his_time():
     debugger = as_library("import sys\ndef stop(): return sys._getframe()", "bdb")
-    assert watchdog._waits_for_user(debugger["stop"]())
-    assert not watchdog._waits_for_user(sys._getframe())
+    assert waits_for_user(debugger["stop"]())
+    assert not waits_for_user(sys._getframe())
 
 
 def test_a_loop_is_named_within_5_seconds_and_no_student_code_catches_that():
@@ -234,7 +235,7 @@ def test_outside_a_command_line_the_process_goes_on():
 
 FINALIZERS = """
 import gc, sys, threading
-from emulators.simulation.watchdog import frame_of_thread
+from emulators.simulation.call_stacks import frame_of_thread
 class Garbage:
     def __init__(self): self.itself = self
     def __del__(self): sys._current_frames()

@@ -1,0 +1,89 @@
+"""Reads the call stack of a thread, to find out whose code it runs and whether it is waiting."""
+
+from __future__ import annotations
+
+import gc
+import sys
+import threading
+from types import CodeType, FrameType
+
+from emulators.base.source_locations import is_framework_file, is_library_file
+
+CallStack = tuple[tuple[CodeType, int], ...]
+"""The code and the line number of each of the student's frames, the innermost first."""
+
+_WAITING_MODULES = (
+    "emulators.stand_ins.built_ins",
+    "emulators.stand_ins.loader",
+    "pdb",
+    "bdb",
+    "cmd",
+    "code",
+    "pydevd",
+    "_pydevd",
+    "debugpy",
+)
+"""Prefixes of the names of modules that wait for the user or for an import."""
+
+
+def frame_of_thread(thread: int) -> FrameType | None:
+    """Return the frame that a thread is running, or None if the thread has ended.
+
+    Python 3.11 may collect garbage while `sys._current_frames` holds the lock on all threads, and a
+    finalizer can then block the process forever. So the collector is disabled during that call.
+    """
+    if thread == threading.get_ident():  # in a browser, each of its stacks would count as a thread
+        return sys._getframe(1)
+    was_enabled = gc.isenabled()
+    gc.disable()
+    try:
+        return sys._current_frames().get(thread)
+    finally:
+        if was_enabled:
+            gc.enable()
+
+
+def is_student_frame(frame: FrameType) -> bool:
+    """Return whether a frame runs code that belongs to neither the framework nor a library."""
+    file = frame.f_code.co_filename
+    return not is_framework_file(file) and not is_library_file(file)
+
+
+def student_call_stack(frame: FrameType | None) -> CallStack:
+    """Return the code and the line of each call in the student's code that has led to a frame."""
+    calls = []
+    while frame is not None:
+        if is_student_frame(frame):
+            calls.append((frame.f_code, frame.f_lineno))
+        frame = frame.f_back
+    return tuple(calls)
+
+
+def is_importing(frame: FrameType | None) -> bool:
+    """Return whether the student's innermost call has led to an import, which is under way."""
+    while frame is not None and not is_student_frame(frame):
+        if frame.f_code.co_filename.startswith("<frozen importlib"):
+            return True
+        frame = frame.f_back
+    return False
+
+
+def waits_for_user(frame: FrameType | None) -> bool:
+    """Return whether a thread is in a debugger, or waits for keyboard input or for an import.
+
+    `frame` is the thread's innermost frame. Only calls made since the student's last one count.
+    """
+    while frame is not None and not is_student_frame(frame):
+        if frame.f_globals.get("__name__", "").startswith(_WAITING_MODULES):
+            return True
+        frame = frame.f_back
+    return False
+
+
+def may_have_real_threads() -> bool:
+    """Return whether the program may have another real thread, which could end a loop."""
+    return any(
+        isinstance(thread, threading.Timer) or student_call_stack(frame_of_thread(thread.ident))
+        for thread in threading.enumerate()
+        if thread.ident is not None and thread is not threading.current_thread()
+    )
