@@ -56,6 +56,7 @@ class MainArea(QSplitter):
         self._session, self._questions, self._actions = session, questions, actions
         self._network, self._spacetime, self._why = network, spacetime, why
         self._wants_side = {_USUALLY: session.story is None, _NO_ROOM: False, _AT_ERROR: True}
+        self.is_lecture_view = False
         self._is_crowded = False
         self._shares: tuple[int, int] = _USUAL
         self.diagram, self.side = Card(spacetime), Card(inspector)
@@ -78,6 +79,15 @@ class MainArea(QSplitter):
         questions.changed.connect(self._on_answer)
         why.more.toggled.connect(self.pictures.setHidden)
         why.laid_out.connect(self._fitting.start)
+
+    def show_lecture_view(self, on: bool) -> None:
+        """Switch between the lecture view and the usual one.
+
+        In the lecture view the pictures have the whole area, until `show_side` asks for more.
+        """
+        self.is_lecture_view = on
+        self._wants_side[_USUALLY] = not on and self._session.story is None
+        self.make_room()
 
     def show_side(self, on: bool) -> None:
         """Show or hide state and code; the wish is kept for moments like this."""
