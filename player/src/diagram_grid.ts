@@ -9,7 +9,7 @@ import { lastUpTo } from "./run";
 export const OTHERS = NOBODY, COLUMN = 1.75, AFTER = 6, TOP = 1.7;
 const LEGEND = "◄ could have caused it   ► could be caused by it   ○ concurrent";
 
-export interface Viewport { width: number; height: number; first: number; column: number; is_unfolded: boolean }
+export interface Viewport { width: number; height: number; first: number; column: number; is_unfolded: boolean; lane_ys?: Record<number, number> | null }
 
 export class Grid {
   readonly width: number;
@@ -22,6 +22,7 @@ export class Grid {
   rows: number[] = [];
   count = 0;
   isFitted = false;
+  private laneYs?: Record<number, number>;
   private xs: number[] = [];
 
   constructor(private readonly viewport: Viewport, readonly lanes: number[], readonly names: string[], strip: string[]) {
@@ -32,6 +33,11 @@ export class Grid {
     const widest = Math.max(0, ...names.map((name) => textWidth(name, true)));
     this.nameSize = this.lane > 2 && widest < 2 ? 1.3 : 1;
     this.left = 1.3 + this.nameSize * widest;
+    if (lanes.every((device) => viewport.lane_ys?.[device] !== undefined)) {
+      this.laneYs = viewport.lane_ys!;
+      this.names = names.map(() => "");
+      this.left = 0;
+    }
   }
 
   scroll(count: number): this {
@@ -72,6 +78,7 @@ export class Grid {
   }
 
   y(device: number | null): number | null {
+    if (this.laneYs) return device !== null && this.lanes.includes(device) ? this.laneYs[device]! : null;
     const place = device === null ? -1 : this.lanes.indexOf(this.lanes.includes(device) ? device : OTHERS);
     return place < 0 ? null : (TOP + this.bottom - this.lane * this.lanes.length) / 2 + (place + 0.5) * this.lane;
   }

@@ -12,6 +12,7 @@ export class SpaceTimeView {
   private isUnfolded = false;
   private opensUnfolded = false;
   private em = 16;
+  private laneYs: ReadonlyMap<number, number> | null = null;
   private shown?: [step: Step, selected: number, causes: boolean, together: boolean];
   private diagram?: Diagram;
 
@@ -30,6 +31,11 @@ export class SpaceTimeView {
         if (row !== undefined) go(run.story.rows[row]!.step);
       }
     });
+  }
+
+  /** From the next `show` on, put each device's lane at a height in pixels of the picture, and leave out the names. */
+  alignLanes(ys: ReadonlyMap<number, number> | null): void {
+    this.laneYs = ys;
   }
 
   /** Let failures open with all messages, and not only with those that lead to them. */
@@ -51,7 +57,8 @@ export class SpaceTimeView {
     this.shown = [step, selected, causes, together];
     if (!focus) this.isUnfolded = this.opensUnfolded;
     const relation = causes ? relationTo(this.run, step.event) : null;
-    const viewport = { width: width / em, height: height / em, first: step.rows, column: COLUMN, is_unfolded: this.isUnfolded && !!focus };
+    const lane_ys = Object.fromEntries([...this.laneYs ?? []].map(([device, y]) => [device, y / em]));
+    const viewport = { lane_ys, width: width / em, height: height / em, first: step.rows, column: COLUMN, is_unfolded: this.isUnfolded && !!focus };
     const room = Math.max(1, viewport.width - gridOf(story, step, viewport, selected, !!relation).left - AFTER);
     if (this.isWhole) viewport.column = Math.min(COLUMN, room / step.rows);
     viewport.first = Math.max(0, (focus ? Math.max(...focus.rows) + 1 : step.rows) - room / viewport.column);

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import math
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import accumulate, pairwise
 from typing import NamedTuple
 
@@ -35,7 +35,8 @@ _LEGEND = "◄ could have caused it   ► could be caused by it   ○ concurrent
 class Viewport(NamedTuple):
     """The size of a diagram, the `first` row in it, and the width of a `column`.
 
-    A failure is fitted into it, unless it `is_unfolded`.
+    A failure is fitted into it, unless it `is_unfolded`. With `lane_ys`, the lanes continue the
+    rows of a table beside the diagram: each device's lane is at its given height and has no name.
     """
 
     width: float
@@ -43,6 +44,7 @@ class Viewport(NamedTuple):
     first: float = 0.0
     column: float = COLUMN
     is_unfolded: bool = False
+    lane_ys: Mapping[int, float] | None = None
 
 
 class Grid:
@@ -55,7 +57,7 @@ class Grid:
     def __init__(
         self, viewport: Viewport, lanes: Sequence[int], names: Sequence[str], strip: Sequence[str]
     ) -> None:
-        self.width, self.height, self.first, self.column, _ = viewport
+        self.width, self.height, self.first, self.column, _, lane_ys = viewport
         self.lanes, self.names = lanes, names
         self.strip = [line for text in strip for line in wrapped(text, self.width - 2, 3)]
         self.bottom = self.height - (LINE * len(self.strip) + 1 if self.strip else 0.3)
@@ -68,6 +70,14 @@ class Grid:
         self._xs: list[float] = []
         self._top = (TOP + self.bottom - self.lane * len(lanes)) / 2
         self._ys = {device: self._top + (at + 0.5) * self.lane for at, device in enumerate(lanes)}
+        if lane_ys and all(device in lane_ys for device in lanes):
+            self._ys = {device: lane_ys[device] for device in lanes}
+            self.lanes = sorted(lanes, key=lambda device: lane_ys[device])
+            heights = sorted(self._ys.values())
+            self.lane = min((low - high for high, low in pairwise(heights)), default=self.lane)
+            self._top = heights[0] - self.lane / 2
+            self.names = [""] * len(lanes)
+            self.left = 0.0
 
     def scroll(self, count: int) -> None:
         """Give each row a column."""

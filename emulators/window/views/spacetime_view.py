@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from itertools import takewhile
 from typing import TYPE_CHECKING, cast
 
@@ -65,6 +65,7 @@ class SpaceTimeView(QAbstractScrollArea):
         self._across = cast("QScrollBar", self.horizontalScrollBar())
         self._column = COLUMN
         self._is_unfolded = False
+        self._lane_ys: Mapping[int, float] | None = None
         self.follow = True
         self._relation: Callable[[int], str] | None = None
         self._show = "none"
@@ -137,12 +138,22 @@ class SpaceTimeView(QAbstractScrollArea):
         if on:
             self._across.setValue(self._across.maximum())
 
+    def align_lanes(self, ys: Mapping[int, float] | None) -> None:
+        """Put each device's lane at a height in pixels of `surface`, and leave out the names.
+
+        With None, or if a device has no height, the diagram spreads and names its lanes itself.
+        """
+        if ys != self._lane_ys:
+            self._lane_ys = None if ys is None else dict(ys)
+            self._set_range()
+
     def grid(self) -> Grid:
         """Return which part of the diagram is visible."""
         em, device = self.em, self._session.selected_device
         size = self.surface.width() / em, self.surface.height() / em
         first = self._across.value() / em / self._column
-        viewport = Viewport(*size, first, self._column, self._is_unfolded)
+        lane_ys = {lane: y / em for lane, y in (self._lane_ys or {}).items()}
+        viewport = Viewport(*size, first, self._column, self._is_unfolded, lane_ys)
         return grid_of(self._history, self._step, viewport, device, self._relation is not None)
 
     def _set_range(self) -> None:
