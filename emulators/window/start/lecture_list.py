@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from PyQt6.QtCore import QModelIndex, QRectF, QSize, Qt
-from PyQt6.QtGui import QColor, QFont, QPainter
+from PyQt6.QtCore import QModelIndex, QRect, QRectF, QSize, Qt
+from PyQt6.QtGui import QColor, QFontMetrics, QPainter
 from PyQt6.QtWidgets import (
     QListWidget,
     QListWidgetItem,
@@ -20,18 +20,23 @@ from emulators.window.widgets.basic import describe_widget
 from emulators.window.widgets.theme import Theme, as_tooltip, pen
 
 _POINTS = Qt.ItemDataRole.UserRole
+_PADDING = 6
+_WRAPPED = Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextWordWrap
+_RIGHT = Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignRight
 _STALE = "Your program or the lecture has changed since it was graded. Grade it again."
 
 
 class LectureList(QListWidget):
-    """The lectures of a course, in the order of `lectures`."""
+    """The lectures of a course, in the order of `lectures`. A long title wraps."""
 
     def __init__(self, lectures: Iterable[Lecture], theme: Theme) -> None:
         super().__init__()
-        self.lectures, self.theme = [*lectures], theme
+        self.lectures = list(lectures)
+        self.theme = theme
         describe_widget(self, "Lectures", "All lectures with their points")
-        self.setItemDelegate(_Rows(self))
+        self.setItemDelegate(_LectureRow(self))
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self.setResizeMode(QListWidget.ResizeMode.Adjust)
         for lecture in self.lectures:
             QListWidgetItem(f"{lecture.number:\u2007>2}  {lecture.title}", self)
 
@@ -39,50 +44,75 @@ class LectureList(QListWidget):
         """Show the points of a lecture."""
         item = self.item(row)
         assert item is not None
-        told = [self.lectures[row].title, *([in_words(score)] if score else [])]
+        lines = [self.lectures[row].title]
+        if score is not None:
+            lines.append(in_words(score))
+        item.setData(Qt.ItemDataRole.AccessibleDescriptionRole, lines[-1])
+        if score is not None and score.is_stale:
+            lines.append(_STALE)
+        item.setToolTip(as_tooltip("\n".join(lines)))
         item.setData(_POINTS, score)
-        item.setToolTip(as_tooltip("\n".join(told + [_STALE] * bool(score and score.is_stale))))
-        item.setData(Qt.ItemDataRole.AccessibleDescriptionRole, told[-1])
+        self.scheduleDelayedItemsLayout()  # the points take width from the title
 
 
 def in_words(score: Score) -> str:
     """Return points as a phrase."""
-    bonus = f" + {score.bonus:g} bonus" * bool(score.bonus)
-    return f"{score.points:g} of {score.most:g} points{bonus}{' before your edit' * score.is_stale}"
+    text = f"{score.points:g} of {score.most:g} points"
+    if score.bonus:
+        text += f" + {score.bonus:g} bonus"
+    if score.is_stale:
+        text += " before your edit"
+    return text
 
 
-class _Rows(QStyledItemDelegate):
+class _LectureRow(QStyledItemDelegate):
+    """Paints a row in three columns: the number, the title and the points."""
+
     def __init__(self, view: LectureList) -> None:
         super().__init__(view)
         self._view = view
 
+    def _title_area(self, row: QRect, metrics: QFontMetrics, score: Score | None) -> QRect:
+        number_width = metrics.horizontalAdvance("00  ")
+        points_width = 0 if score is None else metrics.horizontalAdvance(f" {score}")
+        return row.adjusted(_PADDING + number_width, 0, -_PADDING - points_width, 0)
+
     def sizeHint(self, option: QStyleOptionViewItem, index: QModelIndex) -> QSize:  # noqa: N802
-        return QSize(0, round(1.7 * option.fontMetrics.height()))
+        viewport = self._view.viewport()
+        assert viewport is not None
+        metrics = option.fontMetrics
+        area = self._title_area(viewport.rect(), metrics, index.data(_POINTS))
+        title = self._view.lectures[index.row()].title
+        title_height = metrics.boundingRect(area, _WRAPPED, title).height()
+        return QSize(0, title_height + round(0.42 * metrics.height()))
 
     def paint(
         self, painter: QPainter | None, option: QStyleOptionViewItem, index: QModelIndex
     ) -> None:
         assert painter is not None
-        theme, font, score = self._view.theme, QFont(option.font), index.data(_POINTS)
-        is_current = bool(option.state & QStyle.StateFlag.State_Selected)
+        theme = self._view.theme
+        lecture = self._view.lectures[index.row()]
+        score = index.data(_POINTS)
         painter.save()
-        if is_current:
-            has_focus = self._view.hasFocus()
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(pen(QColor(theme.inside if has_focus else theme.lane), 1 + has_focus))
-            painter.setBrush(QColor(theme.surface))
-            painter.drawRoundedRect(QRectF(option.rect).adjusted(1, 1, -1, -1), 6, 6)
-        area, middle = option.rect.adjusted(6, 0, -6, 0), Qt.AlignmentFlag.AlignVCenter
-        if score is not None:
-            painter.setFont(font)
-            painter.setPen(QColor(theme.good if score.is_full else theme.muted))
-            painter.drawText(area, middle | Qt.AlignmentFlag.AlignRight, str(score))
-            area.adjust(0, 0, -painter.fontMetrics().horizontalAdvance(f" {score}"), 0)
-        font.setBold(is_current)
-        painter.setFont(font)
+        if option.state & QStyle.StateFlag.State_Selected:
+            self._paint_selection(painter, option.rect)
+        painter.setFont(option.font)
         painter.setPen(QColor(theme.text))
-        title = painter.fontMetrics().elidedText(
-            index.data(), Qt.TextElideMode.ElideRight, area.width()
-        )
-        painter.drawText(area, middle, title)
+        title_area = self._title_area(option.rect, option.fontMetrics, score)
+        painter.drawText(title_area, _WRAPPED, lecture.title)
+        number_area = QRect(option.rect.topLeft(), title_area.bottomLeft())
+        painter.drawText(number_area, _RIGHT, f"{lecture.number}\u00a0\u00a0")
+        if score is not None:
+            painter.setPen(QColor(theme.good if score.is_full else theme.muted))
+            painter.drawText(option.rect.adjusted(0, 0, -_PADDING, 0), _RIGHT, str(score))
         painter.restore()
+
+    def _paint_selection(self, painter: QPainter, row: QRect) -> None:
+        theme = self._view.theme
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        if self._view.hasFocus():
+            painter.setPen(pen(QColor(theme.inside), 2))
+        else:
+            painter.setPen(pen(QColor(theme.text), 1))
+        painter.setBrush(QColor(theme.surface))
+        painter.drawRoundedRect(QRectF(row).adjusted(1, 1, -1, -1), 6, 6)

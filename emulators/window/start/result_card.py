@@ -36,6 +36,7 @@ from emulators.window.widgets.theme import Theme, pen
 
 _MARGINS = 28
 _LINK = re.compile(r"<(/?)a\b(?: href='[^']*')?|</?u>")
+_CODE_SPAN = re.compile(r"`([^`]+)`")
 _PRESSING = (Qt.Key.Key_Space, Qt.Key.Key_Return, Qt.Key.Key_Enter)
 
 
@@ -140,8 +141,9 @@ class ResultCard(QWidget):
             yield row.html
         if finding.hint:
             first, _, more = finding.hint.partition("\n")
-            yield f"<p><b>Hint:</b> {escape(sentences(first))}</p>"
-            yield f"<pre>{escape(more)}</pre>" * bool(more)
+            yield f"<p><b>Hint:</b> {_with_code_spans(sentences(first))}</p>"
+            if more:
+                yield f"<pre>{escape(more)}</pre>"
         if finding.remark:
             yield paragraph(escape(finding.remark), 0, 0, f"color:{theme.muted}; margin-top:6px")
 
@@ -184,6 +186,11 @@ class ResultCard(QWidget):
                     title = QRectF(self.title.geometry()).adjusted(-6, -1, 0, 1)
                     painter.setPen(pen(QColor(theme.inside), 2))
                     painter.drawRoundedRect(title, 4, 4)
+
+
+def _with_code_spans(text: str) -> str:
+    """Return a text as HTML, with the names that it has in backticks set as code."""
+    return _CODE_SPAN.sub(r"<code>\1</code>", escape(text))
 
 
 def _without_links(html: str) -> str:

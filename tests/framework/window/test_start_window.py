@@ -9,12 +9,15 @@ from PyQt6 import sip
 from PyQt6.QtCore import QObject, QSettings, Qt, QTimer
 from PyQt6.QtGui import QKeyEvent
 from PyQt6.QtTest import QTest
+from PyQt6.QtWidgets import QApplication
 
 from emulators.base.errors import UsageError
 from emulators.course.catalog import current_course, using_course
 from emulators.export.captioned_run import captioned_run
 from emulators.window.app import play_story, run_start_window, run_stepping
 from emulators.window.main_window import MainWindow
+from emulators.window.start.markdown_html import plain
+from emulators.window.start.result_card import Finding, ResultCard
 from emulators.window.start.start_window import StartWindow
 from emulators.window.widgets.theme import settings
 from tests.framework.command_line import command, course_on_paper
@@ -320,6 +323,26 @@ def test_no_task_moves_when_one_is_chosen(start):
         start.choose_task(index)
         places.add(tuple(start.tasks.tabRect(one).x() for one in range(start.tasks.count())))
     assert len(places) == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("size", [(1280, 720), (960, 540)])
+def test_every_task_tab_shows_its_whole_title_inside_the_window(start, size):
+    start.resize(*size)
+    tabs = start.tasks
+    for row in range(start.lectures.count()):
+        start.lectures.setCurrentRow(row)
+        QApplication.processEvents()
+        for index, task in enumerate(start.work.outline.tasks):
+            title = plain(task.title).partition(":")[0]
+            assert " ".join(tabs.tabText(index).split()).endswith(f"{task.label} {title}")
+            assert tabs.rect().contains(tabs.tabRect(index))
+
+
+def test_names_in_a_hint_are_set_as_code_and_other_markup_stays_text(start):
+    card = ResultCard(start.theme)
+    card.show_finding(Finding("Title", hint="Call `run` if <b> is set."), start.theme)
+    assert card.body.toPlainText() == "Hint: Call run if <b> is set."
 
 
 def test_a_role_that_an_earlier_release_has_remembered_is_not_chosen_again(app):
