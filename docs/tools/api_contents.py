@@ -67,6 +67,7 @@ MEMBERS = {
         solutions file""",
     "ClientRequest": "__init__ do values to words refuses only_live begins_run before_run",
     "Workload": """__init__ requests clients idle stop constants from_start finish quiet_after
+        is_set_up
         waives""",
     "MeasuredRun": "devices trace statistics constant judge",
     "Property": """__init__ name sentence begin end violated violation devices device

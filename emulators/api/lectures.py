@@ -40,6 +40,7 @@ if TYPE_CHECKING:
         Score,
     )
     from emulators.course.earlier_templates import EarlierTemplates
+    from emulators.course.key_moments import KeyMoments, Turn
     from emulators.events.causality import happened_before
     from emulators.events.envelopes import Envelope
     from emulators.events.model import Event
@@ -65,6 +66,8 @@ __all__ = [
     "Corner",
     "Limits",
     "Picture",
+    "KeyMoments",
+    "Turn",
     "Score",
     "Workload",
     "ClientRequest",

@@ -11,6 +11,7 @@ from emulators.base.time_units import Limits
 if TYPE_CHECKING:
     from pathlib import Path
 
+    from emulators.course.key_moments import KeyMoments
     from emulators.Device import Device
     from emulators.events.model import Trace
     from emulators.events.statistics import Statistics
@@ -319,6 +320,10 @@ class Picture(NamedTuple):
 
     In place of a sentence, a function gets the index of the device and the two values, and returns
     a sentence or None. Numbers, strings and tuples are passed as they are, other values as text.
+    """
+    key_moments: Callable[[], KeyMoments] | None = None
+    """A subclass of `KeyMoments`, or a function that imports one and returns an instance of it. It
+    finds the steps that a class has to see, and gives each a sentence that stays visible.
     """
 
 

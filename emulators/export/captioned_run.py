@@ -36,7 +36,7 @@ _STORED = {
     Step: (
         *("number", "rows", "event", "actor", "sentence", "detail", "above", "devices", "network"),
         *("lights", "changes_mark", "is_inner", "broadcast", "blocks", "tone", "is_end", "score"),
-        *("batch", "time", "timers"),
+        *("batch", "time", "timers", "key_moment"),
     ),
     DeviceView: (
         *("index", "label", "name", "flags", "condition", "marks", "related", "text", "color"),

@@ -117,6 +117,11 @@ class Workload(NamedTuple):
     """How many virtual seconds may pass without a step before a live run waits for the user. Set it
     for devices that count rounds, and therefore never stop changing.
     """
+    is_set_up: Callable[[Sequence[Any]], object] | None = None
+    """A function of the list of devices that returns whether they have finished their set-up, such
+    as registering with a master. A run that is live from the start opens at the first step at which
+    this is true, or at which it waits for the user. The user can still step back into the set-up.
+    """
 
     @property
     def waived_properties(self) -> tuple[str, ...]:

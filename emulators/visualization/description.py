@@ -253,6 +253,13 @@ class Broadcast(Struct, frozen=True):
     rows: tuple[int, ...]
 
 
+class KeyMoment(Struct, frozen=True):
+    """What a lecture says of a `step` that the class has to see, such as a snapshot's total."""
+
+    sentence: Sentence
+    step: int
+
+
 class Step(Struct, frozen=True):
     """A step of a run. It has the first `rows` events; `event` is the row of its message.
 
@@ -265,6 +272,8 @@ class Step(Struct, frozen=True):
     A game has its `score` so far. Messages that are shown as one have their rows so far in `batch`.
     `time` is in ticks. A run that `is_live` waits for the person, who can make `requests`.
     `clients` are the devices that its workload names so.
+    `key_moment` is the latest one up to this step. At its own step it is the `sentence` too, and
+    counts as a change of a mark.
     """
 
     number: int
@@ -295,6 +304,7 @@ class Step(Struct, frozen=True):
     requests: tuple[RequestView, ...] = ()
     is_live: bool = False
     clients: tuple[int, ...] = ()
+    key_moment: KeyMoment | None = None
 
     def rows_at_hand(self, together: bool) -> tuple[int, ...]:
         """Return the row of its message or those of its batch; `together`, of its broadcast."""

@@ -224,7 +224,7 @@ class Lookahead:
             if self._is_over or number <= narrator.settled:
                 step = narrator.steps.pop(number)
                 if number > self._first or number == 0 or step.is_end:  # others are compared with
-                    self._known[number] = step
+                    self._known[number] = narrator.key_moments.add_to(step)
 
     def close(self) -> None:
         """End the copy of the run, and forget its steps."""

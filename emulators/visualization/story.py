@@ -76,7 +76,8 @@ class Story(Struct, frozen=True):
 
 def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
     """Return the story of a run whose narrator has come to its end."""
-    steps = tuple(judged(step, findings) for step in narrator.steps.values())
+    with_key_moments = map(narrator.key_moments.add_to, narrator.steps.values())
+    steps = tuple(judged(step, findings) for step in with_key_moments)
     usual = steps[-1] if steps[-1].score else steps[0]  # a game opens with its final score
     start = usual.number if findings.failure is None else findings.failure.step
     return replace(

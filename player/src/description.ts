@@ -56,6 +56,7 @@ export interface Failure {
 }
 
 export interface Broadcast { sentence: Sentence; rows: number[] }
+export interface KeyMoment { sentence: Sentence; step: number }
 export interface Score { points: number; most: number; reason: string; tone: string }
 export interface Block { name: string; parent: string; height: number; miner: number; holders: number[] }
 
@@ -64,7 +65,7 @@ export interface Step {
   devices: DeviceView[]; network: Network; lights: Light[]; is_rule: boolean; changes_mark: boolean;
   is_inner: boolean; broadcast: Broadcast | null; blocks: Block[]; failure: Failure | null; is_focused: boolean;
   tone: "" | "good" | "bad" | "open"; is_end: boolean; left_out: string; verdict: string; score: Score | null; batch?: number[];
-  time?: number; timers?: RunningTimer[]; is_live?: boolean; clients?: number[];
+  time?: number; timers?: RunningTimer[]; is_live?: boolean; clients?: number[]; key_moment?: KeyMoment | null;
 }
 
 export interface Excerpt { file: string; first: number; lines: string[] }

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -21,6 +21,7 @@ from emulators.runs.stepping.bookmarks import Bookmark, Bookmarks
 from emulators.runs.stepping.breakpoints import parse_condition
 from emulators.runs.stepping.device_state import format_attributes
 from emulators.scenarios.actions import Action
+from emulators.simulation.read_only import beside_run
 from emulators.simulation.stepping_emulator import PendingMessage, SteppingEmulator
 from emulators.stand_ins.loader import ProgramCode
 from emulators.stand_ins.output_capture import suppress_output
@@ -64,6 +65,8 @@ class Branch:
 
 _MAX_STEPS_TO_EFFECT = 10_000
 """The number of steps for which `follow` waits for a request or a timeout to take effect."""
+_MAX_SET_UP_STEPS = 20_000
+"""The number of steps after which `skip_set_up` gives up."""
 RESTART_NOTE = "The run starts over, without the work that the program generates by itself"
 
 
@@ -219,9 +222,37 @@ class Stepper:
             self.act("end")
 
     def follow(self) -> None:
-        """After a request or a timeout, continue to the step that shows its effect."""
+        """After a request or a timeout, continue to the step that shows its effect.
+
+        After going live at the start of a run, continue to the end of its set-up.
+        """
+        self.skip_set_up()
         if self.emulator.awaits_effect:
             self.run_until(lambda event: not self.emulator.awaits_effect, _MAX_STEPS_TO_EFFECT)
+
+    def skip_set_up(self) -> None:
+        """Continue to the end of the set-up, if a live run is at its start and has one.
+
+        This only moves, so the steps have the same numbers as without it. A program that fails
+        or never finishes its set-up stays at the start, from where you can watch it go wrong.
+        """
+        if self.position > 0 or self.branch.actions != [Action(0, "live")]:
+            return
+        if self.emulator.workload().is_set_up is None or self._is_set_up():
+            return
+        furthest_position = self.branch.steps
+        with suppress_output():
+            self._advance_until(self._is_set_up, _MAX_SET_UP_STEPS)
+        if self.ended or self.emulator.failures or not (self.is_idle or self._is_set_up()):
+            self.go_to(0)
+            self.branch.steps = furthest_position
+
+    def _is_set_up(self) -> bool:
+        is_set_up = self.emulator.workload().is_set_up
+        # The lecture's function reads a student's devices, which may lack anything.
+        with suppress(Exception), beside_run(self.emulator.scheduler):
+            return is_set_up is None or bool(is_set_up(self.emulator.devices))
+        return False
 
     def run_until(self, condition: Callable[[Event], bool], most: int = 1_000_000) -> bool:
         """Continue until `condition(event)` is true, for at most `most` steps. Return whether it
@@ -445,6 +476,7 @@ class Stepper:
                 self.root.children.remove(new_branch)
                 self.branch = branch
                 break
+        self.skip_set_up()
 
     def go_to_branch(self, branch: Branch, position: int) -> None:
         """Move to a position of any branch."""

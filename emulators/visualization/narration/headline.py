@@ -102,7 +102,7 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
         _describe_resumed(draft.resumed, draft.names),
         reason or _describe_afterwards(draft),  # nothing comes between a reason and its headline
     ]
-    return sentence, _join(above, BETWEEN)
+    return sentence, join_notes(above)
 
 
 def outcome_of(draft: Draft) -> Sentence:
@@ -277,6 +277,11 @@ def _changed_attributes(view: DeviceView) -> list[str]:
         if not attribute.is_function and attribute.name not in names:
             names.append(attribute.name)
     return names
+
+
+def join_notes(notes: Iterable[Sentence]) -> Sentence:
+    """Return the line above a headline that has these notes."""
+    return _join(notes, BETWEEN)
 
 
 def _join(sentences: Iterable[Sentence], separator: Part) -> Sentence:

@@ -41,6 +41,7 @@ from emulators.visualization.narration.controls import Controls
 from emulators.visualization.narration.device_inspection import Look, Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls, of_program, stack
 from emulators.visualization.narration.headline import Draft, headline
+from emulators.visualization.narration.key_moment_tracker import KeyMomentTracker
 from emulators.visualization.narration.program_output import ProgramOutput
 from emulators.visualization.narration.reasons import ReasonFinder
 from emulators.visualization.narration.rows import EventRows
@@ -72,7 +73,8 @@ class Narrator(Observer, ProgramRewriter):
     """Describes a run: `rows` has its events, and `steps` those of its steps that are `wanted`.
 
     `watch` gets the run before it begins, and `end` is called after it. A step has neither lights
-    nor a failure yet; `sightings` says at which steps properties were seen violated.
+    nor a failure yet; `sightings` says at which steps properties were seen violated. Once a step
+    is `settled`, `key_moments` can add the latest key moment to it.
     Devices are looked at in the steps that are seen `closely`, and where a property is violated.
     Of the other steps, those seen `roughly` still have marks. The first `skipped` events are only
     counted, and so are all `left_out` after the `most`.
@@ -110,6 +112,7 @@ class Narrator(Observer, ProgramRewriter):
         self._rows = EventRows(self._layout, self.looks, self._calls)
         self.rows = self._rows.rows
         self.sightings = Sightings(self.rows, self._current_step)
+        self.key_moments = KeyMomentTracker(self._layout, self._calls)
         self.output = ProgramOutput()
         self._tracer = StepTracer()
         self._run: Simulation | None = None
@@ -151,6 +154,8 @@ class Narrator(Observer, ProgramRewriter):
         refresh_line_cache()
         if self._traces:
             self._tracer.watch(run)
+            with run.watchdog:
+                self.key_moments.watch(run)
         self._batches = Batches(run, self.scene, self._rows, self._layout, self._tracer)
         self._controls = Controls(run, self._layout.picture.hidden_timers)
         self.sightings.watch(run)
@@ -176,15 +181,14 @@ class Narrator(Observer, ProgramRewriter):
         """The number of steps that nothing later can add to."""
         batch = self._batches.present
         first = self.count if batch is None else batch.step
-        return min([first, *self._drafts]) - 1
+        return min([first, self.key_moments.first_open_step, *self._drafts]) - 1
 
     def end(self) -> Step:
         """Describe the last step, and return the end of the run, without its verdict."""
         assert self._run is not None
         self._tracer.sleep()
         with self._run.watchdog:
-            self._close()
-            self._end_handling()
+            self.wait()
             self.scene.stirred.update(self._run.ports)
             self.wanted = self.closely = lambda number: True
             self._describe(self.count + 1, None)
@@ -204,9 +208,10 @@ class Narrator(Observer, ProgramRewriter):
         self._close()
 
     def wait(self) -> None:
-        """Describe all steps so far, because their device waits, or a live run for the person."""
+        """Describe all steps so far, because the run is over or waits for the user."""
         self._close()
         self._end_handling()
+        self.key_moments.end_all_turns()
 
     # -- listening
 
@@ -255,6 +260,7 @@ class Narrator(Observer, ProgramRewriter):
         row = self.rows[-1]
         self._note_broadcast(row)
         self._open = _Open(row)
+        self.key_moments.note(event, self.count)
         if row.device is not None:
             self.scene.note(kind, row.device)
             self._last[row.device] = row
@@ -283,12 +289,15 @@ class Narrator(Observer, ProgramRewriter):
         self._controls.note(kind)
         if type(device) is int and kind not in CHANNEL_FAULT_KINDS:
             self.scene.note(kind, device)
+        step = self.count
         if self._skipped:
             self._skipped -= 1
         elif len(self.rows) < self._most:
             self._add_row(run, event, begins_step)
+            step = self.rows[-1].step
         elif kind != "round":
             self.left_out += 1
+        self.key_moments.note(event, step)
 
     def _advance(self, event: RawEvent) -> None:
         """Close the step at hand, because an event begins the next."""
@@ -325,18 +334,27 @@ class Narrator(Observer, ProgramRewriter):
         if item is None or self._run is None:
             return
         if isinstance(item, Task) and item.owner is not None:
-            self.scene.stirred.add(item.owner.index)
+            device = item.owner.index
+            self.scene.stirred.add(device)
             scheduler = self._run.scheduler
-            if scheduler.interrupted and item in scheduler.ready:  # it is stepped
+            is_stepped = scheduler.interrupted and item in scheduler.ready
+            if self.key_moments.has_open_turn(device):
+                self.key_moments.set_suspended(device, is_stepped or is_in_receive_all(item))
+            if is_stepped:
                 return
             if self._open and self.wanted(self.count) and is_in_receive_all(item):
                 return
         if self._tracer.is_awake:
             with self._tracer.paused():
-                self.wait()
+                self._end_turn()
         else:  # the hot path of a jump
-            self.wait()
+            self._end_turn()
         self._tracer.trim()
+
+    def _end_turn(self) -> None:
+        self._close()
+        self._end_handling()
+        self.key_moments.end_finished_turns()
 
     def _open_step(self, event: EventRow, frames: list[FrameType]) -> _Open:
         """Begin the step of a message, and follow what its device does with received ones."""

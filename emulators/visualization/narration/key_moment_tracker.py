@@ -1,0 +1,164 @@
+"""Divides a run into turns, asks the lecture for their key moments, and adds those to the steps.
+
+The tracker sees every turn of the run, including those that a jump passes without describing them,
+and it does not use the tracer. That is why a key moment does not depend on how a step was reached.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import sys
+from bisect import bisect_right, insort
+from collections.abc import Callable
+from functools import partial
+from typing import Any, TypeVar
+
+from msgspec.structs import replace
+
+from emulators.base.errors import Unresponsive
+from emulators.course.key_moments import KeyMoments, Turn
+from emulators.course.layout import LectureLayout
+from emulators.events.model import Event, RawEvent, as_event
+from emulators.simulation.read_only import beside_run
+from emulators.simulation.simulation import Simulation
+from emulators.visualization.description import KeyMoment, Step
+from emulators.visualization.narration.guarded_calls import StudentCalls
+from emulators.visualization.narration.headline import join_notes
+from emulators.visualization.narration.receive_batch import LONGEST
+from emulators.visualization.sentences import names_of, shown, with_devices
+
+_Result = TypeVar("_Result")
+
+
+class _OpenTurn:
+    """The events of a turn that has not ended yet, and the step of each."""
+
+    def __init__(self) -> None:
+        self.events: list[Event] = []
+        self.steps: list[int] = []
+        self.is_suspended = False
+        """Whether the device was stopped in the middle of the turn, and will go on with it."""
+
+    def step_of(self, event: Event) -> int:
+        # Two events can be equal, such as two lines of a log, so identity decides.
+        for own_event, step in zip(self.events, self.steps, strict=True):
+            if own_event is event:
+                return step
+        raise ValueError("a key moment must be at one of turn.events")
+
+
+class KeyMomentTracker:
+    """Finds the key moments of one run. Before `watch`, or if none are declared, it is inactive."""
+
+    def __init__(self, layout: LectureLayout, student_calls: StudentCalls) -> None:
+        self._layout = layout
+        self._student_calls = student_calls
+        self._finder: KeyMoments | None = None
+        self._open_turns: dict[int, _OpenTurn] = {}  # by device, the oldest first
+        self._states: dict[int, Any] = {}
+        self._crashed: frozenset[int] = frozenset()
+        self._steps: list[int] = []  # of the key moments, ascending
+        self._texts: dict[int, str] = {}
+
+    def watch(self, run: Simulation) -> None:
+        """Begin to follow a run whose devices are constructed."""
+        self._run = run
+        create_finder = self._layout.picture.key_moments
+        if create_finder is not None:
+            self._finder = self._call_lecture(partial(self._start, create_finder))
+
+    def _start(self, create_finder: Callable[[], KeyMoments]) -> KeyMoments:
+        finder = create_finder()
+        for index, port in self._run.ports.items():
+            self._states[index] = finder.read(port.device)
+        return finder
+
+    @property
+    def first_open_step(self) -> int:
+        """The first step that may still turn out to be a key moment."""
+        for turn in self._open_turns.values():
+            return turn.steps[0]
+        return sys.maxsize
+
+    def has_open_turn(self, device: int) -> bool:
+        """Return whether a device has had an event since its last turn ended."""
+        return device in self._open_turns
+
+    def note(self, event: RawEvent, step: int) -> None:
+        """Add an event of a step to the turn of its device."""
+        kind, _, device, _ = event
+        if self._finder is None or type(device) is not int:
+            return
+        if step - self.first_open_step > LONGEST:  # a device may never wait
+            self.end_all_turns()
+        turn = self._open_turns.get(device)
+        if turn is None:
+            turn = self._open_turns[device] = _OpenTurn()
+        turn.events.append(as_event(event))
+        turn.steps.append(step)
+        if kind == "crash":
+            self._crashed |= {device}
+            turn.is_suspended = False
+        elif kind == "restart":
+            self._crashed -= {device}
+
+    def set_suspended(self, device: int, is_suspended: bool) -> None:
+        """Note whether a device that has stopped running is still in the middle of its turn."""
+        if device in self._open_turns:
+            self._open_turns[device].is_suspended = is_suspended
+
+    def end_finished_turns(self) -> None:
+        """End the turns of all devices that are not suspended in the middle of one."""
+        for device, turn in list(self._open_turns.items()):
+            if not turn.is_suspended:
+                self._end_turn(device)
+
+    def end_all_turns(self) -> None:
+        """End all turns, because the run is over or waits for the user."""
+        for device in list(self._open_turns):
+            self._end_turn(device)
+
+    def _end_turn(self, device: int) -> None:
+        turn = self._open_turns.pop(device)
+        self._call_lecture(partial(self._find_in_turn, device, turn))
+
+    def _find_in_turn(self, index: int, turn: _OpenTurn) -> None:
+        assert self._finder is not None
+        device = self._run.ports[index].device
+        before = self._states[index]
+        after = self._states[index] = self._finder.read(device)
+        finished = Turn(device, turn.events, before, after, self._run.devices, self._crashed)
+        for event, text in self._finder.describe(finished):
+            step = turn.step_of(event)
+            sentence = shown(text)
+            if step not in self._texts:
+                insort(self._steps, step)
+            self._texts[step] = sentence
+
+    def _call_lecture(self, call: Callable[[], _Result]) -> _Result | None:
+        """Call code of the lecture, which may call a student's. Return None if it fails."""
+        guarded = partial(self._layout.call_or_warn, "key_moments", call)
+        with contextlib.suppress(Unresponsive), beside_run(self._run.scheduler):
+            return self._student_calls.call(KeyMoments, "describe", guarded)
+        return None
+
+    def add_to(self, step: Step) -> Step:
+        """Return a step with the latest key moment, which is its headline if it happens there."""
+        count = bisect_right(self._steps, step.number)
+        if count == 0:
+            return step
+        number = self._steps[count - 1]
+        sentence = with_devices(self._texts[number], names_of(step.devices))
+        step = replace(step, key_moment=KeyMoment(sentence, number))
+        if number != step.number:
+            return step
+        notes = () if step.is_rule else step.above
+        return replace(
+            step,
+            sentence=sentence,
+            above=join_notes([notes, step.sentence]),
+            is_rule=False,
+            changes_mark=True,
+            is_inner=False,
+            broadcast=step.broadcast and replace(step.broadcast, sentence=sentence),
+        )
