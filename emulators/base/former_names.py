@@ -693,6 +693,7 @@ MOVED = {
     "window.main_window": "window.run_files",
     "window.model.run_controller": "window.model.navigation",
     "window.model.run_thread": "window.model.run_controller window.model.navigation",
+    "window.model.session": "window.model.garbage_collector",
     "window.model.snapshot": "visualization.description visualization.narration.scene",
     "window.presenter_remote": "window.key_listener",
     "window.start.start_window": "window.start.run_view window.start.run_form",

@@ -3,22 +3,34 @@
 from __future__ import annotations
 
 from emulators.base.usage_error import UsageError
+from emulators.cli.stepping.step_navigation import Walk
 from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.runs.stepping.stepper import Stepper
 
 
-def _bookmark(stepper: Stepper, text: str) -> None:
-    old = stepper.bookmarks.at(stepper.branch, stepper.position)
-    print(_line(stepper.bookmark(text or old.text, old.answer) if old else stepper.bookmark(text)))
+def _bookmark(walk: Walk, text: str) -> None:
+    branch, position = walk.stepper.branch, walk.stepper.position
+    old = walk.stepper.bookmarks.at(branch, position) or Bookmark.at(branch, position)
+    _put(walk, old.with_caption(text or old.text, old.answer))
 
 
-def _answer(stepper: Stepper, text: str) -> None:
-    print(_line(stepper.bookmark(_present(stepper).text, text)))
+def _answer(walk: Walk, text: str) -> None:
+    old = _present(walk.stepper)
+    _put(walk, old.with_caption(old.text, text))
 
 
-def _unbookmark(stepper: Stepper, text: str) -> None:
-    stepper.bookmarks.remove(_present(stepper))
-    print(f"Removed the bookmark at step {stepper.position}")
+def _put(walk: Walk, bookmark: Bookmark) -> None:
+    walk.edits.put_bookmark(bookmark)
+    print(_line(bookmark))
+
+
+def _unbookmark(walk: Walk, text: str) -> None:
+    walk.edits.remove_bookmark(_present(walk.stepper))
+    print(f"Removed the bookmark at step {walk.stepper.position}")
+
+
+def _list(walk: Walk, text: str) -> None:
+    print_all(walk.stepper)
 
 
 def _present(stepper: Stepper) -> Bookmark:
@@ -28,7 +40,7 @@ def _present(stepper: Stepper) -> Bookmark:
     return bookmark
 
 
-def print_all(stepper: Stepper, text: str = "") -> None:
+def print_all(stepper: Stepper) -> None:
     """Print the bookmarks of all branches."""
     for bookmark in stepper.bookmarks:
         print(_line(bookmark, "" if bookmark.is_on(stepper.branch) else " of another branch"))
@@ -57,6 +69,6 @@ COMMANDS = (
         "answer Nobody",
     ),
     ("unbookmark", "", "remove the bookmark from this step", _unbookmark, ""),
-    ("bookmarks", "", "list the bookmarks", print_all, ""),
+    ("bookmarks", "", "list the bookmarks", _list, ""),
 )
 """Each command's word, argument, help text, function and example."""

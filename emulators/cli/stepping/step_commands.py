@@ -123,8 +123,14 @@ COMMANDS = {
         Command(
             "undo",
             "",
-            "undo your last action, and go back to the step where you performed it",
+            "undo the last thing that you did: an action, or a change to a bookmark",
             lambda walk, text: walk.undo(),
+        ),
+        Command(
+            "redo",
+            "",
+            "restore what you have undone, and return to the step where you undid it",
+            lambda walk, text: walk.redo(),
         ),
         Command(
             "menu",
@@ -151,10 +157,7 @@ COMMANDS = {
             lambda walk, text: walk.why(text),
             "why 1 routing_table[5]",
         ),
-        *(
-            Command(word, takes, does, lambda walk, text, do=do: do(walk.stepper, text), as_in)  # type: ignore[misc]
-            for word, takes, does, do, as_in in step_bookmarks.COMMANDS
-        ),
+        *(Command(*fields) for fields in step_bookmarks.COMMANDS),
         Command(
             "save",
             "FILE",

@@ -172,6 +172,8 @@ def _interrupted(options: argparse.Namespace, walk: Walk, keyboard: Keys | None)
     try:
         if options.replay:
             _open_replay(walk)
+        else:
+            walk.skip_set_up()
         if keyboard is None:
             if options.remote:
                 say("--remote: a remote works only in an interactive terminal or a window")

@@ -28,6 +28,7 @@ from emulators.runs.run import RunConfig
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.breakpoints import parse_condition, parse_mark_name
 from emulators.runs.stepping.stepper import Stepper, check_message_class
+from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.simulation.stepping_emulator import PendingMessage
 from emulators.stand_ins.output_capture import suppress_output
@@ -50,6 +51,7 @@ class Walk:
         self.config = config
         self.stepper = stepper
         self.teller = Teller(config, stepper)
+        self.edits = UndoHistory(stepper)
         self.left = False
         self._answers = Answers(stepper, self.teller)
         self._show_all = show_all
@@ -98,6 +100,13 @@ class Walk:
                 self.stepper.go_to(stop)
         print(end=how)
         self.teller.tell(stop)
+
+    def skip_set_up(self) -> None:
+        """Go to the end of the set-up of a live run, and say so if it has one."""
+        with self._progress():
+            self.stepper.skip_set_up()
+        if self.stepper.position > 0:
+            print(f"The set-up is over at step {self.stepper.position}; back (b) goes into it")
 
     def open_at_failure(self) -> bool:
         """Go back to the first failure so far, and print it; return False if there is none."""
@@ -291,7 +300,7 @@ class Walk:
 
     def pick(self, message: int | None = None) -> None:
         """Choose the message that is received next, by default the first."""
-        self.stepper.act("pick", self.first_waiting() if message is None else message)
+        self.act("pick", self.first_waiting() if message is None else message)
 
     def pick_for(self, device: int, place: int) -> None:
         """Choose a message to a device by its place in the queue, which begins with 0."""
@@ -308,27 +317,40 @@ class Walk:
 
     def act(self, kind: str, subject: int = 0) -> None:
         """Carry out an action, such as to drop a message or crash a device."""
-        self.stepper.act(kind, subject)
+        with self.edits.editing_run():
+            self.stepper.act(kind, subject)
 
     def act_as_typed(self, line: str) -> None:
         """Carry out a typed action. The run prints its events; without any, it is confirmed."""
         events = len(self.stepper.trace)
-        action = self.stepper.do(line)
-        for remark in filter(
-            None, (self.stepper.action_note, describe_untolerated_action(self.config, action))
-        ):
-            print(remark)
-        with self._folded():
-            self.stepper.follow()
+        with self.edits.editing_run():
+            action = self.stepper.do(line)
+            remarks = (self.stepper.action_note, describe_untolerated_action(self.config, action))
+            for remark in filter(None, remarks):
+                print(remark)
+            with self._folded():
+                self.stepper.follow()
         if len(self.stepper.trace) == events:
             print(f"Done: {with_names(describe_action(action), self._names())}")
 
     def undo(self) -> None:
-        """Take back the last action."""
-        with self._progress():
-            action = self.stepper.undo()
-        names = self._names()
-        self._say_where(f"Undone: {with_names(describe_action(action), names)}. Now at")
+        """Take back the last thing done to the run or to its bookmarks."""
+        with self._progress(), suppress_output():
+            edit = self.edits.undo()
+        self._say_edit("Undone", edit)
+
+    def redo(self) -> None:
+        """Restore what was undone last."""
+        with self._progress(), suppress_output():
+            edit = self.edits.redo()
+        self._say_edit("Redone", edit)
+
+    def _say_edit(self, verb: str, edit: Edit) -> None:
+        text = f"{verb}: {with_names(edit.description, self._names())}"
+        if isinstance(edit, RunEdit):
+            self._say_where(f"{text}. Now at")
+        else:
+            print(text)
 
     def menu(self, device: int) -> None:
         """Print what can be done to a device, and how to type it."""

@@ -7,5 +7,6 @@ stepper from a configuration or a recording.
 - `breakpoints` decides where to stop. It builds on `condition_expressions`, which compiles a
   condition, and on `condition_values`, which reads values without disturbing the run.
 - `bookmarks` holds the steps that the user has marked, and `bookmark_file` stores them.
+- `undo_history` undoes and redoes what the user has done to the run and its bookmarks.
 - `device_state` returns the attributes of a device as text.
 """

@@ -63,6 +63,21 @@ class Branch:
         return "continued" if self.fork_step > 0 else "restarted"
 
 
+@dataclass(frozen=True)
+class Checkpoint:
+    """A position in a run, to which a stepper can return even after its branch has changed."""
+
+    branch: Branch
+    actions: tuple[Action, ...]
+    """The actions that the branch had then. Acting at the end of a branch extends it in place."""
+    position: int
+
+    def is_same_run(self, other: Checkpoint) -> bool:
+        """Return whether both lie in runs with the same seed, program and actions."""
+        mine = (self.branch.seed, self.branch.program, self.actions)
+        return mine == (other.branch.seed, other.branch.program, other.actions)
+
+
 _MAX_STEPS_TO_EFFECT = 10_000
 """The number of steps for which `follow` waits for a request or a timeout to take effect."""
 _MAX_SET_UP_STEPS = 20_000
@@ -420,19 +435,34 @@ class Stepper:
         return last_action
 
     def _fork(self, position: int, actions: list[Action]) -> None:
-        """Move to a position in a branch like the current one, but with these actions.
+        """Move to a position in a branch like the current one, but with these actions."""
+        self.go_to_branch(self._branch_like(self.branch, position, actions), position)
 
-        An existing branch is reused if it has reached that position. Otherwise one is opened.
+    def _branch_like(self, original: Branch, position: int, actions: list[Action]) -> Branch:
+        """Return a branch with the seed and the program of `original`, but with these actions.
+
+        An existing branch is reused if it has reached the position. Otherwise one is opened.
         """
-        current = self.branch
-        for branch in self.branches():
-            is_same_run = _is_same_run(branch, current.seed, actions, current.program)
+        for branch in (original, *self.branches()):
+            is_same_run = _is_same_run(branch, original.seed, actions, original.program)
             if is_same_run and branch.steps >= position:
-                self.go_to_branch(branch, position)
-                return
-        new_branch = self._new_branch(current, position, current.seed, actions)
-        new_branch.program = current.program
-        self.go_to_branch(new_branch, position)
+                return branch
+        new_branch = self._new_branch(original, position, original.seed, actions)
+        new_branch.program = original.program
+        return new_branch
+
+    def checkpoint(self) -> Checkpoint:
+        """Return the current run and position, for `return_to`."""
+        return Checkpoint(self.branch, tuple(self.branch.actions), self.position)
+
+    def return_to(self, checkpoint: Checkpoint) -> None:
+        """Replay the run of a checkpoint up to its position. The run prints its output again."""
+        actions = list(checkpoint.actions)
+        self.close()
+        self.branch = self._branch_like(checkpoint.branch, checkpoint.position, actions)
+        self._start_emulator()
+        self._advance(checkpoint.position)
+        self._record_progress()
 
     def _apply_action(self, kind: str, subject: int, **details: Any) -> Action:
         """Carry out an action and add it to the branch, forking if the branch already goes on."""

@@ -23,11 +23,11 @@ class Bookmarking:
 
     def keep_bookmark(self, bookmark: Bookmark, text: str, answer: str) -> None:
         """Add a bookmark, or change its caption."""
-        self._walk.stepper.bookmarks.put(bookmark.with_caption(text, answer))
+        self._walk.edits.put_bookmark(bookmark.with_caption(text, answer))
 
     def remove_bookmark(self, bookmark: Bookmark) -> None:
         """Remove a bookmark."""
-        self._walk.stepper.bookmarks.remove(bookmark)
+        self._walk.edits.remove_bookmark(bookmark)
 
     def go_to_bookmark(self, bookmark: Bookmark) -> None:
         """Move to a bookmark of any branch."""

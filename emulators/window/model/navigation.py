@@ -14,6 +14,7 @@ from emulators.runs.device_results import print_results
 from emulators.runs.run import Result, RunConfig
 from emulators.runs.stepping.breakpoints import BreakCondition, parse_condition, parse_mark_name
 from emulators.runs.stepping.stepper import Branch, Stepper
+from emulators.runs.stepping.undo_history import UndoHistory
 from emulators.runs.verdict import verdict_of
 from emulators.visualization.description import Step
 from emulators.visualization.lookahead import NoChange, result_so_far
@@ -77,6 +78,7 @@ class Navigation:
     def __init__(self, config: RunConfig, report: Callable[[str, object], None]) -> None:
         self.config, self.report = config, report
         self.stepper: Stepper
+        self.edits: UndoHistory
         self.output = CapturedOutput()
         self.maker = SnapshotMaker()
         self.goal: Goal | None = None
@@ -172,7 +174,7 @@ class Navigation:
     def finish(self) -> None:
         """Run to the end, which a live run has from now on."""
         self.rebuild_if_closed()
-        with self.output.capture():
+        with self.output.capture(), self.edits.editing_run():
             self.stepper.end_live_run()
         self._set_goal(Goal(is_end=True))
         self._report_end()
@@ -397,7 +399,7 @@ class Navigation:
         self._leave()
         self.output.clear()
         self.maker.lookahead.student_calls.reset()
-        with self.output.capture():
+        with self.output.capture(), self.edits.editing_run("restart"):
             self.stepper.restart(secrets.randbits(32) if new_seed else None, live)
         if live is False:
             self.report("noted", "The run has restarted and is no longer live")

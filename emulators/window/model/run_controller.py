@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -19,8 +21,9 @@ from emulators.runs.recording_reader import locate_recorded_program
 from emulators.runs.run import in_steps, open_recording
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
+from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.runs.untolerated_faults import describe_untolerated_action
-from emulators.scenarios.actions import LINK_BASE, Action
+from emulators.scenarios.actions import LINK_BASE
 from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.sentences import names_of
 from emulators.window.model.captured_output import CapturedOutput
@@ -61,15 +64,14 @@ class Walk(Navigation):
         self.rebuild_if_closed()
         stepper = self.stepper
         position, events = stepper.position, len(stepper.trace)
-        try:
-            with self.output.capture():
+        with self.output.capture(), self.edits.editing_run():
+            try:
                 action = stepper.do(line)
-        finally:
-            if stepper.position < position:
-                self._reported = False
-                self.output.truncate(stepper.emulator.steps)
-        remarks = [stepper.action_note, describe_untolerated_action(self.config, action)]
-        with self.output.capture():
+            finally:
+                if stepper.position < position:
+                    self._reported = False
+                    self.output.truncate(stepper.emulator.steps)
+            remarks = [stepper.action_note, describe_untolerated_action(self.config, action)]
             stepper.follow()
         self._report_end()
         if stepper.ended:
@@ -79,24 +81,42 @@ class Walk(Navigation):
         if action.kind == "live":
             remarks.append(_BY_HAND)
         elif confirms and (stepper.position, len(stepper.trace)) == (position, events):
-            remarks.insert(0, f"Done: {self._in_words(action)}")
+            remarks.insert(0, f"Done: {self._with_names(describe_action(action))}")
         if any(remarks):
             self.report("noted", ". ".join(filter(None, remarks)))
 
     def undo(self) -> None:
-        """Take back the last action; the run with it stays in the history."""
+        """Take back the last thing done. A run that is left this way stays in the history."""
         self.rebuild_if_closed()
-        left = self.stepper.branch.number
-        with self.output.capture():
-            action = self.stepper.undo()
-        self.maker.undone = (self.maker.undone | {left}) - {self.stepper.branch.number}
-        self._leave()
-        self.output.truncate(self.stepper.emulator.steps)
-        self.report("noted", f"Undone: {self._in_words(action)}")
+        left = self.stepper.branch
+        with self._replaying(self.edits.next_undo):
+            edit = self.edits.undo()
+        self.maker.undone = (self.maker.undone | {left.number}) - {self.stepper.branch.number}
+        self.report("noted", f"Undone: {self._with_names(edit.description)}")
 
-    def _in_words(self, action: Action) -> str:
-        names = names_of(self.step_at(self.stepper.position).devices)
-        return with_names(describe_action(action), names)
+    def redo(self) -> None:
+        """Restore what was undone last."""
+        self.rebuild_if_closed()
+        left = self.stepper.branch
+        with self._replaying(self.edits.next_redo):
+            edit = self.edits.redo()
+        if left.parent is not None and left.steps == left.fork_step:  # only Undo has been there
+            self.maker.undone.add(left.number)
+        self.maker.undone.discard(self.stepper.branch.number)
+        self.report("noted", f"Redone: {self._with_names(edit.description)}")
+
+    @contextmanager
+    def _replaying(self, edit: Edit | None) -> Iterator[None]:
+        """Context manager: stop, and collect the output anew, if an edit is one of the run."""
+        if isinstance(edit, RunEdit):
+            self._leave()
+            self.output.clear()
+        with self.output.capture():
+            yield
+        self._report_end()
+
+    def _with_names(self, text: str) -> str:
+        return with_names(text, names_of(self.step_at(self.stepper.position).devices))
 
     def inspect(self, index: int) -> None:
         """Choose the device whose attributes are updated at each step."""
@@ -144,6 +164,7 @@ class Walk(Navigation):
             with listening_to_output(replayed_output.on_output), self.output.capture():
                 if path is None:
                     config, stepper = in_steps(config, source_lines=False, operations=True)
+                    stepper.skip_set_up()
                 else:
                     found = (
                         Path(program)
@@ -165,6 +186,7 @@ class Walk(Navigation):
             self.output.clear()
         self.output.extend(replayed_output)
         self.config, self.stepper, self.is_loaded = config, stepper, True
+        self.edits = UndoHistory(stepper)
         self.maker.ends = {stepper.branch.number: stepper.position} if stepper.ended else {}
         self.maker.undone = set()
         self.report("config", config)

@@ -18,16 +18,20 @@ from typing import Any
 
 from PyQt6.QtCore import QObject
 
+from emulators.base.device_names import with_names
 from emulators.base.errors import Unresponsive, UsageError, describe
 from emulators.base.source_locations import SourceLocation, is_library_file, location_of_frame
 from emulators.runs.run import RunConfig
+from emulators.runs.stepping.undo_history import UndoHistory
 from emulators.simulation.call_stacks import frame_of_thread
+from emulators.visualization.sentences import names_of
 from emulators.window.model.answers import answer
 from emulators.window.model.bookmarking import Bookmarking
 from emulators.window.model.comparison import avoid, compare
 from emulators.window.model.conditions import offer_conditions
 from emulators.window.model.navigation import SLICE
 from emulators.window.model.run_controller import Walk
+from emulators.window.model.snapshot import Snapshot
 from emulators.window.widgets.basic import signal
 
 Request = tuple[str, tuple[Any, ...]]
@@ -241,6 +245,7 @@ class RunThread(QObject):
             text = self._walk.output.text
             made = self._walk.maker.snapshot(self._walk.config, self._walk.stepper, text, slow)
             made = replace(made, next_time=self._walk.next_time())
+        made = _with_edits(made, self._walk.edits)
         self._next_time = made.next_time or 0
         self._shown = False
         self._report("snapshot", self._bookmarking.completed(made))
@@ -257,3 +262,14 @@ class RunThread(QObject):
     def _report(self, what: str, value: object = None) -> None:
         with contextlib.suppress(RuntimeError):  # the window is gone already
             self.reported.emit(what, value)
+
+
+def _with_edits(snapshot: Snapshot, edits: UndoHistory) -> Snapshot:
+    """Return a snapshot that says what Undo and Redo would do."""
+    names = names_of(snapshot.devices)
+    to_undo, to_redo = edits.next_undo, edits.next_redo
+    return replace(
+        snapshot,
+        last_action=with_names(to_undo.description, names) if to_undo else "",
+        undone_action=with_names(to_redo.description, names) if to_redo else "",
+    )

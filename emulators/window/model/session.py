@@ -6,19 +6,19 @@ called without a window.
 
 from __future__ import annotations
 
-import gc
 from collections.abc import Sequence
 from dataclasses import replace
-from functools import cache, partial
+from functools import partial
 from pathlib import Path
 
-from PyQt6.QtCore import QObject, QTimer, pyqtSlot
+from PyQt6.QtCore import QObject, pyqtSlot
 from PyQt6.QtWidgets import QApplication, QLineEdit
 
 from emulators.base.device_names import Names
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
-from emulators.runs.run import RunConfig
+from emulators.course.reference_solutions import is_reference_solution
+from emulators.runs.config import RunConfig, exercise_file
 from emulators.visualization.description import DeviceView, EventRow
 from emulators.visualization.history import EventIndex
 from emulators.visualization.sentences import names_of
@@ -26,7 +26,9 @@ from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.story import Story
 from emulators.window.key_listener import BACK, SPACE, STEP
 from emulators.window.model.answers import Question
+from emulators.window.model.garbage_collector import garbage_collector
 from emulators.window.model.playback import Playback, Speed
+from emulators.window.model.refusals import find_refusal
 from emulators.window.model.run_thread import ACTING, SLOW, RunThread
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.model.story_player import StoryPlayer
@@ -73,6 +75,7 @@ class Session(QObject):
     conditions_found = signal(object)
     breakpoints_changed = signal(object)
     theme_changed = signal(object)
+    code_toggled = signal(bool)
     remote_changed = signal(bool)
     saved = signal(str)
     slides_wanted = signal(object)
@@ -98,6 +101,8 @@ class Session(QObject):
         self.step_filter = StepFilter()
         self.miniatures: dict[int, Snapshot] = {}
         self.theme: Theme = themes.theme(theme)
+        self.is_reference = _is_reference(self.config)
+        self.shows_code = not self.is_reference
         self.is_running = False
         self.is_busy = False
         self._wants_to_run = False
@@ -247,6 +252,42 @@ class Session(QObject):
         """Ask why; the `Questions` of the window take that up."""
         self.asked.emit(question)
 
+    # -- acting
+
+    def undo(self) -> None:
+        """Take back the last thing done to the run or to its bookmarks."""
+        self.request("undo")
+
+    def redo(self) -> None:
+        """Restore what was undone last, and return to the step at which it was undone."""
+        self.request("redo")
+
+    @property
+    def undo_text(self) -> str:
+        """What `undo` would do, such as "Undo heal"; empty if there is nothing to undo."""
+        action = "" if self.snapshot is None else self.snapshot.last_action
+        return f"Undo {action}" if action else ""
+
+    @property
+    def redo_text(self) -> str:
+        """What `redo` would do, such as "Redo heal"; empty if there is nothing to redo."""
+        action = "" if self.snapshot is None else self.snapshot.undone_action
+        return f"Redo {action}" if action else ""
+
+    def refusal(self, kind: str, subject: int = NONE) -> str:
+        """Return why an action would be refused now, or an empty text if it would not.
+
+        `kind` is the word of the action, as it is typed. `subject` is the index of its device or
+        the number of its message; by default, the selected one is meant.
+        """
+        if self.snapshot is None:
+            return "the run is not loaded yet"
+        if self.story is not None:
+            return "a recording cannot be changed"
+        if subject != NONE:
+            return find_refusal(self.snapshot, kind, device=subject, serial=subject)
+        return find_refusal(self.snapshot, kind, self.selected_device, self.selected_message)
+
     # -- what there is
 
     @property
@@ -307,6 +348,12 @@ class Session(QObject):
     def set_presentation(self, on: bool) -> None:
         """Switch large type on or off."""
         self._use_theme(self.theme.scaled(themes.PRESENTATION if on else 1.0))
+
+    def show_code(self, on: bool) -> None:
+        """Show or hide the program's code. That of a reference solution is hidden at first."""
+        if on != self.shows_code:
+            self.shows_code = on
+            self.code_toggled.emit(on)
 
     def _use_theme(self, theme: Theme) -> None:
         if theme != self.theme:
@@ -398,6 +445,9 @@ class Session(QObject):
 
     def _on_config(self, config: RunConfig) -> None:
         self.config = config
+        was_reference, self.is_reference = self.is_reference, _is_reference(config)
+        if self.snapshot is not None or self.is_reference != was_reference:  # another program
+            self.show_code(not self.is_reference)
         self.set_filter(StepFilter(self.step_filter.broadcasts))
         self.miniatures.clear()
         self.playback.forget_run()
@@ -416,53 +466,11 @@ class Session(QObject):
             self._set_busy(False)
 
 
-INTERVAL = 100
-"""Milliseconds between two looks: so long garbage can wait, some megabytes at most."""
-_OLDER = 10
-"""Every so many times the next older generation is collected too, as Python itself has it."""
-
-
-class GarbageCollector(QObject):
-    """Collects garbage in the window's thread only, because Qt objects need that.
-
-    Invariant: Python's own collecting is off exactly while somebody does, if it was on before.
-    """
-
-    def __init__(self) -> None:
-        super().__init__()
-        self._holders = 0
-        self._was_on = False
-        self._collected = 0
-        self._timer = QTimer(self)
-        self._timer.setInterval(INTERVAL)
-        self._timer.timeout.connect(self.look)
-
-    def hold(self) -> None:
-        """Switch off Python's own garbage collection."""
-        self._holders += 1
-        if self._holders == 1:
-            self._was_on = gc.isenabled()
-            gc.disable()
-            self._timer.start()
-
-    def release(self) -> None:
-        """Switch Python's own garbage collection on again, after the last `hold` is released."""
-        self._holders -= 1
-        if self._holders == 0:
-            self._timer.stop()
-            if self._was_on:
-                gc.enable()
-
-    def look(self) -> None:
-        """Collect garbage if enough new objects were created."""
-        if gc.get_count()[0] <= gc.get_threshold()[0]:
-            return
-        self._collected += 1
-        generations = (2, 1, 0)
-        gc.collect(next(one for one in generations if self._collected % _OLDER**one == 0))
-
-
-@cache
-def garbage_collector() -> GarbageCollector:
-    """Return the garbage collector of this process; create it at the first call."""
-    return GarbageCollector()
+def _is_reference(config: RunConfig | None) -> bool:
+    """Return whether a run is of a reference solution. A story may be, as it has no program."""
+    if config is None:
+        return True
+    try:
+        return is_reference_solution(exercise_file(config), config.lecture)
+    except UsageError:  # loading the run reports that there is no such file
+        return False

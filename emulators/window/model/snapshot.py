@@ -73,8 +73,9 @@ class Snapshot:
     `failure_step` is where the branch is known to fail, or -1. The step may have a `caption`,
     whose question `is_answered` or not yet. `end` is the position of the branch's end, or -1.
     `captions` and `landmarks` are those of the whole branch. A story has no `bookmarks`.
-    `last_action` is what the person has done last, in words. The clients may be `by_hand`. The
-    run then `is_live` until it is let end, and `is_waiting` if only the person can make it go on.
+    Undo would take back the `last_action`, and Redo restore the `undone_action`; both are in words.
+    The clients may be `by_hand`. The run then `is_live` until it is let end, and `is_waiting` if
+    only the person can make it go on.
     A run that `has_work` has automatic clients, or takes requests.
     Play can follow the time of a run that `has_clock`; then `next_time` is that of the next step.
     """
@@ -101,6 +102,7 @@ class Snapshot:
     landmarks: tuple[Landmark, ...] = ()
     bookmarks: BookmarksView | None = None
     last_action: str = ""
+    undone_action: str = ""
     has_work: bool = False
     by_hand: bool = False
     is_live: bool = False

@@ -12,7 +12,6 @@ from emulators.base.time_units import NEVER
 from emulators.explanation.answer import Why
 from emulators.runs.config import OWN_CLOCKS_LABEL
 from emulators.runs.run import RunConfig
-from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.stepper import Branch, Stepper
 from emulators.visualization.description import EventRow
 from emulators.visualization.failure.chain_focus import with_chain
@@ -67,7 +66,6 @@ class SnapshotMaker:
             about=_about(config, stepper),
             failure_step=-1 if failure is None else failure.step,
             end=self.ends.get(stepper.branch.number, -1),
-            last_action=with_names(describe_action(done[-1]), names) if done else "",
             has_work=bool(workload.requests or workload.waived_properties),
             by_hand=any(action.kind == "live" for action in done),
             is_live=stepper.is_live and not stepper.ended,

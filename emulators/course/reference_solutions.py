@@ -1,0 +1,51 @@
+"""Recognizes the reference solutions of a course, whose code a class must not see by accident."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from emulators.bootstrap import course_folders
+from emulators.course.catalog import current_course
+
+_SOLUTIONS_FOLDER = ("tests", "solutions")
+
+
+def is_reference_solution(file: Path, lecture: int) -> bool:
+    """Return whether an exercise file is a reference solution.
+
+    It is one if it lies in the folder in which a course keeps its solutions, or if it is an
+    unchanged copy of the current course's solution of the lecture.
+    """
+    return _is_in_solutions_folder(file) or _is_copy_of_solution(file, lecture)
+
+
+def _is_in_solutions_folder(file: Path) -> bool:
+    # The file may be a link into that folder, or a link in that folder to somewhere else.
+    for path in (file.resolve(), file.parent.resolve() / file.name):
+        for folder in path.parents:
+            if folder.parts[-2:] == _SOLUTIONS_FOLDER and _is_course(folder.parents[1]):
+                return True
+    return False
+
+
+def _is_course(folder: Path) -> bool:
+    """Return whether a folder is a root of the current course, or holds another course."""
+    roots = [Path(root).resolve() for root in current_course().roots]
+    return folder in roots or course_folders.defines_lectures(str(folder))
+
+
+def _is_copy_of_solution(file: Path, lecture: int) -> bool:
+    course = current_course()
+    if lecture not in course:
+        return False
+    content = _read(file)
+    is_template = content == _read(course.template_path(lecture))
+    return bool(content) and not is_template and content == _read(course.solution_path(lecture))
+
+
+def _read(file: Path) -> bytes:
+    """Return the content of a file with Unix line endings, or nothing if it cannot be read."""
+    try:
+        return file.read_bytes().replace(b"\r\n", b"\n")
+    except OSError:
+        return b""
