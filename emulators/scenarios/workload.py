@@ -34,7 +34,8 @@ class ClientRequest(NamedTuple):
     """
     to: DeviceSelector | None = None
     """The devices that accept the request: either class names, or a function that returns whether a
-    device accepts it. The default is all devices.
+    device accepts it. The default is all devices. The answer should not change during a run, or the
+    items of the device's menu would move.
     """
     words: str = ""
     """How menus and step descriptions refer to the request, as in `"put {amount} under {key}"`. The
@@ -42,7 +43,9 @@ class ClientRequest(NamedTuple):
     """
     refuses: Callable[..., str] | None = None
     """A function with the same arguments as `do`. It returns why the request cannot be carried out,
-    or an empty string. It is called again when the device starts to carry out the request.
+    or an empty string. Menus call it with the suggested values at every step, to disable the
+    request, so it must only read. It is called again when the device starts to carry out the
+    request.
     """
     only_live: bool = False
     """Whether the automatic clients must be switched off for this request. This is always true for
@@ -56,6 +59,16 @@ class ClientRequest(NamedTuple):
     """Whether the request is accepted only while the run is still waiting to start. The default is
     the value of `begins_run`.
     """
+    unavailable: Callable[[Any], str] | None = None
+    """Like `refuses`, but a function of the device alone, for a reason that holds whatever the
+    values are. Menus then also disable the form in which the user would type other values.
+    """
+
+    def refusal(self, device: object, values: Sequence[object]) -> str:
+        """Return why a device cannot carry out the request with some values, or an empty string."""
+        if self.unavailable is not None and (reason := self.unavailable(device)):
+            return reason
+        return "" if self.refuses is None else self.refuses(device, *values)
 
     @property
     def must_precede_run(self) -> bool:

@@ -8,7 +8,7 @@ requests, timeouts and live runs.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass, replace
 from functools import cached_property
 from math import inf
@@ -29,6 +29,7 @@ from emulators.simulation.timing.round_timing import RoundTiming
 
 if TYPE_CHECKING:  # what a plain run does not need is imported where it is used
     from emulators.scenarios.actions import Action
+    from emulators.scenarios.workload import ClientRequest
     from emulators.simulation.faults.interventions import Interventions
     from emulators.simulation.live.live_run import LiveRun
     from emulators.simulation.live.user_actions import UserActions
@@ -178,6 +179,27 @@ class SteppingEmulator(Simulation):
     def open_requests(self) -> list[tuple[int, str]]:
         """Return the user's unfinished requests, each as its device and its description."""
         return [] if self._user_actions is None else self._user_actions.clients.open_requests()
+
+    def busy_reason(self, index: int, request: ClientRequest, step: int) -> str:
+        """Return why an earlier request keeps a device from accepting one at a step, or ""."""
+        if self._user_actions is None:
+            return ""
+        return self._user_actions.clients.busy_reason(index, request, step)
+
+    @property
+    def pending_timeouts(self) -> Collection[int]:
+        """The devices that the user has asked to time out, and that have not reacted yet."""
+        return () if self._user_actions is None else self._user_actions.pending_timeouts
+
+    @property
+    def holds_messages(self) -> bool:
+        """Whether `release` has anything to do: there is a held message, or a rule to hold."""
+        return self.fault_injector is not None and self._interventions.holds_messages
+
+    @property
+    def needs_healing(self) -> bool:
+        """Whether `heal` has anything to do: there is a partition, a rule or a held message."""
+        return self.fault_injector is not None and self._interventions.needs_healing
 
     # -- running
 
@@ -368,14 +390,19 @@ class SteppingEmulator(Simulation):
         if action.kind == "end":  # the run cannot finish while messages or devices are held back
             self._interventions.lift_restrictions()
 
+    @property
+    def swap_refusal(self) -> str:
+        """Why the run cannot switch between sync and async, or an empty string."""
+        if self.timing.is_scheduled:
+            return "a run found by explore has no clock, and cannot switch to rounds"
+        if self.timing.has_own_clocks:
+            return "each device has its own clock in this run, so it cannot switch to rounds"
+        return ""
+
     def _swap_timing(self) -> None:
         """Hand the messages in transit and the waiting devices to the other timing model."""
-        if self.timing.is_scheduled:
-            raise UsageError("a run found by explore has no clock, and cannot switch to rounds")
-        if self.timing.has_own_clocks:
-            raise UsageError(
-                "each device has its own clock in this run, so it cannot switch to rounds"
-            )
+        if self.swap_refusal:
+            raise UsageError(self.swap_refusal)
         becomes_asynchronous = self.synchronous
         self.observers.emit(
             "swap", device=None, subject="async" if becomes_asynchronous else "sync"

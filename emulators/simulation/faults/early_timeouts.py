@@ -8,6 +8,7 @@ then to the end of the next one, and so on, until it visibly reacts. The clock s
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from functools import partial
 from heapq import heapify
 from typing import TYPE_CHECKING, Protocol
@@ -69,16 +70,8 @@ class EarlyTimeouts(Observer):
 
     def time_out(self, port: Port) -> None:
         """Make a device time out as soon as it waits. Raises `UsageError` if it cannot."""
-        index = port.index
-        if not self._is_running(port):
-            raise UsageError(f"device {index} is not running")
-        if index in self.pending_devices:
-            raise UsageError(f"device {index} is about to time out; take a step first")
-        # A device that is ready to run has not begun its wait yet. And if each device has a clock
-        # of its own, the timers of a stopped clock are hidden.
-        is_wait_known = not self._run.timing.has_own_clocks and not self._is_ready(port)
-        if is_wait_known and self._ticks_until_wakeup(port) is None:
-            raise UsageError(f"device {index} {_NO_TIMER}")
+        if refusal := timeout_refusal(self._run, port, self.pending_devices):
+            raise UsageError(refusal)
         self._request(port, MAX_CLOCK_ADVANCE, cause=None)
 
     def try_time_out(self, port: Port, max_advance: int | None) -> bool:
@@ -86,11 +79,11 @@ class EarlyTimeouts(Observer):
 
         The device's wait has to end within `max_advance` ticks, by default `MAX_CLOCK_ADVANCE`.
         """
-        if not self._is_running(port) or port.index in self.pending_devices:
+        if not _is_running(self._run, port) or port.index in self.pending_devices:
             return False
         if max_advance is None:
             max_advance = MAX_CLOCK_ADVANCE
-        remaining = 0 if self._is_ready(port) else self._ticks_until_wakeup(port)
+        remaining = 0 if _is_ready(self._run, port) else self._ticks_until_wakeup(port)
         if remaining is None or remaining > max_advance:
             return False
         self._request(port, max_advance, cause=_ADVERSARY)
@@ -109,16 +102,6 @@ class EarlyTimeouts(Observer):
         elif port.ticks_ahead == initial_ticks_ahead:  # there was not even one wait to skip
             self._run.log(port.index, _NO_TIMER)
 
-    def _is_running(self, port: Port) -> bool:
-        """Return whether a device has not ended, and is not paused."""
-        injector = self._run.fault_injector
-        is_paused = injector is not None and port.index in injector.paused_until
-        return not port.ended and not is_paused
-
-    def _is_ready(self, port: Port) -> bool:
-        """Return whether a task or timer of the device is ready to run right now."""
-        return any(_belongs_to(item, port) for item in self._run.scheduler.ready)
-
     def _request(self, port: Port, max_advance: int, cause: str | None) -> None:
         """Start an early timeout as soon as all tasks that are ready have run.
 
@@ -134,7 +117,7 @@ class EarlyTimeouts(Observer):
         None if that is the user.
         """
         run = self._run
-        if self._is_ready(port):
+        if _is_ready(self._run, port):
             self._request(port, max_advance, cause)  # try again after it has run
         elif port.ended:
             self.pending_devices.discard(port.index)
@@ -164,7 +147,7 @@ class EarlyTimeouts(Observer):
         max_ticks_ahead = self._max_ticks_ahead.get(port.index)
         if max_ticks_ahead is None:  # the device has reacted
             return
-        if not self._is_ready(port):
+        if not _is_ready(self._run, port):
             remaining = self._ticks_until_wakeup(port)
             if remaining is None or port.ticks_ahead + remaining > max_ticks_ahead:
                 self._finish(port.index)
@@ -212,6 +195,45 @@ class EarlyTimeouts(Observer):
         heapify(scheduler.timers)
         scheduler.advance_clock(port, duration)
         self._run.timing.advance_device_time(port, duration)
+
+
+def timeout_refusal(
+    run: _TimedRun, port: Port, pending_devices: Collection[int], is_acting: bool = False
+) -> str:
+    """Return why the user cannot make a device time out, or an empty string.
+
+    A device that `is_acting` is running right now, and may yet begin a wait with a timeout.
+    """
+    if not _is_running(run, port):
+        return f"device {port.index} is not running"
+    if port.index in pending_devices:
+        return f"device {port.index} is about to time out; take a step first"
+    if is_acting or _may_have_timeout(run, port):
+        return ""
+    return f"device {port.index} {_NO_TIMER}"
+
+
+def _may_have_timeout(run: _TimedRun, port: Port) -> bool:
+    """Return whether a device is in a wait that expires, or its wait is not known yet."""
+    if port.timeout is not None or run.timing.ticks_to_next_round(port) is not None:
+        return True
+    # A device that is ready to run has not begun its wait yet. And if each device has a clock
+    # of its own, the timers of a stopped clock are hidden.
+    if run.timing.has_own_clocks or _is_ready(run, port):
+        return True
+    return any(_belongs_to(item, port) and not item.is_done for _, _, item in run.scheduler.timers)
+
+
+def _is_running(run: _TimedRun, port: Port) -> bool:
+    """Return whether a device has not ended, and is not paused."""
+    injector = run.fault_injector
+    is_paused = injector is not None and port.index in injector.paused_until
+    return not port.ended and not is_paused
+
+
+def _is_ready(run: _TimedRun, port: Port) -> bool:
+    """Return whether a task or timer of the device is ready to run right now."""
+    return any(_belongs_to(item, port) for item in run.scheduler.ready)
 
 
 def _belongs_to(item: Resumable, port: Port) -> bool:

@@ -146,11 +146,15 @@ class Interventions:
                 raise UsageError(f"you are not holding back message {action.subject}")
             self._release_message(action.subject)
             return
-        has_hold_rule = any(rule.kind == "hold" for rule in self._rules)
-        if not has_hold_rule and not self._holds:
+        if not self.holds_messages:
             raise UsageError("you are not holding back any message")
         self._rules = [rule for rule in self._rules if rule.kind != "hold"]
         self._release_all_messages()
+
+    @property
+    def holds_messages(self) -> bool:
+        """Whether the user holds back a message, or has a rule that would."""
+        return bool(self._holds) or any(rule.kind == "hold" for rule in self._rules)
 
     @cached_property
     def _held_messages(self) -> HeldMessages:
@@ -357,12 +361,17 @@ class Interventions:
 
     def heal(self, action: Action) -> None:
         """End all partitions and all rules, and release the messages that the user holds back."""
-        injector = self._run.fault_injector
-        if injector is None or not (injector.partition_sides or self._rules or self._holds):
+        if not self.needs_healing:
             raise UsageError("there is nothing to heal: no partition, no rule, no held message")
-        injector.heal_all()
+        self._injector.heal_all()
         self._rules = []
         self._release_all_messages()
+
+    @property
+    def needs_healing(self) -> bool:
+        """Whether there is a partition, a rule or a message that the user holds back."""
+        injector = self._run.fault_injector
+        return injector is not None and bool(injector.partition_sides or self._rules or self._holds)
 
     @property
     def _injector(self) -> FaultInjector:

@@ -17,6 +17,7 @@ from emulators.base.usage_error import UsageError
 from emulators.events.model import Observer, RawEvent
 from emulators.scenarios.actions import Action
 from emulators.scenarios.workload import ClientRequest, StartedRequest, matches_selector
+from emulators.simulation.live import obstacles
 from emulators.simulation.live.requests import (
     ENTER_REQUEST,
     RequestValue,
@@ -57,10 +58,8 @@ class _Job:
         """
         request = self.request
         try:
-            if request.refuses is not None:
-                refusal = request.refuses(device, *self.values)
-                if refusal:
-                    return refusal
+            if refusal := request.refusal(device, self.values):
+                return refusal
             return request.do(device, *self.values)
         except Exception as error:
             if mistake := describe_declaration_error(request, error):
@@ -121,48 +120,42 @@ class ClientController(Observer):
         name = action.method
         device = port.device
         request = find_request(name, device, port.index, self._workload)
-        self._check_run_allows(name, request, port)
-        self._check_device_is_up(port)
-        self._check_device_is_free(port, request)
+        if not self.is_manual and obstacles.needs_live_run(port, request, self._workload):
+            raise NeedsLiveRun(f"{name} needs the automatic clients switched off: type live")
+        if obstacle := (
+            obstacles.missed_start(self._run, request)
+            or obstacles.device_down(self._run, port, self._workload)
+            or self._earlier_request(port.index, request, self._step_count())
+        ):
+            raise UsageError(obstacle)
         times_requested = self._run.requested_names.count(name)
         return request, complete_values(name, request, device, action.arguments, times_requested)
 
-    def _check_run_allows(self, name: str, request: ClientRequest, port: Port) -> None:
-        """Raise `UsageError` if the run is in the wrong state for a request.
+    def busy_reason(self, index: int, request: ClientRequest, step: int) -> str:
+        """Return why a device is too busy for a request that the user would make at a step.
 
-        Some requests need a live run, in which the user has switched the automatic clients off.
-        Some also have to be made before that run starts.
+        A request that only waits for its turn does not count. The user sees such a step only by
+        going back, and a new action there replaces the request.
         """
-        # A workload that `needs_restart` can only be made live from the beginning of its run.
-        needs_live_start = request.must_precede_run and self._workload.needs_restart
-        only_live = request.only_live or needs_live_start
-        if not self.is_manual and (only_live or self._is_client(port)):
-            raise NeedsLiveRun(f"{name} needs the automatic clients switched off: type live")
-        if request.must_precede_run and not self._run.awaits_start_request:
-            advice = "go back to its beginning" if only_live else "start again with --live"
-            raise UsageError(f"{name} is for a live run that has not started; {advice}")
+        job = self._jobs.get(index)
+        if job is None or self._is_finishing_automatic_operation(index):
+            return self._earlier_request(index, request, step)
+        has_started = job.step is not None and job.step <= step
+        return self._earlier_request(index, request, step) if has_started else ""
 
-    def _check_device_is_up(self, port: Port) -> None:
-        """Raise `UsageError` if a device has crashed, failed or ended."""
-        if port.main_task is None:
-            raise UsageError(f"device {port.index} is down; restart it first")
-        # A client that has ended normally gets a new main task for the request.
-        if port.ended and (not self._is_client(port) or self._has_failed(port)):
-            raise UsageError(f"device {port.index} has ended; restart it first")
-
-    def _check_device_is_free(self, port: Port, request: ClientRequest) -> None:
-        """Raise `UsageError` if a device is too busy with an earlier request to accept this one.
+    def _earlier_request(self, index: int, request: ClientRequest, step: int) -> str:
+        """Return that a device is busy with an earlier request at a step, or an empty string.
 
         One request may be queued behind a job that has just started, provided that neither of them
         is a request to enter the critical section.
         """
-        job = self._jobs.get(port.index)
+        job = self._jobs.get(index)
         if job is None:
-            return
-        accepts_follow_up = self._has_just_started(job) and job.follow_up is None
-        involves_critical_section = ENTER_REQUEST in (request, job.request)
-        if not accepts_follow_up or involves_critical_section:
-            raise UsageError(f"device {port.index} is busy with your request to {job.description}")
+            return ""
+        accepts_follow_up = job.step == step and job.follow_up is None
+        if accepts_follow_up and ENTER_REQUEST not in (request, job.request):
+            return ""
+        return f"device {index} is busy with your request to {job.description}"
 
     def submit_request(self, port: Port, action: Action) -> None:
         """Queue a request, which the device carries out as soon as it can.
@@ -301,7 +294,7 @@ class ClientController(Observer):
         is_running_job = job is not None and job.step is not None
         if is_running_job or self._is_finishing_automatic_operation(port.index):
             return
-        if port.main_task is None or self._has_failed(port):
+        if port.main_task is None or obstacles.has_failed(self._run, port):
             return
         self._clients_to_stop.discard(port.index)
         self._run.lifecycle.replace_main_task(port, partial(self._serve, port))
@@ -330,10 +323,6 @@ class ClientController(Observer):
     def _is_finishing_automatic_operation(self, index: int) -> bool:
         """Return whether a client is switched off, but still awaits its last response."""
         return index in self._clients_to_stop and index in self._open_operations
-
-    def _has_failed(self, port: Port) -> bool:
-        """Return whether a device has ended, and a failure has been reported for it."""
-        return port.ended and any(failure.device == port.index for failure in self._run.failures)
 
     def _is_client(self, port: Port) -> bool:
         """Return whether the workload lists a device among those that only generate work."""

@@ -94,7 +94,7 @@ def describe_declaration_error(request: ClientRequest, error: Exception) -> str:
 def _declaring_files(request: ClientRequest) -> set[str]:
     """Return the files in which the functions of a request are defined."""
     files = set()
-    for callback in (request.do, request.refuses, request.to):
+    for callback in (request.do, request.refuses, request.unavailable, request.to):
         function = getattr(callback, "func", callback)  # unwraps a `partial`
         if isinstance(function, FunctionType):
             files.add(function.__code__.co_filename)
@@ -130,7 +130,7 @@ def complete_values(
         value_names = list(request.values)
         for position, value in enumerate(given):
             values[position] = _convert(value_names[position], value, example=values[position])
-        refusal = request.refuses(device, *values) if request.refuses else ""
+        refusal = request.refusal(device, values)
     except UsageError:
         raise
     except Exception as error:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import replace
 from functools import cached_property, partial
 
@@ -10,6 +10,7 @@ from emulators.base.usage_error import UsageError
 from emulators.kernel.scheduler import TimerHandle
 from emulators.scenarios.actions import Action
 from emulators.simulation.faults.early_timeouts import EarlyTimeouts
+from emulators.simulation.live import obstacles
 from emulators.simulation.live.clients import ClientController
 from emulators.simulation.live.live_run import LiveRun
 from emulators.simulation.simulation import Simulation
@@ -36,6 +37,12 @@ class UserActions:
         return EarlyTimeouts(self._run)
 
     @property
+    def pending_timeouts(self) -> Collection[int]:
+        """The devices whose early timeout has been accepted, but has not taken effect yet."""
+        # Creating `_timeouts` adds an observer, which must not happen in the middle of an event.
+        return self._timeouts.pending_devices if "_timeouts" in vars(self) else ()
+
+    @property
     def awaits_effect(self) -> bool:
         """Whether a request or an early timeout has been accepted, but has not taken effect yet."""
         return self.clients.has_queued_request or bool(self._timeouts.pending_devices)
@@ -56,15 +63,15 @@ class UserActions:
 
     def timeout(self, action: Action) -> None:
         """Advance the time of one device until it does something."""
-        self._require_clock(consequence="no timeouts")
-        if self._run.awaits_start_request:
-            raise UsageError("no timer is running, since the run has not started")
+        if obstacle := obstacles.missing_timers(self._run):
+            raise UsageError(obstacle)
         self._timeouts.time_out(self._run.port_at(action.subject))
 
     def live(self, action: Action) -> None:
         """Make the run live: switch the automatic clients off, and keep the run open."""
         run = self._run
-        self._require_clock(consequence="cannot be live")
+        if obstacle := obstacles.missing_clock(run, "cannot be live"):
+            raise UsageError(obstacle)
         if self.live_run is not None and self.live_run.is_active:
             raise UsageError("the run is already live")
         is_after_beginning = action.step > 0
@@ -93,14 +100,6 @@ class UserActions:
         self._run.observers.emit("live", device=None, subject=False)  # no longer live
         self.clients.allow_ending()
         self.live_run.end()
-
-    def _require_clock(self, *, consequence: str) -> None:
-        """Raise `UsageError` if the run follows a schedule of `explore`, and so has no clock.
-
-        `consequence` ends the error message, and says what is impossible without a clock.
-        """
-        if self._run.timing.is_scheduled:
-            raise UsageError(f"a run found by explore has no clock, and {consequence}")
 
 
 class StartBarrier:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections import Counter
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
 from inspect import isfunction
 
@@ -14,8 +14,14 @@ from emulators.simulation.live.requests import accepted_requests, request_templa
 from emulators.simulation.live.timeouts import RunningTimeout, running_timeouts
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
-from emulators.visualization.description import RequestView, RunningTimer
+from emulators.visualization.description import DeviceView, RequestView, RunningTimer
+from emulators.visualization.narration.refusal_finder import (
+    RefusalFinder,
+    SuggestedRequest,
+    Suggestions,
+)
 from emulators.visualization.narration.scene import MOST_INSPECTED
+from emulators.visualization.refusal import Refusal
 
 
 class Controls:
@@ -25,6 +31,8 @@ class Controls:
         self._run, self._hidden = run, hidden_timers
         self._hidden_codes: dict[type, set[object]] = {}
         self._requests: tuple[RequestView, ...] | None = None
+        self._suggestions: Suggestions = {}
+        self._refusal_finder = RefusalFinder(run)
         self._timers: tuple[RunningTimer, ...] = ()
         self._is_at_request = False
 
@@ -34,12 +42,22 @@ class Controls:
             self._requests = None
         self._is_at_request = kind == "request"  # which has yet to change its device
 
+    def begin_step(self, device: int) -> None:
+        """Look at the acting device of a step that is shown, before it goes on."""
+        self._refusal_finder.begin_step(device)
+
     def requests(self) -> tuple[RequestView, ...]:
-        """Return the requests that the devices take."""
+        """Return the requests that the devices take, whether or not they are possible now."""
         if self._requests is None:
             with beside_run(self._run.scheduler):
-                self._requests = tuple(self._find_requests())
+                self._suggestions = self._suggest()
+                self._requests = tuple(self._request_views())
         return self._requests
+
+    def refusals(self, views: Sequence[DeviceView]) -> tuple[Refusal, ...]:
+        """Return the actions that are not possible at a step that shows the devices as `views`."""
+        self.requests()  # brings the suggestions up to date
+        return self._refusal_finder.refusals(views, self._suggestions)
 
     @cached_property
     def clients(self) -> tuple[int, ...]:
@@ -47,21 +65,25 @@ class Controls:
         ports, kinds = self._run.ports, self._run.workload().clients
         return tuple(index for index, port in ports.items() if matches_selector(port.device, kinds))
 
-    def _find_requests(self) -> Iterator[RequestView]:
+    def _suggest(self) -> Suggestions:
         run = self._run
-        workload, made = run.workload(), Counter(run.requested_names)
-        may_begin = run.awaits_start_request or (workload.needs_restart and not run.is_live)
+        workload, times_requested = run.workload(), Counter(run.requested_names)
+        suggestions: dict[int, list[SuggestedRequest]] = {}
         for index, port in run.ports.items():
             for name, request in accepted_requests(port.device, workload).items():
-                if request.must_precede_run and not may_begin:
-                    continue
                 with contextlib.suppress(Exception, Unresponsive):  # the program lacks something
-                    values = tuple(map(str, suggest_values(request, port.device, made[name])))
-                    words, of_client = (
-                        request_template(name, request),
-                        matches_selector(port.device, workload.clients),
+                    values = suggest_values(request, port.device, times_requested[name])
+                    suggestions.setdefault(index, []).append(
+                        SuggestedRequest(name, request, values)
                     )
-                    yield RequestView(index, name, words, tuple(request.values), values, of_client)
+        return suggestions
+
+    def _request_views(self) -> Iterator[RequestView]:
+        for index, requests in self._suggestions.items():
+            for name, request, values in requests:
+                words, fields = request_template(name, request), tuple(request.values)
+                texts = tuple(str(value) for value in values)
+                yield RequestView(index, name, words, fields, texts, index in self.clients)
 
     def timers(self) -> tuple[RunningTimer, ...]:
         """Return for each device the timer of its algorithm that ends first."""

@@ -84,7 +84,7 @@ def test_they_show_a_mistake(lecture, mistake, tmp_path):
         (3, "request 1 send 1", "that is device 1 itself"),
         (6, "request 1 propose; wait; request 1 propose", "has already proposed"),
         (7, "request 1 elect; wait 0.01; request 1 elect", "is already taking part in an election"),
-        (7, "request 1 elect; request 2 start", "has not started; go back to its beginning"),
+        (7, "request 1 elect; request 2 start", "has already started; go back to its beginning"),
         (8, "request 5 append ''", "cannot be empty"),
         (9, "request 0 count 999", "books must be a number from 1 to"),
         (9, "request 0 count 1 5", "5 workers can take 1 to 4 partitions"),

@@ -132,7 +132,7 @@ def test_a_run_that_a_request_begins_stands_still_and_is_then_the_plain_run():
     assert [event[:3] for event in live.trace.of("receive")] == [
         event[:3] for event in plain_run.trace.of("receive")
     ]
-    with pytest.raises(UsageError, match="begin is for a live run that has not started"):
+    with pytest.raises(UsageError, match="needs a live run that has not started"):
         plain_run.do("request 0 begin")
 
 

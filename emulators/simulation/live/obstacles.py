@@ -1,0 +1,60 @@
+"""What keeps a device from accepting a request or a timeout of the user.
+
+The run uses these functions to refuse an action, and the menus to disable it beforehand. So they
+only read, and they work for any run, even one in which the user has never acted. Each returns the
+reason, or an empty string if there is none.
+"""
+
+from __future__ import annotations
+
+from emulators.scenarios.workload import ClientRequest, Workload, matches_selector
+from emulators.simulation.port import Port
+from emulators.simulation.simulation import Simulation
+
+
+def missing_clock(run: Simulation, consequence: str) -> str:
+    """Return that a run follows a schedule of `explore`, with the `consequence` of that."""
+    if run.timing.is_scheduled:
+        return f"a run found by explore has no clock, and {consequence}"
+    return ""
+
+
+def missing_timers(run: Simulation) -> str:
+    """Return why no device of a run can time out."""
+    if run.awaits_start_request:
+        return "no timer is running, since the run has not started"
+    return missing_clock(run, "no timeouts")
+
+
+def needs_live_run(port: Port, request: ClientRequest, workload: Workload) -> bool:
+    """Return whether the automatic clients have to be switched off for a request."""
+    # A workload that `needs_restart` can only be made live from the beginning of its run.
+    if request.only_live or (request.must_precede_run and workload.needs_restart):
+        return True
+    return matches_selector(port.device, workload.clients)
+
+
+def missed_start(run: Simulation, request: ClientRequest) -> str:
+    """Return that it is too late for a request that has to come before the run starts."""
+    if not request.must_precede_run or run.awaits_start_request:
+        return ""
+    if run.critical_section.is_manual:
+        return "the run has already started; go back to its beginning"
+    return "this needs a live run that has not started; start again with --live"
+
+
+def device_down(run: Simulation, port: Port, workload: Workload) -> str:
+    """Return that a device has crashed, failed or ended."""
+    if port.main_task is None:
+        return f"device {port.index} is down; restart it first"
+    # A client that has ended normally gets a new main task for the request.
+    if port.ended and (
+        not matches_selector(port.device, workload.clients) or has_failed(run, port)
+    ):
+        return f"device {port.index} has ended; restart it first"
+    return ""
+
+
+def has_failed(run: Simulation, port: Port) -> bool:
+    """Return whether a device has ended, and a failure has been reported for it."""
+    return port.ended and any(failure.device == port.index for failure in run.failures)
