@@ -11,6 +11,7 @@ from typing import Any
 from emulators.base.time_units import seconds
 from emulators.events import causality
 from emulators.visualization.description import STEPS, EventRow, is_step_row
+from emulators.visualization.diagram.columns import Columns
 from emulators.visualization.partitions import Groups, Partition, groups_in, partition_of
 
 NETWORK_EVENTS = frozenset(
@@ -80,6 +81,7 @@ def lanes_at(partitions: Sequence[Span], row: int) -> tuple[int, ...]:
 class EventIndex:
     """Index of all events of a run.
 
+    `columns` says where each event stands in the space-time diagram.
     `times` has the round or the time of each row in words. `unfolded` has the devices of a crowd
     that have a lane of their own: at the beginning, and after each row. Of `partitions` one holds
     at a time; changes that are made at one moment are one change.
@@ -93,11 +95,14 @@ class EventIndex:
         self.arrows: list[Arrow] = []
         self.spans: list[Span] = []
         self.partitions: list[Span] = []
+        self.cuts: list[Span] = []
         self.times: list[str] = []
+        self.columns = Columns()
         self.unfolded: list[tuple[int, ...]] = [_UNFOLDED]
         self._involved: list[tuple[int, ...]] = [_UNFOLDED[::-1]]
         self._flying: dict[int, Arrow] = {}
-        self._open: list[Span] = []
+        self._open: list[tuple[Span, ...]] = [()]
+        """The spans that last at the beginning, and after each row."""
         self._splits: list[Groups] = []
         self._changes: list[int] = []
         self._of_message: dict[int, Arrow] = {}
@@ -132,25 +137,32 @@ class EventIndex:
             self._flying.pop(arrow.start, None)
         elif kind == "cut":
             self.spans.append(Span(kind, device, at, at, f"snapshot {row.text.rpartition(' ')[2]}"))
+            self.cuts.append(self.spans[-1])
         elif kind == "round":
             self.rounds.append(at)
         elif kind in ("partition", "heal"):
             self._note_partition(at)
+        lasting = self._open[-1]
         if kind in _ENDS or kind in _BEGINS:
-            self._note_spans(at, row)
+            lasting = self._note_spans(at, row)
+        self._open.append(lasting)
+        self.columns.add(row, self.origin(row))
         self.times.append(self._time_of(row))
         self._unfold(at, row)
 
-    def _note_spans(self, at: int, row: EventRow) -> None:
+    def _note_spans(self, at: int, row: EventRow) -> tuple[Span, ...]:
+        """End and begin the spans of an event, and return those that last after it."""
+        lasting = self._open[-1]
         for kind in _ENDS.get(row.kind, ()):
-            spans = [span for span in self._open if (span.kind, span.device) == (kind, row.device)]
+            spans = [span for span in lasting if (span.kind, span.device) == (kind, row.device)]
             if spans:
-                span = next((span for span in spans if span.text == row.text), spans[0])
-                span.end = at
-                self._open.remove(span)
+                ended = next((span for span in spans if span.text == row.text), spans[0])
+                ended.end = at
+                lasting = tuple(span for span in lasting if span is not ended)
         if row.kind in _BEGINS:
             self.spans.append(Span(_BEGINS[row.kind], row.device, at, None, row.text))
-            self._open.append(self.spans[-1])
+            lasting = (*lasting, self.spans[-1])
+        return lasting
 
     def _note_partition(self, at: int) -> None:
         row, spans, devices = self.rows[at], self.partitions, range(len(self.lanes))
@@ -221,25 +233,33 @@ class EventIndex:
         if count >= len(self):
             return
         self._clocks.clear()
+        self._truncate_arrows(count)
+        self.columns.truncate(count)
         del self.rows[count:], self.times[count:]
-        del self.unfolded[count + 1 :], self._involved[count + 1 :]
+        del self.unfolded[count + 1 :], self._involved[count + 1 :], self._open[count + 1 :]
         for numbers in (self.rounds, self.steps, *self.lanes):
             del numbers[bisect_left(numbers, count) :]
-        while self.arrows and self.arrows[-1].start >= count:
-            del self._of_message[self.arrows.pop().message]
-        for arrow in self.arrows:
-            if arrow.end is not None and arrow.end >= count:
-                arrow.end, arrow.fate = None, FLYING
-        self._flying = {arrow.start: arrow for arrow in self.arrows if arrow.fate == FLYING}
-        del self.spans[bisect_left(self.spans, count, key=lambda span: span.start) :]
-        self._open = [span for span in self.spans if span.end is None or span.end >= count]
-        for span in self._open:
+        for spans in (self.spans, self.cuts):
+            del spans[bisect_left(spans, count, key=_start) :]
+        for span in self._open[-1]:
             span.end = None
         if self._changes and self._changes[-1] >= count:
             changes = self._changes[: bisect_left(self._changes, count)]
             self.partitions, self._splits, self._changes = [], [], []
             for at in changes:
                 self._note_partition(at)
+
+    def _truncate_arrows(self, count: int) -> None:
+        while self.arrows and self.arrows[-1].start >= count:
+            arrow = self.arrows.pop()
+            del self._of_message[arrow.message]
+            self._flying.pop(arrow.start, None)
+        for row in self.rows[count:]:
+            ended = self._of_message.get(row.message)
+            if ended is not None and ended.end is not None and ended.end >= count:
+                ended.end, ended.fate = None, FLYING
+                self._flying[ended.start] = ended
+        self._flying = dict(sorted(self._flying.items()))
 
     # -- finding
 
@@ -253,6 +273,16 @@ class EventIndex:
         """Return the row in which the message of an event was sent."""
         arrow = self._of_message.get(event.message)
         return None if arrow is None else arrow.origin
+
+    def arrow_of(self, row: int) -> Arrow | None:
+        """Return the arrow of the message that an event is about."""
+        return self._of_message.get(self.rows[row].message)
+
+    def spans_between(self, first: int, last: int) -> list[Span]:
+        """Return the spans that last at some time from one row to another."""
+        begin = bisect_left(self.spans, first, key=_start)
+        end = bisect_right(self.spans, last, key=_start)
+        return [*self._open[first], *self.spans[begin:end]]
 
     def arrows_between(self, first: float, last: float) -> list[Arrow]:
         """Return the arrows that can be seen between two rows."""
@@ -277,6 +307,10 @@ class EventIndex:
     def in_transit(self) -> list[EventRow]:
         """Return the events in which the messages were sent that are on their way, oldest first."""
         return [self.rows[start] for start in self._flying]
+
+
+def _start(span: Span) -> int:
+    return span.start
 
 
 def _goes_on(before: EventRow, send: EventRow) -> bool:
