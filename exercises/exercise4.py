@@ -434,7 +434,7 @@ class SKToken(MessageStub):
 
 
 class SuzukiKasami(WorkerDevice):
-    """Only the holder of the token enters; who wants it asks everybody.
+    """Only the holder of the token enters, and a device that needs it asks all the others.
 
     Each device has a vector `_rn`. The token has a queue of devices and a vector `_ln`. What the
     two vectors are for is the first question of this lecture.

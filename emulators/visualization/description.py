@@ -263,8 +263,8 @@ class KeyMoment(Struct, frozen=True):
 class Step(Struct, frozen=True):
     """A step of a run. It has the first `rows` events; `event` is the row of its message.
 
-    `sentence` is the headline, with `detail` beside it, in the `tone` of a verdict. The line
-    `above` it is a reason or what has led to it, or else `is_rule`: what the algorithm does.
+    `sentence` is the headline, with `detail` beside it, in the `tone` of a verdict. It stands on
+    its own. `above` is an optional aside, or else `is_rule`: what the algorithm does.
     `changes_mark` and `is_inner`, which holds within a broadcast or batch, tell where to stop.
     The `failure` is there from its step on; at that step and at the end the picture `is_focused`.
     The headline of the end does not repeat it; the `verdict` is the whole sentence, for reports.

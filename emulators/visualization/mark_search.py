@@ -17,6 +17,7 @@ from emulators.visualization.lookahead import Lookahead
 
 _MOST_STEPS = 3000
 """Steps in which a mark is sought, since a live run may have no end."""
+_KEY_MOMENT = "key moment"
 _MEANINGS = {"role": "a device becomes {}", "holds": "a device acquires “{}”"}
 
 
@@ -26,7 +27,7 @@ def _word(mark: Mark) -> str:
 
 def new_marks(step: Step) -> dict[str, str]:
     """Return the words of the roles and marks that a step changes, each with what it means."""
-    return {
+    words = {
         _word(mark).lower(): _MEANINGS.get(mark.kind, "“{}” changes at a device").format(
             _word(mark)
         )
@@ -34,6 +35,9 @@ def new_marks(step: Step) -> dict[str, str]:
         for mark in device.marks
         if mark.changed
     }
+    if step.key_moment is not None and step.key_moment.step == step.number:
+        words[_KEY_MOMENT] = "the next key moment of the lecture"
+    return words
 
 
 def coming_steps(config: RunConfig, stepper: Stepper) -> Iterator[tuple[Step, Sequence[EventRow]]]:

@@ -167,8 +167,13 @@ def deed_of(event: EventRow) -> str:
     return ""
 
 
-def broadcast(sends: Sequence[EventRow], devices: int, names: Names) -> Sentence:
-    """Return messages of one class that a device has sent in a row as one sentence."""
+def broadcast(
+    sends: Sequence[EventRow], devices: int, names: Names, template: str = ""
+) -> Sentence:
+    """Return messages of one class that a device has sent in a row as one sentence.
+
+    `template` replaces the usual wording of a send.
+    """
     first = sends[0]
     text = first.text
     if any(send.text != text for send in sends):
@@ -184,7 +189,8 @@ def broadcast(sends: Sequence[EventRow], devices: int, names: Names) -> Sentence
         to = list_devices(receivers, names) or "nobody"
     sender = named(first.device, names)
     message = Part(text, sender.device, is_message=True)
-    return filled(WORDINGS["send"].sentence, {"device": sender, "message": message, "to": Part(to)})
+    parts = {"device": sender, "message": message, "to": Part(to)}
+    return filled(template or WORDINGS["send"].sentence, parts)
 
 
 def _kind_of_message(send: EventRow) -> str:

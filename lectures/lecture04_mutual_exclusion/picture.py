@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.api.lectures import Picture, peek
 
 if TYPE_CHECKING:
+    from emulators.api.lectures import KeyMoments
     from emulators.api.students import Device
 
 Marks = dict[str, Any]
@@ -130,11 +131,11 @@ def order_of_requests(device: int, left: object, right: object) -> str | None:
     """Say which of two requests goes first, if a condition compares pairs of stamp and device."""
     match (left, right):
         case ((int(), int()) as one, (int(), int()) as other) if one != other:
-            (stamp, first), (later_stamp, second) = sorted([tuple(one), tuple(other)])
+            (stamp, first), (later_stamp, _) = sorted([tuple(one), tuple(other)])
         case _:
             return None
     if stamp == later_stamp:
-        return f"both requests are equally old, and {first} comes before {second}"
+        return f"same stamp, so {first} goes first"
     return "its own request is older" if first == device else f"device {first}'s request is older"
 
 
@@ -170,11 +171,17 @@ OF_ELECTIONS = {
 
 
 def _label_token(token: Any) -> str:
-    queue = f"queue {token.queue}" if token.queue else "empty queue"
-    return f"Token ({queue}, served {token.ln})"
+    return f"Token (queue {', '.join(map(str, token.queue))})" if token.queue else "Token"
+
+
+def _key_moments() -> KeyMoments:
+    from lectures.lecture04_mutual_exclusion.key_moments import MutexMoments
+
+    return MutexMoments()
 
 
 PICTURE = Picture(
+    key_moments=_key_moments,
     places=_places,
     partners=_partners,
     marks=_marks,
@@ -194,6 +201,8 @@ PICTURE = Picture(
         "MutexMessage": "{type}",
         "StampedMessage": "{type}, stamp {stamp}",
         "SKToken": _label_token,
+        "NumberedToken": "Token {stamp}",
+        "Heartbeat": "Heartbeat (token {newest})",
         "Vote": lambda vote: f"{'Leader' if vote.decided else 'Candidate'} {vote.vote}",
     },
     reasons={

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.api.lectures import Picture, peek
 
 if TYPE_CHECKING:
+    from emulators.api.lectures import KeyMoments
     from emulators.api.students import Device
 
 Marks = dict[str, Any]
@@ -106,20 +107,27 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 
 def _label_promise(promise: Any) -> str:
     if promise.prev_value is None:
-        return f"Promise #{promise.uid} (nothing accepted)"
+        return f"Promise #{promise.uid}"
     return f"Promise #{promise.uid} (accepted {promise.prev_value} under #{promise.prev_uid})"
 
 
 def _compare_with_promise(_: int, number: object, promised: object) -> str:
     """Say how a number compares with an acceptor's promise, given that it is not smaller."""
     if promised == -1:
-        return "it has promised nothing yet"
+        return "it had promised nothing"
     if number == promised:
-        return f"#{number} is the number that it has promised"
-    return f"#{number} is larger than #{promised}, which it promised last"
+        return f"it has promised #{number}"
+    return f"it had promised only #{promised}"
+
+
+def _key_moments() -> KeyMoments:
+    from lectures.lecture06_consensus.key_moments import ConsensusMoments
+
+    return ConsensusMoments()
 
 
 PICTURE = Picture(
+    key_moments=_key_moments,
     places=_places,
     marks=_marks,
     sentences={
@@ -135,17 +143,16 @@ PICTURE = Picture(
         "Propose": "Propose {value}",
         "PrepareMessage": "Prepare #{uid}",
         "PromiseMessage": _label_promise,
-        "RequestAcceptMessage": "RequestAccept {value} (#{uid})",
-        "AcceptMessage": "Accept {value} (#{uid})",
+        "RequestAcceptMessage": "Accept {value} (#{uid})",
+        "AcceptMessage": "Accepted {value} (#{uid})",
     },
     reasons={
         "*.uid > promised_id": _compare_with_promise,
         "*.uid >= promised_id": _compare_with_promise,
-        "*.uid < promised_id": "it has already promised #{right}",
-        "*.uid <= promised_id": "it has already promised #{right}",
+        "*.uid < promised_id": "it has promised #{right}",
+        "*.uid <= promised_id": "it has promised #{right}",
+        "*.uid != proposed_id": "it has moved on to #{right}",
         "has_proposed is True": "it has already proposed",
-        "len(*) < network.majority": (
-            "it has only {left} of the {right} answers that make a majority"
-        ),
+        "len(*) < network.majority": "it has {left} of the {right} it needs",
     },
 )

@@ -1,5 +1,6 @@
 """Workload of lecture 6: the values that devices propose."""
 
+from collections.abc import Sequence
 from inspect import signature
 from typing import Any
 
@@ -54,13 +55,17 @@ def _has_proposer(device: Any) -> bool:
     return _has_proposal(device) and hasattr(proposer, "check_prepare")
 
 
+def _preferred_value(device: object) -> Sequence[int]:
+    """Suggest the value that the picture shows as the device's preference."""
+    preference = peek.attribute(attribute(device, "proposer"), "preference")
+    return (preference,) if type(preference) is int else _VALUES["value"]
+
+
 def _has_proposed(device: object, value: int) -> str:
     is_muted = "check_prepare" in vars(attribute(device, "proposer"))
-    return (
-        ""
-        if is_muted
-        else f"device {index_of(device)} has already proposed a value; ask another device"
-    )
+    if is_muted:
+        return ""
+    return f"device {index_of(device)} has already proposed a value; ask another device"
 
 
 def _propose(device: object, value: int) -> None:
@@ -77,7 +82,11 @@ def _stop(device: object) -> None:
 OF_PAXOS = Workload(
     {
         "propose": ClientRequest(
-            _propose, _VALUES, to=_has_proposer, refuses=_has_proposed, only_live=True
+            _propose,
+            {"value": _preferred_value},
+            to=_has_proposer,
+            refuses=_has_proposed,
+            only_live=True,
         )
     },
     stop=_stop,

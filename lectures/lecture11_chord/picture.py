@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import re
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
+
+if TYPE_CHECKING:
+    from emulators.api.lectures import KeyMoments
 
 
 def _address(device: object) -> int | None:
@@ -71,7 +74,14 @@ def _label_with_nodes(message: Any) -> str:
     return f"{kind} ({fields})" if fields else kind
 
 
+def _key_moments() -> KeyMoments:
+    from lectures.lecture11_chord.key_moments import ChordMoments
+
+    return ChordMoments()
+
+
 PICTURE = Picture(
+    key_moments=_key_moments,
     partners=_fingers,
     address=_address,
     addresses=_addresses,

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
+
+if TYPE_CHECKING:
+    from emulators.api.lectures import KeyMoments
 
 _MOST_RECORDS = 2
 
@@ -23,9 +26,12 @@ def _channels(device: object) -> list[int]:
 
 
 def _totals(totals: Mapping[int, tuple[Any, Any]]) -> dict[str, str]:
-    """Return the money in the nodes and in the channels, for the latest snapshots."""
+    """Return the money in the nodes and in the channels, for the latest snapshots.
+
+    The marks have the same names as the records of the nodes, so a table shows them as their sum.
+    """
     return {
-        f"total of snapshot {snapshot}": f"{in_nodes} + {in_channels} = {in_nodes + in_channels}"
+        f"snapshot {snapshot}": f"{in_nodes} + {in_channels} = {in_nodes + in_channels}"
         for snapshot, (in_nodes, in_channels) in list(totals.items())[-_MOST_RECORDS:]
     }
 
@@ -42,7 +48,8 @@ def _marks(device: object) -> dict[str, Any]:
     values: dict[str, object] = {"balance": device.balance}
     for snapshot, record in [*records.items()][-_MOST_RECORDS:]:
         caught = [amount for amounts in record.channels.values() for amount in amounts]
-        values[f"snapshot {snapshot}"] = f"{record.balance}{f' + {sum(caught)}' * bool(caught)}"
+        recorded = f"{record.balance} + {sum(caught)}" if caught else str(record.balance)
+        values[f"snapshot {snapshot}"] = recorded
     is_recording = any(record.open for record in records.values())
     role = "recording" if is_recording else "complete" if records else None
     return {"role": role, "bold": is_recording, "values": values}
@@ -55,7 +62,7 @@ def _message_marks(message: object) -> dict[str, Any]:
 # -- labels
 
 _COMMANDS = {
-    "Create": "Create (node {0}, balance {1})",
+    "Create": "Create node {0} with {1}",
     "Connect": "Connect (device {0})",
     "Send": "Send ({1} for device {0})",
     "Receive": "Receive (device {0})",
@@ -100,22 +107,28 @@ def _format_record(
         return f"No record of snapshot {snapshot}"
     in_channels = sum(sum(amounts) for _source, *amounts in channels)
     kind = "Unfinished record" if still_open else "Record"
-    return f"{kind} of snapshot {snapshot} (balance {balance}, {in_channels} in channels)"
+    return f"{kind} {snapshot} ({balance} + {in_channels} in transit)"
+
+
+def _key_moments() -> KeyMoments:
+    from lectures.lecture13_bank.key_moments import SnapshotMoments
+
+    return SnapshotMoments()
 
 
 PICTURE = Picture(
+    key_moments=_key_moments,
     places=_places,
     partners=_channels,
     marks=_marks,
     message_marks=_message_marks,
     sentences={
-        "total of *": "the {name} is {value}",
         "snapshot *": "{device} has recorded {value} for {name}",
         "complete": "{device} has stopped recording its channels",
     },
     labels={
         "Transfer": "Transfer {amount}",
-        "SnapshotToken": "Token of snapshot {snapshot}",
+        "SnapshotToken": "Marker {snapshot}",
         "Command": _label_command,
         "Reply": _label_reply,
     },

@@ -166,6 +166,8 @@ class Master(CommandingDevice):
     """
 
     _is_by_hand = False
+    has_opened_bank = False
+    """Whether the nodes of a live run are ready for the user's requests."""
 
     def __init__(
         self,
@@ -201,6 +203,7 @@ class Master(CommandingDevice):
         else:
             self._run_freely(*self._free)
         while self._is_by_hand and not self._script:
+            self.has_opened_bank = True
             self.next_message()
         if not self._is_over:
             self._close()

@@ -71,4 +71,5 @@ WORKLOAD = Workload(
         ),
     },
     stop=_go_by_hand,
+    is_set_up=lambda devices: devices[-1].has_opened_bank,
 )

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 from emulators.api.lectures import Picture
 
 if TYPE_CHECKING:
+    from emulators.api.lectures import KeyMoments
     from emulators.api.students import Device
 
 
@@ -57,7 +58,14 @@ def _label_reply(reply: Any) -> str:
     return "Reply (accepted)" if reply.result is None else f"Reply {reply.result!r}"
 
 
+def _key_moments() -> KeyMoments:
+    from lectures.lecture18_raft.key_moments import RaftMoments
+
+    return RaftMoments()
+
+
 PICTURE = Picture(
+    key_moments=_key_moments,
     places=_places,
     final="committed",
     sentences={

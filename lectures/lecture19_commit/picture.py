@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
+
+if TYPE_CHECKING:
+    from emulators.api.lectures import KeyMoments
 
 
 def _places(devices: Sequence[object]) -> list[tuple[float, float]]:
@@ -27,19 +30,26 @@ def _marks(device: object) -> dict[str, Any]:
     return marks
 
 
+def _key_moments() -> KeyMoments:
+    from lectures.lecture19_commit.key_moments import CommitMoments
+
+    return CommitMoments()
+
+
 PICTURE = Picture(
+    key_moments=_key_moments,
     places=_places,
     marks=_marks,
     sentences={
-        "uncertain": "{device} locks its account and may no longer abort on its own",
+        "uncertain": "{device} locks its account",
         "refused": "{device} refuses: its account is closed",
         "committed": "{device} commits",
         "aborted": "{device} aborts",
-        "decision": "{device} decides: {value}",
+        "decision": "{device} decides to {value}",
         "yes": "{device} has {value} yes votes",
     },
     labels={
         "Vote": lambda vote: "Vote Yes" if vote.yes else "Vote No",
-        "Decision": lambda decision: f"Decision {decision.outcome.capitalize()}",
+        "Decision": lambda decision: decision.outcome.capitalize(),
     },
 )

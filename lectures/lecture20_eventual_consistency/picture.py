@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence, Sized
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
+
+if TYPE_CHECKING:
+    from emulators.api.lectures import KeyMoments
 
 _PARTS = ("home", "home", "home", "stand-in", "stand-in")
 
@@ -78,7 +81,23 @@ def _label_elements(elements: Any) -> str:
     return "{" + ", ".join(str(element) or '""' for element in elements) + "}"
 
 
+def _format_versions(message: Any) -> str:
+    return ", ".join(str(version.value) for version in message.versions) or "nothing"
+
+
+def _label_store(store: Any) -> str:
+    label = f"Store #{store.request} ({store.version.value})"
+    return f"{label} for {', '.join(map(str, store.hint))}" if store.hint else label
+
+
+def _key_moments() -> KeyMoments:
+    from lectures.lecture20_eventual_consistency.key_moments import ReplicaMoments
+
+    return ReplicaMoments()
+
+
 PICTURE = Picture(
+    key_moments=_key_moments,
     hidden_timers=("Watched._keep_looking", "Replica._use"),
     places=_places,
     marks=_marks,
@@ -103,5 +122,11 @@ PICTURE = Picture(
         "State": _label_state,
         "Delta": _label_state,
         "Elements": _label_elements,
+        "Version": "{value} {vector}",
+        "Fetch": "Fetch #{request}",
+        "Store": _label_store,
+        "Answer": lambda answer: f"Answer #{answer.request} ({_format_versions(answer)})",
+        "Offer": lambda offer: f"Offer {_format_versions(offer)}",
+        "Taken": lambda taken: f"Taken {_format_versions(taken)}",
     },
 )

@@ -1,11 +1,12 @@
-"""The headline of a step, and the line above it.
+"""The headline of a step, and its aside, which is called `Step.above`.
 
-The headline says what the step has achieved, or else what happens to its message. The line above
-it has the other events of the step. It ends with the reason, which leads into the headline.
+The headline stands on its own: it says who acts, on which message, with what outcome, and why. The
+aside has the other events of the step, and whatever would make the headline too long.
 """
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from fnmatch import fnmatchcase
@@ -13,19 +14,31 @@ from typing import NamedTuple
 
 from emulators.base.device_names import Names, list_devices
 from emulators.base.phrases import listed
-from emulators.visualization.description import DeviceView, EventRow, Part, Sentence, is_step_row
+from emulators.visualization.description import (
+    DeviceView,
+    EventRow,
+    Part,
+    Sentence,
+    Step,
+    is_step_row,
+)
+from emulators.visualization.narration.broadcasts import Sending
 from emulators.visualization.narration.mark_sentences import describe_changed_mark
-from emulators.visualization.narration.reasons import NO_ANSWER
+from emulators.visualization.narration.reason_text import Reason
+from emulators.visualization.narration.reasons import NO_ANSWER, Silence
 from emulators.visualization.sentences import (
     as_clause,
+    broadcast,
     capitalize,
     named,
+    names_of,
+    plain,
     sentence_of,
     with_devices,
 )
 
 BETWEEN = Part("   ·   ")
-"""Separates the notes in the line above a headline."""
+"""Separates the notes of an aside."""
 _FAULTS = ("crash", "restart", "fail", "partition", "heal", "lose", "duplicate", "delay", "corrupt")
 OUTCOMES = (*_FAULTS, "switch", "enter", "respond", "cut", "todo", "swap")
 """The kinds of events that make the headline of a step if they follow its message."""
@@ -33,8 +46,12 @@ OUTCOMES = (*_FAULTS, "switch", "enter", "respond", "cut", "todo", "swap")
 _NETWORK_CHANGES = ("partition", "heal")
 _DISCONNECTIONS = ("crash", "restart", "partition")
 _MAX_LISTED = 3
+_ONE_LINE = 64
+"""About this many characters of a headline fit into one line in a lecture hall."""
 _SEND_PREFIX = "send:"
 _WHILE_HANDLING = "while it handles {message} from {from}"
+_RECEIVES_AND = "{device} receives {message} and"
+_IS_FROM = "the message is from {from}"
 _TAKES_FROM_QUEUE = "it takes {message} from {from} out of its queue"
 
 
@@ -46,9 +63,10 @@ class Draft(NamedTuple):
     actor: DeviceView | None = None
     templates: Mapping[str, str] | None = None
     """The lecture's `Picture.sentences` if the step has changed a mark."""
-    reason: str = ""
-    """Why the device sends."""
-    silence: str = ""
+    sending: Sending = Sending()
+    """What the device sends, and why."""
+    device_count: int = 0
+    silence: Silence | None = None
     """What the device does instead of answering."""
     batch: Sequence[EventRow] = ()
     """The messages that are shown as one, including those of later steps."""
@@ -69,7 +87,7 @@ class Draft(NamedTuple):
 
 
 def headline(draft: Draft) -> tuple[Sentence, Sentence]:
-    """Return the headline of a step and the line above it."""
+    """Return the headline of a step and its aside."""
     events = _events_worth_describing(draft)
     if not events:
         return (), ()
@@ -79,30 +97,38 @@ def headline(draft: Draft) -> tuple[Sentence, Sentence]:
     outcome = outcome_of(draft) if _may_have_outcome(main) else ()
     sentence = outcome or _describe_event(main, draft)
     others = _other_events(events, main, draft.batch, has_outcome=bool(outcome))
-    notes = [_describe_event(event, draft) for event in others]
+    notes = {event: _describe_event(event, draft) for event in others}
+    receipt = _receipt_in(events)
 
-    reason: Sentence = ()
+    last_note: Sentence = ()
     if main in draft.batch[:-1]:
         position = draft.batch.index(main) + 1
-        notes.append((Part(f"Message {position} of {len(draft.batch)} that it receives together"),))
+        last_note = (Part(f"Message {position} of {len(draft.batch)} that it receives together"),)
     elif main in draft.batch and not outcome:
         sentence = _describe_batch(draft.batch, draft.names)
     elif draft.batch:
-        notes = [*notes[-1:], _describe_batch(draft.batch, draft.names)]
-    elif draft.reason and not outcome and main.kind == "send":
-        notes = notes[-1:]
-        reason = with_devices(f"because {draft.reason}:", draft.names)
+        notes = dict(list(notes.items())[-1:])
+        last_note = _describe_batch(draft.batch, draft.names)
+    elif main.kind == "send" and not outcome:
+        sentence = _describe_send(main, draft)
+        last_note = _describe_condition(draft.sending.reason)
+    elif receipt in notes and (outcome or main.kind == "enter"):
+        assert receipt is not None
+        sentence = _with_receipt(sentence, receipt, draft.names)
+        if any(part.is_message for part in sentence):
+            notes[receipt] = _describe_sender(receipt, sentence, draft.names)
 
-    if draft.cause is not None:
-        notes.insert(0, sentence_of(draft.cause, draft.names, _WHILE_HANDLING))
-    above = [
+    cause = () if draft.cause is None else sentence_of(draft.cause, draft.names, _WHILE_HANDLING)
+    aside = [
         _describe_beforehand(draft.beforehand),
-        *notes,
+        cause,
+        *notes.values(),
+        last_note,
         _describe_losses(lost, draft),
         _describe_resumed(draft.resumed, draft.names),
-        reason or _describe_afterwards(draft),  # nothing comes between a reason and its headline
+        _describe_afterwards(draft),
     ]
-    return sentence, join_notes(above)
+    return sentence, join_notes(aside)
 
 
 def outcome_of(draft: Draft) -> Sentence:
@@ -110,15 +136,91 @@ def outcome_of(draft: Draft) -> Sentence:
     actor = draft.actor
     if actor is None:
         return ()
+    silence = draft.silence
     # That a device makes somebody wait, or waits for more, says more than any mark.
-    prefers_silence = bool(draft.silence) and not draft.silence.startswith(NO_ANSWER)
+    prefers_silence = silence is not None and silence.template != NO_ANSWER
     if draft.templates and not prefers_silence:
         sentence = describe_changed_mark(actor, draft.templates, draft.names)
         if sentence:
             return sentence
-    if not draft.silence:
+    receipt = _receipt_in(draft.events)
+    if silence is None or receipt is None:
         return ()
-    return with_devices(f"device {actor.index} {draft.silence}", draft.names)
+    return _with_reason(sentence_of(receipt, draft.names, silence.template), silence.reason, draft)
+
+
+def describe_broadcast(draft: Draft) -> Sentence:
+    """Return the headline that tells all sends of a broadcast so far as one."""
+    sends, _, reason = draft.sending
+    template = _declared_template(sends[0], draft)
+    sentence = broadcast(sends, draft.device_count, draft.names, template)
+    return sentence if reason.quotes_code else _with_reason(sentence, reason.text, draft)
+
+
+def describe_bare_events(step: Step, rows: Sequence[EventRow]) -> Sentence:
+    """Return the aside of a key moment: what happens in the step, without any outcome."""
+    names = names_of(step.devices)
+    first_row = bisect_left(rows, step.number, hi=step.rows, key=lambda row: row.step)
+    events = [
+        event
+        for event in rows[first_row : step.rows]
+        if is_step_row(event) or event.by_person or event.kind in _DISCONNECTIONS
+    ]
+    notes = {event.row: sentence_of(event, names) for event in events[-_MAX_LISTED:]}
+    if step.broadcast is not None and step.event in notes:
+        sends = [rows[row] for row in step.broadcast.rows]
+        notes[step.event] = broadcast(sends, len(step.devices), names)
+    return join_notes(notes.values())
+
+
+# -- completing a headline
+
+
+def _describe_send(send: EventRow, draft: Draft) -> Sentence:
+    """Describe a send with its reason. Copies of a message that went before it are told with it."""
+    sending = draft.sending
+    are_copies = all(earlier.text == send.text for earlier in sending.sends)
+    if sending.is_broadcast and are_copies and sending.reason == sending.shared_reason:
+        return describe_broadcast(draft)
+    sentence = _describe_event(send, draft)
+    if sending.reason.quotes_code:
+        return sentence
+    reason = sending.reason.text
+    subject, *predicate = sentence
+    if reason.startswith("it ") and subject.device == send.device != send.destination:
+        # After "… to device 1:", a reader would take "it" for device 1.
+        fact = with_devices(f"{reason.removeprefix('it')}, so it", draft.names)
+        return subject, *fact, *predicate
+    return _with_reason(sentence, reason, draft)
+
+
+def _with_reason(sentence: Sentence, reason: str, draft: Draft) -> Sentence:
+    if not reason:
+        return sentence
+    has_colon = any(":" in part.text for part in sentence)
+    separator = ", because" if has_colon else ":"
+    return *sentence, *with_devices(f"{separator} {reason}", draft.names)
+
+
+def _describe_condition(reason: Reason) -> Sentence:
+    """Return the note for a reason that is code, which is not for a headline."""
+    return (Part(f"Because {reason.text}"),) if reason.quotes_code else ()
+
+
+def _with_receipt(outcome: Sentence, receipt: EventRow, names: Names) -> Sentence:
+    """Turn "Bank 1 aborts" into "Bank 1 receives Abort and aborts", if that fits into a line."""
+    subject, *predicate = outcome
+    is_about_receiver = subject.device == receipt.device and plain(predicate).startswith(" ")
+    if not is_about_receiver or any(part.is_message for part in outcome):
+        return outcome
+    sentence = (*sentence_of(receipt, names, _RECEIVES_AND), *predicate)
+    return sentence if len(plain(sentence)) <= _ONE_LINE else outcome
+
+
+def _describe_sender(receipt: EventRow, sentence: Sentence, names: Names) -> Sentence:
+    """Return what is left to say of a receipt whose message is in the headline."""
+    is_named = any(part.device == receipt.source and not part.is_message for part in sentence)
+    return () if is_named else sentence_of(receipt, names, _IS_FROM)
 
 
 # -- selecting events
@@ -139,6 +241,10 @@ def _events_worth_describing(draft: Draft) -> list[EventRow]:
     return [event for event in events if event not in changes[:-1]]
 
 
+def _receipt_in(events: Sequence[EventRow]) -> EventRow | None:
+    return next((event for event in events if event.kind == "receive"), None)
+
+
 def _lost_through_user(events: Sequence[EventRow]) -> list[EventRow]:
     """Return the messages that are lost at once to a crash or a partition that the user causes."""
     for position, event in enumerate(events):
@@ -157,7 +263,7 @@ def _may_have_outcome(event: EventRow) -> bool:
 def _other_events(
     events: Sequence[EventRow], main: EventRow, batch: Sequence[EventRow], has_outcome: bool
 ) -> list[EventRow]:
-    """Return the few events for the line above the headline. Messages and faults are preferred."""
+    """Return the few events for the aside. Messages and faults are preferred."""
     others = [event for event in events if event not in batch]
     if not has_outcome:
         others = [event for event in others if event is not main]
@@ -165,8 +271,10 @@ def _other_events(
         others = [
             event for event in others if (event.kind, event.device) != ("invoke", main.device)
         ]
-    if main.kind == "lose" and not main.by_person and has_outcome:  # the loss names the message
-        others = [event for event in others if event.kind != "send"]
+    if main.kind == "lose" and not main.by_person:  # the loss names the message
+        others = [
+            event for event in others if (event.kind, event.message) != ("send", main.message)
+        ]
     others.sort(key=lambda event: is_step_row(event) or event.kind in _FAULTS)
     return sorted(others[-_MAX_LISTED:], key=lambda event: event.row)
 
@@ -280,7 +388,7 @@ def _changed_attributes(view: DeviceView) -> list[str]:
 
 
 def join_notes(notes: Iterable[Sentence]) -> Sentence:
-    """Return the line above a headline that has these notes."""
+    """Return the aside that has these notes."""
     return _join(notes, BETWEEN)
 
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import contextlib
 import sys
 from bisect import bisect_right, insort
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Any, TypeVar
 
@@ -21,9 +21,9 @@ from emulators.course.layout import LectureLayout
 from emulators.events.model import Event, RawEvent, as_event
 from emulators.simulation.read_only import beside_run
 from emulators.simulation.simulation import Simulation
-from emulators.visualization.description import KeyMoment, Step
+from emulators.visualization.description import EventRow, KeyMoment, Step
 from emulators.visualization.narration.guarded_calls import StudentCalls
-from emulators.visualization.narration.headline import join_notes
+from emulators.visualization.narration.headline import describe_bare_events
 from emulators.visualization.narration.receive_batch import LONGEST
 from emulators.visualization.sentences import names_of, shown, with_devices
 
@@ -50,7 +50,10 @@ class _OpenTurn:
 class KeyMomentTracker:
     """Finds the key moments of one run. Before `watch`, or if none are declared, it is inactive."""
 
-    def __init__(self, layout: LectureLayout, student_calls: StudentCalls) -> None:
+    def __init__(
+        self, layout: LectureLayout, student_calls: StudentCalls, rows: Sequence[EventRow]
+    ) -> None:
+        self._rows = rows
         self._layout = layout
         self._student_calls = student_calls
         self._finder: KeyMoments | None = None
@@ -152,11 +155,10 @@ class KeyMomentTracker:
         step = replace(step, key_moment=KeyMoment(sentence, number))
         if number != step.number:
             return step
-        notes = () if step.is_rule else step.above
         return replace(
             step,
             sentence=sentence,
-            above=join_notes([notes, step.sentence]),
+            above=describe_bare_events(step, self._rows),
             is_rule=False,
             changes_mark=True,
             is_inner=False,

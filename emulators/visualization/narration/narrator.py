@@ -36,11 +36,11 @@ from emulators.visualization.description import (
     Step,
 )
 from emulators.visualization.narration.batch_tracker import Batches
-from emulators.visualization.narration.broadcasts import continues_broadcast
+from emulators.visualization.narration.broadcasts import Sending
 from emulators.visualization.narration.controls import Controls
 from emulators.visualization.narration.device_inspection import Look, Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls, of_program, stack
-from emulators.visualization.narration.headline import Draft, headline
+from emulators.visualization.narration.headline import Draft, describe_broadcast, headline
 from emulators.visualization.narration.key_moment_tracker import KeyMomentTracker
 from emulators.visualization.narration.program_output import ProgramOutput
 from emulators.visualization.narration.reasons import ReasonFinder
@@ -60,11 +60,10 @@ _BEGINNING = (Part("Nothing has happened yet"),)
 
 
 class _Open(NamedTuple):
-    """A step whose device has not stopped yet: the row of its message, its line and its reason."""
+    """A step whose device has not stopped yet: the row of its message, and its line."""
 
     event: EventRow
     place: Place | None = None
-    reason: str = ""
     look: Look | None = None
     sends_more: bool = False
 
@@ -112,7 +111,7 @@ class Narrator(Observer, ProgramRewriter):
         self._rows = EventRows(self._layout, self.looks, self._calls)
         self.rows = self._rows.rows
         self.sightings = Sightings(self.rows, self._current_step)
-        self.key_moments = KeyMomentTracker(self._layout, self._calls)
+        self.key_moments = KeyMomentTracker(self._layout, self._calls, self.rows)
         self.output = ProgramOutput()
         self._tracer = StepTracer()
         self._run: Simulation | None = None
@@ -128,8 +127,7 @@ class Narrator(Observer, ProgramRewriter):
         """The last step and its first row, if it was over before the run stopped at it."""
         self._seen = -1
         """The last step in which the devices were looked at."""
-        self._sends: list[EventRow] = []
-        """The broadcast so far, or the single send that may begin one."""
+        self._sending = Sending()
         self._last: dict[int, EventRow] = {}
         """The last row of each device."""
         self._reasons: ReasonFinder | None = None
@@ -307,7 +305,7 @@ class Narrator(Observer, ProgramRewriter):
         self.count += 1
         if kind in ("send", "undeliverable") and self._reasons is not None:
             # Even a send that is not shown is an answer to a message that is.
-            self._reasons.sends(device, self._sending(subject[SERIAL]), subject[DESTINATION])
+            self._reasons.sends(device, self._execution_of(subject[SERIAL]), subject[DESTINATION])
         if not (kind in STEPS and self._is_followed(self.count) and self._batches.goes_on(event)):
             self._end_batch()
 
@@ -376,7 +374,8 @@ class Narrator(Observer, ProgramRewriter):
             self._follow_receipt(event, frames)
             return _Open(event, place)
         look = self.scene.look(device, frames)
-        return _Open(event, place, self._follow_send(event, frames, look), look)
+        self._follow_send(event, frames, look)
+        return _Open(event, place, look)
 
     def _follow_receipt(self, event: EventRow, frames: list[FrameType]) -> None:
         """Follow what the program's `frames` do with the message that they are about to get."""
@@ -393,30 +392,26 @@ class Narrator(Observer, ProgramRewriter):
                 )
             self._reasons.receives(event.step, cause, frames)
 
-    def _follow_send(self, event: EventRow, frames: list[FrameType], look: Look) -> str:
-        """Note a send. Return its reason if it is the first for some message, and has one."""
-        execution = self._sending(event.message)
+    def _follow_send(self, event: EventRow, frames: list[FrameType], look: Look) -> None:
+        """Note a send, and its reason if it is the first for some message."""
+        execution = self._execution_of(event.message)
         self._batches.sends(event, execution, frames, look)
         if self._reasons is None or event.device is None:
-            return ""
+            return
         batch = self._batches.present
         follows_receipt = event.device in self._last and self._last[event.device].kind == "receive"
         if follows_receipt or (batch is not None and batch.begins_turn):
-            return self._reasons.reason_for(execution)
-        return ""
+            self._sending = self._sending.because(self._reasons.reason_for(execution))
 
-    def _sending(self, serial: int) -> Execution | None:
+    def _execution_of(self, serial: int) -> Execution | None:
         """Return the execution that sends a message, or None if that is not traced."""
         happening = self._tracer.sends.get(serial)
         return None if happening is None else happening.execution
 
     def _note_broadcast(self, event: EventRow) -> None:
-        if not self._sends or not continues_broadcast(self._sends, event):
-            self._sends = []
-        elif inner := self.steps.get(event.step - 1):
+        self._sending = self._sending.followed_by(event)
+        if self._sending.is_broadcast and (inner := self.steps.get(event.step - 1)):
             self.steps[inner.number] = replace(inner, is_inner=True)
-        if event.kind == "send":
-            self._sends.append(event)
 
     # -- describing
 
@@ -440,7 +435,13 @@ class Narrator(Observer, ProgramRewriter):
         event = step.event if step else None
         actor = NOBODY if event is None or event.device is None else event.device
         is_close = self.closely(number) or self.sightings.has_violation_at(number)
-        draft = Draft(self.rows[first:], scene.names, declared=self._layout.picture.sentences or {})
+        draft = Draft(
+            self.rows[first:],
+            scene.names,
+            sending=Sending() if step is None else self._sending,
+            device_count=len(run.ports),
+            declared=self._layout.picture.sentences or {},
+        )
         is_seen = is_close or self.roughly(number)
         if is_seen:
             scene.read_states(is_close)
@@ -470,7 +471,7 @@ class Narrator(Observer, ProgramRewriter):
             scene.network,
             is_rule=not above,
             changes_mark=is_seen and scene.changes_mark,
-            broadcast=None if step is None else self._broadcast(),
+            broadcast=_broadcast_of(draft),
             blocks=scene.blocks if is_seen else (),
             left_out="" if is_close else _MARKS_ONLY if is_seen else _LEFT_OUT,
             score=scene.score if is_seen else self._layout.score(run.devices),
@@ -487,14 +488,7 @@ class Narrator(Observer, ProgramRewriter):
         return draft._replace(
             actor=self.scene.devices[actor],
             templates=self._layout.picture.sentences if self.scene.changes_mark else None,
-            reason=step.reason,
         )
-
-    def _broadcast(self) -> Broadcast | None:
-        if len(self._sends) < 2:
-            return None
-        sentence = sentences.broadcast(self._sends, len(self.scene.devices), self.scene.names)
-        return Broadcast(sentence, tuple(send.row for send in self._sends))
 
     def _look(self, actor: int, step: _Open | None) -> None:
         """Bring the scene up to date; the acting device stands at the line of its message."""
@@ -511,7 +505,7 @@ class Narrator(Observer, ProgramRewriter):
                 tree = with_locals_of(look.tree, step.look.tree) if step.look else look.tree
                 seen[actor] = look._replace(place=step.place, tree=tree)
             scene.update(
-                seen, running, self._rows.miners, step is not None and len(self._sends) > 1
+                seen, running, self._rows.miners, step is not None and self._sending.is_broadcast
             )
 
     def _when(self, event: EventRow | None) -> str:
@@ -545,6 +539,12 @@ class Narrator(Observer, ProgramRewriter):
         for number, silence in reasons.silences().items():
             if number in drafts and number in self.steps:
                 self._retell(self.steps[number], drafts[number]._replace(silence=silence))
+
+
+def _broadcast_of(draft: Draft) -> Broadcast | None:
+    if not draft.sending.is_broadcast:
+        return None
+    return Broadcast(describe_broadcast(draft), tuple(send.row for send in draft.sending.sends))
 
 
 def _class_files(devices: Iterable[object]) -> list[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from functools import lru_cache, partial
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.course.layout import LectureLayout
 from emulators.events.differences import format_pair
@@ -19,21 +19,32 @@ _MAX_FACTS = 3
 _LEADING_UNDERSCORES = re.compile(r"\b_+")
 
 
-def format_reason(facts: Sequence[Fact], device: int, layout: LectureLayout) -> str:
-    """Return the facts that decided a condition of a device, as the end of a sentence.
+class Reason(NamedTuple):
+    """Why a device acts as it does, as the end of a sentence."""
+
+    text: str = ""
+    quotes_code: bool = False
+    """Whether the text has a condition of the program, for which the lecture has no words."""
+
+
+NO_REASON = Reason()
+
+
+def format_reason(facts: Sequence[Fact], device: int, layout: LectureLayout) -> Reason:
+    """Return the facts that decided a condition of a device.
 
     The last fact had the last word. If the lecture declares a sentence for it, that is all.
     """
     declared = [_declared_sentence(fact, device, layout) for fact in facts]
     telling = [sentence for sentence in declared if sentence != ""]
     if telling and telling[-1] is not None:
-        return telling[-1]
+        return Reason(telling[-1])
     texts = [
         sentence or str(fact)
         for fact, sentence in zip(facts, declared, strict=True)
         if sentence != ""
     ]
-    return " and ".join(texts[-_MAX_FACTS:])
+    return Reason(" and ".join(texts[-_MAX_FACTS:]), quotes_code=bool(texts))
 
 
 def _declared_sentence(fact: Fact, device: int, layout: LectureLayout) -> str | None:

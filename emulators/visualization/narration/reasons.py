@@ -11,7 +11,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import islice
 from types import FrameType
-from typing import Any
+from typing import Any, NamedTuple
 
 from emulators.course.layout import LectureLayout
 from emulators.events.envelopes import SENDER
@@ -23,12 +23,22 @@ from emulators.explanation.facts import Fact, facts_of
 from emulators.explanation.history import History
 from emulators.explanation.statements import Function, Kind, Statement
 from emulators.inspection.syntax_trees import called_name
-from emulators.visualization.narration.reason_text import format_reason
+from emulators.visualization.narration.reason_text import NO_REASON, Reason, format_reason
 
-NO_ANSWER = "sends nothing"
+NO_ANSWER = "{device} does not answer {message}"
+_WAITS_FOR_MORE = "{device} receives {message} and waits"
+_DEFERS = "{device} defers {message} from {from}"
+_DEFERS_OWN = "{device} defers its own {message}"
 _SENDS = frozenset({"send()", "broadcast()"})
 _MAX_QUEUE_ENTRIES = 256
 """How many entries at the end of a list are searched for a deferred message."""
+
+
+class Silence(NamedTuple):
+    """What a device does instead of answering a message, as a template, and why."""
+
+    template: str
+    reason: str
 
 
 class ReasonFinder:
@@ -89,17 +99,17 @@ class ReasonFinder:
 
     # -- why it sends
 
-    def reason_for(self, send: Execution | None) -> str:
-        """Return why the program has come to a send, or an empty string if nothing says why."""
+    def reason_for(self, send: Execution | None) -> Reason:
+        """Return why the program has come to a send, or `NO_REASON` if nothing says why."""
         for execution in send.with_callers() if send else ():
             for statement in _enclosing_conditions(execution.statement):
                 if _is_null_check(statement) or _chooses_destination(statement):
                     continue
                 test = self._last_execution(statement, execution)
                 if test is None or not self._depends_on_state(test):
-                    return ""
+                    return NO_REASON
                 return self._format(test)
-        return ""
+        return NO_REASON
 
     def _last_execution(self, statement: Statement, later: Execution) -> Execution | None:
         """Return the last execution of a statement before another, if none can be missing."""
@@ -112,16 +122,16 @@ class ReasonFinder:
 
     # -- why it does not
 
-    def silences(self) -> dict[int, str]:
+    def silences(self) -> dict[int, Silence]:
         """Return what the device does instead of answering a message, by the message's step."""
         silences = {
             step: self._silence(cause)
             for step, cause in self._receipts.items()
             if cause not in self._answered
         }
-        return {step: text for step, text in silences.items() if text}
+        return {step: silence for step, silence in silences.items() if silence is not None}
 
-    def _silence(self, cause: Cause) -> str:
+    def _silence(self, cause: Cause) -> Silence | None:
         executions = self._history.executions[self._start :]
         work = [execution for execution in executions if execution.in_hand is cause]
         writes = [write for execution in work for write in execution.writes]
@@ -137,21 +147,19 @@ class ReasonFinder:
             ]
             test = self._refusal(cause, related)
         if test is None or not self._is_telling(test, cause):
-            return ""
-        reason = self._format(test)
+            return None
+        reason = self._format(test).text
         if not reason:
-            return ""
+            return None
         if self._waits_for_count(test, cause):
-            return f"waits for more: {reason}"
+            return Silence(_WAITS_FOR_MORE, reason)
         if is_queued:
-            if _sender(cause) == cause.device:
-                return f"queues its own message: {reason}"
-            return f"makes device {_sender(cause)} wait: {reason}"
+            return Silence(_DEFERS_OWN if _sender(cause) == cause.device else _DEFERS, reason)
         # If the work on a message has left nothing behind, a later send cannot be its answer.
         may_be_answered = bool(writes) and cause in self._followed_by_reply
         if may_be_answered or cause in self._followed_by_send:
-            return ""
-        return f"{NO_ANSWER}: {reason}"
+            return None
+        return Silence(NO_ANSWER, reason)
 
     def _refusal(self, cause: Cause, executions: Sequence[Execution]) -> Execution | None:
         """Return the last condition that has skipped a send, in the innermost handler with one."""
@@ -215,9 +223,9 @@ class ReasonFinder:
             if statement.function is function and not lines.isdisjoint(statement.lines):
                 yield statement
 
-    def _format(self, test: Execution) -> str:
+    def _format(self, test: Execution) -> Reason:
         if test.cause.device is None or not self._is_shown(test.statement.function.file):
-            return ""
+            return NO_REASON
         return format_reason(facts_of(test), test.cause.device, self._layout)
 
 

@@ -90,7 +90,7 @@ only 3 | there is no device 3
 only PingMesage | did you mean PingMessage?
 only 1 2 | only takes a device
 only 2 PingMessage | Only PingMessage messages from and to device 2
- | Step 2, round 1: Device 0 sends [ping] to device 2
+ | Step 2, round 1: Device 0 sends [ping] to all others
  | Step 5, round 2: Device 2 receives [ping] from device 0
 back | Back: Step 2
 only | All messages""",

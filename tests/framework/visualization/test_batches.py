@@ -11,6 +11,7 @@ from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.narration import receive_batch
+from lectures.lecture04_mutual_exclusion.key_moments import MutexMoments
 from tests.framework.command_line import ROOT
 from tests.framework.export.told_runs import in_window, words
 
@@ -311,7 +312,7 @@ def test_a_message_that_is_answered_after_the_loop_is_not_said_to_get_nothing(pr
     collects = LOOP + "    if self.closed:\n        self.answer(note)\n"
     answers = "for sender in self.heard:\n    self.medium.send(Note(0, sender))"
     steps, _ = of_host(program(collects + answers))
-    assert not any("sends nothing" in words(step.sentence) for step in steps)
+    assert not any("does not answer" in words(step.sentence) for step in steps)
 
 
 def test_a_device_that_crashes_within_its_loop_shows_only_what_it_has_handled(program):
@@ -343,7 +344,9 @@ def solved(lecture, algorithm, devices):
 
 
 @pytest.mark.slow
-def test_a_request_changes_its_own_entry_and_the_token_stays_until_it_is_sent():
+def test_a_request_changes_its_own_entry_and_the_token_stays_until_it_is_sent(monkeypatch):
+    # A key moment would replace the aside that names the request.
+    monkeypatch.setattr(MutexMoments, "describe", lambda self, turn: ())
     steps = in_window(solved(4, "SuzukiKasami", 5))[0][9:12]
     assert [mark(step, "rn").text for step in steps] == ["0 1 0 0 0", "0 1 1 0 0", "0 1 1 0 0"]
     held = [[one.name for one in step.devices[0].marks if one.kind == "holds"] for step in steps]
@@ -355,7 +358,7 @@ def test_a_request_changes_its_own_entry_and_the_token_stays_until_it_is_sent():
 def test_an_acceptor_promises_the_number_of_the_prepare_that_is_shown():
     steps = in_window(solved(6, "PAXOS", 3))[0][10:13]
     assert [words(step.sentence) for step in steps] == [
-        "Device 0 promises #1",
-        "Device 0 promises #2",
-        "Device 0 sends nothing: it has already promised #2",
+        "Device 0 receives Prepare #1 and promises #1",
+        "Device 0 receives Prepare #2 and promises #2",
+        "Device 0 rejects Prepare #0: it has promised #2",
     ]

@@ -57,16 +57,26 @@ def test_a_sentence_names_the_devices_in_a_mark():
     assert "Device 3 queues the request from itself" in headlines
 
 
-def test_a_reason_stands_directly_above_its_headline_and_a_loop_counter_is_not_mentioned():
+def test_a_send_is_told_with_its_reason_and_a_loop_counter_is_not_mentioned():
     config = RunConfig(16, "Sanders", "async", 4, 1)
     steps = live_steps(config, "request 0 enter", "request 3 enter", 20)
-    lines = [plain(step.above) for step in steps]
-    assert "Because it has not voted:" in lines
-    assert all(line.endswith(":") for line in lines if "Because" in line)
-    assert not any("it changes current" in line for line in lines)
+    headlines = [plain(step.sentence) for step in steps]
+    assert any(line.startswith("Device 1 has not voted, so it sends ") for line in headlines)
+    assert not any("it changes current" in plain(step.above) for step in steps)
 
 
-def test_the_total_of_a_snapshot_is_a_headline():
-    config = RunConfig(13, "Bank", "async", 5, 1, SOLUTIONS)
-    steps = live_steps(config, 100, "request 0 snapshot", 100)
-    assert "The total of snapshot 1 is 3000 + 0 = 3000" in [plain(step.sentence) for step in steps]
+def paxos_headlines():
+    config = RunConfig(6, "PAXOS", "sync", 3, 1, SOLUTIONS)
+    return [plain(step.sentence) for step in live_steps(config, "request 0 propose", 10)]
+
+
+def test_the_sends_of_a_broadcast_are_told_as_one():
+    assert paxos_headlines()[2:5] == [
+        "Device 0 sends Prepare #0 to itself",
+        "Device 0 sends Prepare #0 to devices 0 and 1",
+        "Device 0 sends Prepare #0 to all",
+    ]
+
+
+def test_an_outcome_is_told_with_the_message_that_has_led_to_it():
+    assert "Device 1 receives Prepare #0 and promises #0" in paxos_headlines()

@@ -14,6 +14,7 @@ from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.narration import receive_batch, step_tracer
 from tests.framework.export.told_runs import words
 
+NO_ANSWER = "Device 1 does not answer Ask(term=3)"
 PROGRAM = """
 import enum, random
 from collections import defaultdict
@@ -65,7 +66,7 @@ def answers_if(condition):
 
 
 def captions(config, most=100, **reasons):
-    """Return the headline of the receipt, and the line above the step after it."""
+    """Return the headline of the receipt, and the aside of the step after it."""
     recorder = RunRecorder(most=most, explains=True)
     with prepared(config, observers=[recorder], quiet=True) as run:
         recorder.watch(run.emulator, Picture(reasons=reasons))
@@ -95,13 +96,13 @@ def captions(config, most=100, **reasons):
     ],
 )
 def test_a_device_that_sends_nothing_shows_the_fact_that_decided(program, condition, fact):
-    assert captions(program(answers_if(condition)))[0] == f"Device 1 sends nothing: {fact}"
+    assert captions(program(answers_if(condition)))[0] == f"{NO_ANSWER}: {fact}"
 
 
 @pytest.mark.parametrize("name", ["has_replied", "sent_vote", "was_counted"])
 def test_the_name_of_an_attribute_is_never_turned_into_english(program, name):
     handler = f"if self.{name}:\n    continue\nself.answer(message)"
-    assert captions(program(handler))[0] == f"Device 1 sends nothing: {name} is True"
+    assert captions(program(handler))[0] == f"{NO_ANSWER}: {name} is True"
 
 
 @pytest.mark.parametrize(
@@ -114,7 +115,7 @@ def test_the_name_of_an_attribute_is_never_turned_into_english(program, name):
 )
 def test_an_answer_has_the_values_that_were_tested(program, condition, fact):
     handler = f"if {condition}:\n    self.term = 5\n    self.answer(message)"
-    assert captions(program(handler))[1].endswith(f"Because {fact}:")
+    assert captions(program(handler))[1].endswith(f"Because {fact}")
 
 
 @pytest.mark.parametrize(
@@ -140,7 +141,7 @@ def test_a_condition_that_is_not_about_state_and_a_send_is_no_reason(program, ha
     ],
 )
 def test_the_reason_is_found_in_other_styles_of_handler(program, handler):
-    assert captions(program(handler))[0] == "Device 1 sends nothing: seats is 0"
+    assert captions(program(handler))[0] == f"{NO_ANSWER}: seats is 0"
 
 
 def test_a_method_of_a_base_class_that_is_not_traced_can_send(program, tmp_path, monkeypatch):
@@ -157,14 +158,14 @@ def test_a_method_of_a_base_class_that_is_not_traced_can_send(program, tmp_path,
     file = tmp_path / "exercise1.py"
     header = "from replying_device import Replying\nclass Server(Replying)"
     file.write_text(file.read_text().replace("class Server(Device)", header))
-    assert captions(config)[0] == "Device 1 sends nothing: seats is 0"
+    assert captions(config)[0] == f"{NO_ANSWER}: seats is 0"
 
 
 def test_a_clock_that_catches_up_or_a_list_that_shrinks_is_no_count(program):
     clock = "self.term += 1\nif self.term < message.term:\n    self.term = message.term"
     assert captions(program(clock))[0].startswith("Device 1 receives")
     shrinks = "self.log.pop()\n" + answers_if("len(self.log) > 5")
-    assert captions(program(shrinks))[0] == "Device 1 sends nothing: len(log) <= 5 (1 <= 5)"
+    assert captions(program(shrinks))[0] == f"{NO_ANSWER}: len(log) <= 5 (1 <= 5)"
 
 
 def test_an_answer_counts_although_the_page_ends_before_it(program):
@@ -192,7 +193,7 @@ def test_the_history_stays_short_while_a_device_sends_and_never_waits(program, m
 
 def test_a_message_that_is_queued_waits(program):
     handler = answers_if("self.seats") + "\nelse:\n    self.queue.append(message.source)"
-    assert captions(program(handler))[0] == "Device 1 makes device 0 wait: seats is 0"
+    assert captions(program(handler))[0] == "Device 1 defers Ask(term=3) from device 0: seats is 0"
 
 
 @pytest.mark.parametrize(
@@ -204,7 +205,7 @@ def test_a_message_that_is_queued_waits(program):
 )
 def test_a_device_whose_count_is_too_low_waits_for_more(program, count, condition, fact):
     handler = f"{count}\n{answers_if(condition)}"
-    assert captions(program(handler))[0] == f"Device 1 waits for more: {fact}"
+    assert captions(program(handler))[0] == f"Device 1 receives Ask(term=3) and waits: {fact}"
 
 
 @pytest.mark.parametrize(
@@ -219,7 +220,7 @@ def test_a_device_whose_count_is_too_low_waits_for_more(program, count, conditio
 )
 def test_a_lecture_can_declare_the_sentence_for_a_fact(program, reasons, said):
     config = program(answers_if("self.seats or message.term < self.term"))
-    assert captions(config, **reasons)[0] == f"Device 1 sends nothing: {said}"
+    assert captions(config, **reasons)[0] == f"{NO_ANSWER}: {said}"
 
 
 @pytest.mark.parametrize("condition", ["self.lucky", "self.term > 1 or self.votes.pop(2, 1)"])
@@ -247,7 +248,7 @@ def test_after_a_jump_only_the_last_steps_are_traced(program, monkeypatch):
     with closing(stepper), closing(Lookahead()) as lookahead:
         stepper.go_to(28)
         step = lookahead.step(config, stepper, 28, hurried=True)
-    assert words(step.sentence) == "Device 1 sends nothing: seats is 0"
+    assert words(step.sentence) == f"{NO_ANSWER}: seats is 0"
     assert len(heard) < 10
 
 
@@ -256,7 +257,7 @@ def test_reasons_go_on_after_the_history_was_discarded(program, monkeypatch):
     config, stepper = in_steps(program(answers_if("self.seats"), messages=5))
     with closing(stepper), closing(Lookahead()) as lookahead:
         said = {words(lookahead.step(config, stepper, step).sentence) for step in (2, 4, 6, 8, 10)}
-    assert said == {"Device 1 sends nothing: seats is 0"}
+    assert said == {f"{NO_ANSWER}: seats is 0"}
 
 
 def test_an_endless_recursion_is_shown_as_it_fails_in_a_plain_run(program):

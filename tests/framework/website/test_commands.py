@@ -184,5 +184,5 @@ def test_the_step_of_a_failure_does_not_repeat_it_with_what_its_device_logs(tmp_
     told = data_of(do(f"--exercises '{tmp_path}' {options} --check validity"))["story"]
     headed = unpacked(told, [Story, Step, Part]).headed
     assert "commits, but" in plain(headed.sentence)
-    assert "receives Decision" in plain(headed.above)
+    assert "receives Commit" in plain(headed.above)
     assert "committed" not in plain(headed.above)

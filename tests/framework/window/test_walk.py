@@ -197,7 +197,8 @@ def test_a_grant_is_told_with_the_entry_that_follows_from_it(walk):
     shown = walk(RunConfig(4, "Centralised", "stepping", 3, seed=1))
     shown.do("run_until", "kind == 'receive' and receiver != 0")
     step = shown.snapshot.step
-    assert words(step.sentence) == f"Requester {step.actor} enters the critical section"
+    headline = f"Requester {step.actor} receives GRANT and enters the critical section"
+    assert words(step.sentence) == headline
     assert changed(step.devices[step.actor]) == {"granted": "False"}
 
 
@@ -303,16 +304,14 @@ def test_a_saved_counterexample_is_compared_with_the_order_that_explore_names(wa
 @pytest.fixture
 def told(walk):
     def told(algorithm, steps, seed=5, **options):
-        """Return why the devices answer, and what they do where they do not, by step."""
+        """Return the headlines that give a reason, without their device, by step."""
         shown = walk(RunConfig(4, algorithm, "stepping", 3, seed=seed, **options))
         found = {}
         for step in range(1, steps + 1):
             shown.do("step")
-            said = shown.snapshot.step
-            reason = re.fullmatch("Because (.*):", words(said.above))
-            silence = re.fullmatch(r"Device \d (.*: .*)", words(said.sentence))
-            is_received = shown.events[said.event].kind == "receive"
-            found[step] = (reason or (is_received and silence) or ["", ""])[1]
+            headline = words(shown.snapshot.step.sentence)
+            with_reason = re.fullmatch(r"Device \d (.*(: [a-z]|, so it ).*)", headline)
+            found[step] = with_reason[1] if with_reason else ""
         return found
 
     return told
@@ -320,8 +319,8 @@ def told(walk):
 
 def test_an_answer_is_told_with_its_reason(told):
     found = told("RicartAgrawala", 9, seed=2)
-    assert found[7] == "both requests are equally old, and 0 comes before 1"
-    assert found[9] == "it has not asked to enter"
+    assert found[7] == "sends GRANT, stamp 1 to device 0: same stamp, so 0 goes first"
+    assert found[9] == "has not asked to enter, so it sends GRANT, stamp 1 to device 0"
     assert not any(found[step] for step in range(1, 5))  # nobody has got anything yet
 
 
@@ -329,11 +328,11 @@ def test_an_answer_is_told_with_its_reason(told):
 @pytest.mark.parametrize(
     ("algorithm", "step", "text"),
     [
-        ("RicartAgrawala", 23, "makes device 0 wait: its own request is older"),
-        ("RicartAgrawala", 24, "waits for more: it has only 1 of 2 grants"),
-        ("SuzukiKasami", 3, "sends nothing: it has no token"),
-        ("Maekawa", 9, "makes device 0 wait: it has already voted"),
-        ("TokenRing", 2, ""),
+        ("RicartAgrawala", 23, "defers REQUEST, stamp 2 from device 0: its own request is older"),
+        ("RicartAgrawala", 24, "receives GRANT, stamp 1 and waits: it has only 1 of 2 grants"),
+        ("SuzukiKasami", 3, "does not answer REQUEST, stamp 1: it has no token"),
+        ("Maekawa", 9, "defers REQUEST from device 0: it has already voted"),
+        ("TokenRing", 2, "enters: it holds the token that goes around the ring"),
         ("Pinger", 4, ""),
     ],
 )
@@ -360,7 +359,8 @@ class Shy(Device):
 """,
         encoding="utf-8",
     )
-    assert "sends nothing: tired is True" in told("Shy", 8, exercises=tmp_path).values()
+    headlines = told("Shy", 8, exercises=tmp_path).values()
+    assert "does not answer MessageStub: tired is True" in headlines
 
 
 @pytest.mark.slow

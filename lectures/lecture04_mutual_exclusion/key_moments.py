@@ -1,0 +1,155 @@
+"""Key moments of lecture 4: why a device is the next to enter, and why one becomes the leader."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+from emulators.api.lectures import Event, KeyMoments, Turn, peek
+
+Moments = Iterator[tuple[Event, str]]
+
+
+class _State(NamedTuple):
+    waiting: list[int]
+    """The devices whose requests this one has queued."""
+    is_leader: bool
+
+
+def _indices(collection: object) -> list[int]:
+    """Return a list of device indices as a copy, and an empty list for anything else."""
+    if isinstance(collection, list) and all(isinstance(index, int) for index in collection):
+        return list(collection)
+    return []
+
+
+def _of_type(events: list[Event], type_name: str) -> list[Event]:
+    """Return the events whose message is a REQUEST, a GRANT or a RELEASE."""
+    types = (getattr(event.envelope.fields.get("_type"), "name", "") for event in events)
+    return [event for event, name in zip(events, types, strict=True) if name == type_name]
+
+
+class MutexMoments(KeyMoments):
+    """Finds the key moments of all algorithms of the lecture, each known by its given class."""
+
+    def __init__(self) -> None:
+        self._askers: list[int] = []  # that wait for the token, in the order of their requests
+        self._token_queue: list[int] = []  # as the token was last sent
+        self._has_heard_larger: set[int] = set()  # in a bully election
+
+    def read(self, device: Any) -> _State:
+        """Return a device's queue, and whether it leads."""
+        is_leader = peek.attribute(device, "leader", int) == peek.index(device)
+        return _State(_indices(peek.attribute(device, "waiting")), is_leader)
+
+    def describe(self, turn: Turn) -> Moments:
+        """Yield the key moments of the algorithm that the device runs."""
+        device = turn.device
+        if peek.is_a(device, "SuzukiKasami"):
+            yield from self._describe_token(turn)
+        elif peek.is_a(device, "Coordinator"):
+            yield from _describe_grant(turn)
+        elif peek.is_a(device, "ChangRoberts"):
+            yield from _describe_ring_election(turn)
+        elif peek.is_a(device, "Bully"):
+            yield from self._describe_bully_election(turn)
+        else:
+            for entry in turn.of_kind("enter"):
+                if sentence := _explain_entry(turn):
+                    yield entry, sentence
+
+    def _describe_token(self, turn: Turn) -> Moments:
+        for send in turn.sent():
+            if send.envelope.is_a("SKToken"):
+                receiver = send.envelope.destination
+                queue = _indices(send.envelope.field("queue"))
+                if sentence := self._explain_token(turn, receiver, queue):
+                    yield send, sentence
+                self._token_queue = queue
+                self._askers = [asker for asker in self._askers if asker != receiver]
+            elif turn.actor not in self._askers and _of_type([send], "REQUEST"):
+                self._askers.append(turn.actor)
+
+    def _explain_token(self, turn: Turn, receiver: int, queue: list[int]) -> str:
+        """Say why the token of Suzuki and Kasami goes to a device, with this queue behind it."""
+        if receiver not in self._askers:
+            return ""
+        gets_token = f"device {receiver} gets the token"
+        if self._token_queue:
+            is_first = receiver == self._token_queue[0]
+            return f"{gets_token}: it is first in the token's queue" if is_first else ""
+        if not queue:
+            return f"{gets_token}: it has asked, and device {turn.actor} is not using it"
+        if receiver > min(queue):
+            return ""
+        first_asker = next(asker for asker in self._askers if asker in (receiver, *queue))
+        if first_asker == receiver:
+            return f"{gets_token}: of those waiting, its index is lowest"
+        return f"device {first_asker} asked first, but {gets_token}: its index is lower"
+
+    def _describe_bully_election(self, turn: Turn) -> Moments:
+        actor = turn.actor
+        if any(receipt.envelope.sender > actor for receipt in turn.received()):
+            self._has_heard_larger.add(actor)
+        if not turn.after.is_leader or turn.before.is_leader:
+            return
+        if actor == len(turn.devices) - 1:
+            yield turn.last, f"device {actor} becomes the leader: it has the largest index"
+        elif actor not in self._has_heard_larger:
+            yield turn.last, f"device {actor} becomes the leader: no larger device has answered"
+
+
+def _describe_ring_election(turn: Turn) -> Moments:
+    if not turn.after.is_leader or turn.before.is_leader:
+        return
+    for receipt in turn.received("Vote"):
+        if receipt.envelope.field("vote") == turn.actor:
+            yield receipt, f"device {turn.actor} becomes the leader: its own index has come back"
+
+
+def _describe_grant(turn: Turn) -> Moments:
+    """Say why the coordinator lets a device enter."""
+    requests = _of_type(turn.received(), "REQUEST")
+    queue = turn.before.waiting + [request.envelope.sender for request in requests]
+    for grant in _of_type(turn.sent(), "GRANT"):
+        receiver = grant.envelope.destination
+        if queue == [receiver]:
+            yield grant, f"device {receiver} gets the grant: no other request is waiting"
+        elif queue and queue[0] == receiver:
+            yield grant, f"device {receiver} gets the grant: its request arrived first"
+
+
+def _explain_entry(turn: Turn) -> str:
+    """Say why a device enters the critical section, or return an empty string."""
+    device = turn.device
+    enters = f"device {turn.actor} enters"
+    grants = peek.attribute(device, "grants", int)
+    if peek.is_a(device, "TokenRing") and peek.attribute(device, "has_token", bool):
+        return f"{enters}: it holds the token that goes around the ring"
+    if peek.is_a(device, "Maekawa"):
+        voters = peek.attribute(device, "voting_set", peek.COLLECTIONS) or ()
+        if grants == len(voters):
+            return f"{enters}: it has all {grants} votes of its voting set"
+    if peek.is_a(device, "RicartAgrawala") and grants == len(turn.devices) - 1:
+        return _explain_order_of_stamps(turn) or f"{enters}: all others have granted its request"
+    return ""
+
+
+def _explain_order_of_stamps(turn: Turn) -> str:
+    """Say why a device of Ricart and Agrawala enters before the next one that it has deferred."""
+    requests = []
+    for index in (turn.actor, *turn.after.waiting):
+        stamp = peek.attribute(turn.devices[index], "request_time", int)
+        if stamp is None:
+            return ""
+        requests.append((stamp, index))
+    requests.sort()
+    if len(requests) < 2:
+        return ""
+    (stamp, first), (next_stamp, second) = requests[:2]
+    if first != turn.actor or first == second:
+        return ""
+    enters = f"device {first} enters before device {second}"
+    if stamp == next_stamp:
+        return f"{enters}: same stamp, but a lower index"
+    return f"{enters}: stamp {stamp} is older than {next_stamp}"

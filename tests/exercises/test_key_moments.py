@@ -1,0 +1,147 @@
+"""What lectures 4, 6, 11, 13, 18, 19 and 20 say at their key moments, and when they say nothing."""
+
+from contextlib import closing
+
+import pytest
+
+from emulators.runs.run import RunConfig, in_steps
+from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.visualization.lookahead import Lookahead
+from emulators.visualization.sentences import plain
+
+SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
+
+
+def key_moments(config, *actions):
+    """Return the key moments of a live run. A number among the actions stands for so many steps."""
+    config, stepper = in_steps(config, operations=True)
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        for action in ("live", *actions):
+            if isinstance(action, int):
+                stepper.go_to(stepper.position + action)
+            else:
+                stepper.do(action)
+                stepper.follow()
+        sentences = []
+        number = stepper.position
+        while moment := lookahead.step(config, stepper, number, hurried=True).key_moment:
+            sentences.insert(0, plain(moment.sentence))
+            number = moment.step - 1
+        return sentences
+
+
+def solved(lecture, algorithm, network, devices):
+    return RunConfig(lecture, algorithm, network, devices, 1, SOLUTIONS)
+
+
+def edited(config, folder, old, new):
+    """Return a run of the reference solution with one change."""
+    name = f"exercise{config.lecture}.py"
+    source = (SOLUTIONS / name).read_text(encoding="utf-8")
+    assert old in source
+    (folder / name).write_text(source.replace(old, new), encoding="utf-8")
+    return RunConfig(config.lecture, config.algorithm, config.type, config.devices, 1, folder)
+
+
+def test_the_token_says_why_it_overtakes_an_earlier_request():
+    requests = ("request 3 enter", 1, "request 2 enter", "request 1 enter", 20)
+    assert key_moments(solved(4, "SuzukiKasami", "sync", 4), *requests) == [
+        "Device 3 gets the token: it has asked, and device 0 is not using it",
+        "Device 2 asked first, but device 1 gets the token: its index is lower",
+        "Device 2 gets the token: it is first in the token's queue",
+    ]
+
+
+PAXOS = solved(6, "PAXOS", "sync", 5)
+DUEL = ("request 0 propose", 10, "request 4 propose", 72)
+
+
+@pytest.mark.slow
+def test_paxos_rejects_a_proposal_chooses_a_value_and_adopts_it():
+    assert key_moments(PAXOS, *DUEL) == [
+        "Device 1 rejects Accept #0: it has promised #4",
+        "Value 1 is chosen: 3 of 5 devices have accepted it under #0",
+        "Device 4 rejects Accept #0: it has promised #4",
+        "Device 4 adopts value 1, not its own 4: device 0 has accepted 1",
+    ]
+
+
+@pytest.mark.slow
+def test_an_acceptor_that_breaks_its_promise_is_not_said_to_reject(tmp_path):
+    config = edited(PAXOS, tmp_path, "if msg.uid >= self._promised_id:", "if True:")
+    assert not any("rejects Accept" in sentence for sentence in key_moments(config, *DUEL))
+
+
+CHORD = solved(11, "ChordNetwork", "sync", 8)
+
+
+def test_a_lookup_says_why_it_takes_each_hop():
+    assert key_moments(CHORD, "request 0 get 42", 10) == [
+        "Node 8 passes key 42 to node 28, its last finger before 42",
+        "Node 28 passes key 42 to node 31, its last finger before 42",
+        "Node 31 passes key 42 to its successor: 42 lies between 31 and 48",
+        "Node 48 owns key 42, as the first node from 42 on (8 → 28 → 31 → 48)",
+    ]
+
+
+def test_a_hop_that_ignores_the_fingers_gets_no_reason(tmp_path):
+    config = edited(CHORD, tmp_path, "reversed(self.routing_data.finger_table)", "()")
+    assert key_moments(config, "request 0 get 42", 3) == []
+
+
+BANK = solved(13, "Bank", "sync", 5)
+SNAPSHOT = ("request 0 transfer 100 1", "request 1 snapshot", 30)
+
+
+@pytest.mark.slow
+def test_a_snapshot_ends_with_its_total():
+    moments = key_moments(BANK, *SNAPSHOT)
+    assert "Node 1 records 100 as in transit: it came before node 0's marker" in moments
+    assert moments[-1] == "Snapshot 1: 2900 in nodes + 100 in transit = 3000, all the money"
+
+
+@pytest.mark.slow
+def test_a_snapshot_that_misses_money_says_so(tmp_path):
+    config = edited(BANK, tmp_path, "if message.source in record.open:", "if False:")
+    total = "Snapshot 1: 2900 in nodes + 0 in transit = 2900, not 3000"
+    assert key_moments(config, *SNAPSHOT)[-1] == total
+
+
+@pytest.mark.slow
+def test_a_stale_leader_cannot_commit_and_loses_its_entry():
+    stale = (14, "partition 0", "request 0 submit X", 3)
+    majority = ("timeout 1", 12, "request 1 submit Y", 14)
+    assert key_moments(solved(18, "Replication", "async", 4), *stale, *majority, "heal", 15) == [
+        "Server 0 wins term 1 with the votes of 2 of 3 servers",
+        "Server 0 cannot commit X for now: it reaches only 1 of 3 servers",
+        "Server 1 wins term 2, but server 0 still acts as leader of term 1",
+        "Server 1 commits Y: 2 of 3 servers have it, a majority",
+        "Server 0 steps down: it led term 1, and now sees term 2",
+        "Server 0 overwrites its uncommitted X with the new leader's Y",
+    ]
+
+
+def test_two_phase_commit_says_why_it_blocks():
+    actions = ("request 0 begin", 9, "crash 0", 8, "restart 0", 6)
+    assert key_moments(solved(19, "TwoPhaseCommit", "async", 4), *actions) == [
+        "The coordinator crashes: all banks are uncertain and must wait",
+        "All banks are blocked: they voted yes, and the coordinator is down",
+        "The coordinator decides to abort: it crashed before announcing a decision",
+    ]
+
+
+SET = solved(20, "SharedSet", "async", 3)
+CONFLICT = ("request 0 add tea", 12, "isolate 0", "request 0 remove tea", "request 1 add tea", 4)
+
+
+def test_an_add_wins_over_a_concurrent_remove():
+    assert key_moments(SET, *CONFLICT, "heal", 12)[1:] == [
+        "Device 1's add of tea wins at device 0: the remove had not seen it",
+        "Device 1's add of tea wins: the remove had not seen it",
+        "All replicas show {tea}: the add has won over the concurrent remove",
+    ]
+
+
+def test_a_set_in_which_the_remove_wins_is_not_said_to_keep_the_add(tmp_path):
+    config = edited(SET, tmp_path, "(element, (self.index, self.adds))", "(element, (0, 0))")
+    assert not any("add" in moment for moment in key_moments(config, *CONFLICT, "heal", 12))
