@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Algorithm, Lecture, Picture, peek
+from lectures.lecture00_ping_pong.key_moments import PingMoments
 
 if TYPE_CHECKING:
     from emulators.api.lectures import Declared
@@ -44,6 +45,7 @@ LECTURE = Lecture(
     picture=Picture(
         marks=_marks,
         sentences={"pongs": "{device} has {value} pongs"},
+        key_moments=PingMoments,
         labels={"PingMessage": lambda message: "ping" if message.is_ping else "pong"},
     ),
     file="demo",

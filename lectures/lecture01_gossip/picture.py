@@ -5,20 +5,14 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture01_gossip.key_moments import GossipMoments, secrets_of
 
 _ON_RING = ("RingGossip", "ImprovedRingGossip")
 
 
-def _secrets(holder: object) -> set[Any] | None:
-    from lectures.lecture01_gossip.properties import secrets_in
-
-    found = peek.attribute(holder, "secrets")
-    return None if found is None else secrets_in(found)
-
-
 def _marks(device: object) -> dict[str, Any]:
     """Return the secrets of a device; only their number if they are no indices."""
-    secrets, size = _secrets(device), peek.number_of_devices(device)
+    secrets, size = secrets_of(device), peek.number_of_devices(device)
     if secrets is None:
         return {}
     if all(peek.whole(secret) in range(size) for secret in secrets):
@@ -27,7 +21,7 @@ def _marks(device: object) -> dict[str, Any]:
 
 
 def _message_marks(message: object) -> dict[str, Any]:
-    secrets = _secrets(message)
+    secrets = secrets_of(message)
     return (
         {"dots": {"secrets": secrets}} if secrets and None not in map(peek.whole, secrets) else {}
     )
@@ -46,6 +40,7 @@ PICTURE = Picture(
         "knows": "{device} learns the secret of {devices}",
         "secrets": "{device} knows {value} secrets",
     },
+    key_moments=GossipMoments,
     labels={
         "GossipMessage": "secrets {secrets}",
     },

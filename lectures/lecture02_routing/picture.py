@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture02_routing.key_moments import RoutingMoments
 
 Marks = dict[str, Any]
 
@@ -33,12 +34,12 @@ def _message_marks(message: object) -> Marks:
 
 
 def _label_table(message: Any) -> str:
-    """Return the rows of a table: ``3 via 2 (4)`` is destination 3, next hop 2, distance 4."""
-    rows = []
-    for destination in sorted(message.table):
-        next_hop, distance = message.table[destination]
-        rows.append(f"{destination} via {next_hop} ({distance})")
-    return "routes {" + ", ".join(rows) + "}"
+    count = len(message.table)
+    return "Table (1 route)" if count == 1 else f"Table ({count} routes)"
+
+
+def _label_packet(packet: Any) -> str:
+    return f"Packet {packet.first_node} → {packet.last_node}"
 
 
 PICTURE = Picture(
@@ -46,12 +47,13 @@ PICTURE = Picture(
     message_marks=_message_marks,
     sentences={
         "next hop": "{device} now routes to device 0 through {value}",
-        "to 0:": "{device} notes that device 0 is at distance {value}",
+        "to 0:": "{device} is now {value} from device 0",
         "routes": "{device} now has routes to {value} of the others",
     },
+    key_moments=RoutingMoments,
     labels={
         "RipMessage": _label_table,
-        "RoutableMessage": "packet {content!r} ({first_node} → {last_node})",
+        "RoutableMessage": _label_packet,
         "QuitMessage": "Quit",
     },
     reasons={

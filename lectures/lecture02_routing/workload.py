@@ -1,24 +1,25 @@
 """Workload of lecture 2: messages that are routed to another device."""
 
+from inspect import signature
 from typing import Any
 
 from emulators.api.lectures import ClientRequest, Workload, index_of, live, table
 
 
-def _message(router: Any, receiver: int, text: str) -> Any:
-    own = index_of(router)
-    return live.defined(router, "RoutableMessage")(own, own, own, receiver, text)
-
-
 def _refuses(router: Any, receiver: int, text: str) -> str:
-    _message(router, receiver, text)  # fails if the program's message takes other values
-    is_known = table(router, "routing_table").get(receiver) is not None
-    unknown = f"device {index_of(router)} has no route to device {receiver} yet; step ahead first"
-    return live.not_another(router, receiver) or ("" if is_known else unknown)
+    index = index_of(router)
+    # This fails if the program's message takes other values, without running its constructor.
+    signature(live.defined(router, "RoutableMessage")).bind(index, index, index, receiver, text)
+    if reason := live.not_another(router, receiver):
+        return reason
+    if table(router, "routing_table").get(receiver) is None:
+        return f"device {index} has no route to device {receiver} yet; step ahead first"
+    return ""
 
 
 def _send(router: Any, receiver: int, text: str) -> None:
-    message = _message(router, receiver, text)
+    index = index_of(router)
+    message = live.defined(router, "RoutableMessage")(index, index, index, receiver, text)
     if hasattr(router, "use_network") and hasattr(router, "route"):
         router.route(message)
     else:  # the original template routes only what it receives

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture03_time.key_moments import ClockMoments
 
 
 def _marks(device: object) -> dict[str, Any]:
@@ -20,6 +21,12 @@ def _marks(device: object) -> dict[str, Any]:
 # -- labels
 
 
+def _label_chat(chat: Any) -> str:
+    if isinstance(chat.stamp, (int, float)):
+        return f"Message (time {chat.stamp})"
+    return f"Message {chat.stamp}".replace(", ", ",")
+
+
 def _label_answer(answer: Any) -> str:
     received, sent = f"{answer.received:.2f}", f"{answer.sent:.2f}"
     times = received if received == sent else f"{received} to {sent}"
@@ -30,8 +37,9 @@ PICTURE = Picture(
     marks=_marks,
     sentences={"correction": "{device} now corrects its clock by {value}"},
     hidden_timers=("Chatter.run", "TimeServer.run", "TimeClient._read_clock"),
+    key_moments=ClockMoments,
     labels={
-        "Chat": lambda chat: f"Chat with stamp {chat.stamp}",
+        "Chat": _label_chat,
         "Request": "Request #{number}",
         "Answer": _label_answer,
     },

@@ -7,6 +7,12 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture05_multicast.key_moments import (
+    MulticastMoments,
+    contents_in,
+    history_of,
+    hold_back_queue,
+)
 
 if TYPE_CHECKING:
     from emulators.api.students import Device
@@ -15,7 +21,7 @@ Marks = dict[str, Any]
 
 
 def _delivered(device: object) -> list[Any] | None:
-    history = peek.attribute(peek.attribute(device, "application"), "history", list)
+    history = history_of(device)
     if history is None:
         return None
     pairs = (entry for entry in history if type(entry) is tuple and len(entry) == 2)
@@ -32,23 +38,16 @@ def _waits(key: object, counts: list[Any], index: int | None) -> bool:
 
 def _held_back(device: object) -> list[str] | None:
     """Return the contents that have come and must wait; None if the device has no such queue."""
-    held, received = (
-        peek.attribute(device, "hb_q", (list, dict)),
-        peek.attribute(device, "received", dict),
-    )
-    if held is None and received is not None and peek.has(device, "g_seq"):
-        held = received
-    elif (
-        held is None
-        and received is not None
-        and (counts := peek.attribute(device, "seq_numbers", list))
-    ):
-        held = [found for key, found in received.items() if _waits(key, counts, peek.index(device))]
-    if held is None:
+    queue = hold_back_queue(device)
+    if queue is not None:
+        return contents_in(queue)
+    # Over IP multicast, a device keeps all messages in one table, even those it has delivered.
+    received = peek.attribute(device, "received", dict)
+    counts = peek.attribute(device, "seq_numbers", list)
+    if received is None or not counts:
         return None
-    messages = held.values() if isinstance(held, dict) else held
-    contents = [found[-1] if type(found) is tuple and found else found for found in messages]
-    return contents if all(isinstance(content, str) for content in contents) else None
+    index = peek.index(device)
+    return contents_in([message for key, message in received.items() if _waits(key, counts, index)])
 
 
 def _role(device: object) -> str:
@@ -71,7 +70,7 @@ def _marks(device: object) -> Marks:
     return {
         "role": _role(device),
         "cells": {name: row for name, row in rows.items() if row is not None},
-        "values": {"V": " ".join(map(str, vector))} if vector else {},
+        "values": {"V": _format_vector(vector)} if vector else {},
     }
 
 
@@ -92,14 +91,20 @@ def _format_id(message_id: Any) -> str:
     return f"{sender}#{number}"
 
 
+def _format_vector(vector: Any) -> str:
+    return f"[{','.join(map(str, vector))}]"
+
+
 def _format_content(content: Any) -> str:
-    """Return a content with what the provided multicasts wrap around it: an id, or a vector."""
+    """Return a content with what the provided multicasts wrap around it: an id, vector or group."""
     with suppress(LookupError, TypeError):
         if len(content) == 2 and isinstance(content[1], str):
             message_id, text = _format_id(content[0]), content[1]
             return text if text == message_id else f"{text} (id {message_id})"
         if len(content) == 3 and str(content[2]).startswith(f"{content[0]}#"):
-            return f"{content[2]} with {content[1]}"
+            return f"{content[2]} {_format_vector(content[1])}"
+        if len(content) == 3 and isinstance(content[0], str) and isinstance(content[2], str):
+            return f"{content[2]} ({content[0]} group)"
     return str(content)
 
 
@@ -108,7 +113,7 @@ def _label_multicast(message: Any) -> str | None:
         return None
     if getattr(message.content, "class_name", "") == "Order":
         return str(message.content)
-    return f"Multicast {_format_content(message.content)}"
+    return f"Message {_format_content(message.content)}"
 
 
 def _label_resend(resend: Any) -> str | None:
@@ -118,11 +123,11 @@ def _label_resend(resend: Any) -> str | None:
 def _label_order(order: Any) -> str | None:
     if set(order) != {"message_id", "order"}:
         return None
-    return f"Order ({_format_id(order.message_id)} is number {order.order})"
+    return f"Order {order.order} for {_format_id(order.message_id)}"
 
 
 def _label_vote(vote: Any) -> str:
-    return f"Vote ({_format_id(vote.message_id)} as number {vote.order[0]})"
+    return f"Vote {vote.order[0]} for {_format_id(vote.message_id)}"
 
 
 PICTURE = Picture(
@@ -132,9 +137,10 @@ PICTURE = Picture(
         "delivered": "{device} delivers {value}",
         "held back": "{device} holds back {value}",
     },
+    key_moments=MulticastMoments,
     labels={
         "MulticastMessage": _label_multicast,
-        "NACK": "NACK for number {seq_number}",
+        "NACK": "NACK #{seq_number}",
         "Resend": _label_resend,
         "Order": _label_order,
         "Vote": _label_vote,

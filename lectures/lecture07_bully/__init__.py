@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Algorithm, Assumptions, Corner, Lecture, Limits, Picture, peek
 from lectures.lecture04_mutual_exclusion.picture import OF_ELECTIONS, election, known_leader
+from lectures.lecture07_bully.key_moments import BullyMoments
 
 if TYPE_CHECKING:
     from emulators.api.lectures import Declared, Workload
@@ -26,7 +27,7 @@ def _workload() -> Workload:
 
 def _label_vote(vote: Any) -> str:
     if vote.decided:
-        return f"Coordinator ({vote.vote} leads)"
+        return f"Coordinator {vote.vote}"
     return "Election" if vote.source < vote.destination else "Answer"
 
 
@@ -66,6 +67,10 @@ LECTURE = Lecture(
     reads=("leader", "Vote", "STARTER", "FAILED"),
     workload=_workload,
     picture=Picture(
-        marks=_marks, sentences=OF_ELECTIONS, reasons=_REASONS, labels={"Vote": _label_vote}
+        marks=_marks,
+        sentences=OF_ELECTIONS,
+        reasons=_REASONS,
+        key_moments=BullyMoments,
+        labels={"Vote": _label_vote},
     ),
 )

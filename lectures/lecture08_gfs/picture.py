@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture08_gfs.key_moments import GfsMoments, as_servers, first_chunk, record_name
 
 if TYPE_CHECKING:
     from emulators.api.students import Device
@@ -14,23 +15,17 @@ if TYPE_CHECKING:
 Marks = dict[str, Any]
 
 
-def _first(owner: object, name: str) -> Any:
-    """Return what a dictionary of an object says about the first chunk, or None."""
-    return next(iter((peek.attribute(owner, name, dict) or {}).values()), None)
-
-
-def _servers(found: object) -> list[int]:
-    return found if isinstance(found, list) and None not in map(peek.whole, found) else []
-
-
 def _master(device: object) -> Marks:
-    chunk = _first(device, "metadata")
-    servers = _servers(chunk[-1]) if chunk and type(chunk) is tuple else []
+    chunk = first_chunk(device, "metadata")
+    servers = as_servers(chunk[-1]) if chunk and type(chunk) is tuple else []
     return {"values": {"chunk on": ", ".join(map(str, servers))}} if servers else {}
 
 
 def _chunk_server(device: object) -> Marks:
-    content, servers = _first(device, "localchunks"), _servers(_first(device, "chunkservers"))
+    content, servers = (
+        first_chunk(device, "localchunks"),
+        as_servers(first_chunk(device, "chunkservers")),
+    )
     is_primary = servers[:1] == [peek.index(device)]
     role = "primary" if is_primary else "replica" if peek.index(device) in servers else ""
     marks: Marks = {"role": role, "bold": is_primary}
@@ -43,12 +38,9 @@ def _chunk_server(device: object) -> Marks:
 
 def _client(device: object) -> Marks:
     stored = peek.whole(peek.attribute(device, "records_stored"))
-    wanted = peek.constant(device, "present_record", "RECORDS_PER_CLIENT")
-    return (
-        {}
-        if stored is None or wanted is None
-        else {"pips": {"stored": (stored, max(stored, wanted))}}
-    )
+    if not stored:
+        return {}
+    return {"values": {"stored": "1 record" if stored == 1 else f"{stored} records"}}
 
 
 def _marks(device: object) -> Marks:
@@ -66,9 +58,25 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 # -- labels
 
 
-def _label_lookup(request: Any) -> str:
-    creation = ", create if missing" if request.createIfNotExists else ""
-    return f"Lookup (chunk {request.chunkindex} of {request.filename}{creation})"
+_UNLABELED_FIELDS = ("chunkhandle", "createIfNotExists")
+"""The exercise has one chunk, which is always created, so these fields would only be noise."""
+
+
+def _label(template: str) -> Callable[[Any], str]:
+    """Return a label that fills in a template, and appends the fields that a student has added."""
+
+    def format_message(message: Any) -> str:
+        fields = {name: message[name] for name in message}
+        # Records and lists of servers read better without their brackets.
+        text = template.format_map({name: record_name(value) for name, value in fields.items()})
+        added = [
+            f"{name}={value!r}"
+            for name, value in fields.items()
+            if name not in _UNLABELED_FIELDS and f"{{{name}}}" not in template
+        ]
+        return ", ".join([text, *added])
+
+    return format_message
 
 
 PICTURE = Picture(
@@ -79,18 +87,19 @@ PICTURE = Picture(
         "primary": "{device} becomes the primary of the chunk",
         "replica": "{device} becomes a replica of the chunk",
         "chunk on": "{device} notes that the chunk is on {devices}",
-        "stored": "{device} has had {value} records confirmed",
+        "stored": "{device} learns that its record is stored",
     },
+    key_moments=GfsMoments,
     labels={
-        "File2ChunkReqMessage": _label_lookup,
-        "File2ChunkRspMessage": "Locations {locations} of chunk {chunkhandle}",
-        "AllocateChunkReqMessage": "Allocate (chunk {chunkhandle} on {chunkservers})",
-        "AllocateChunkRspMessage": "Allocation result (chunk {chunkhandle}: {result})",
-        "RecordAppendReqMessage": "Append {data} (chunk {chunkhandle})",
-        "RecordAppendRspMessage": "Append result ({result})",
-        "ReplicateMessage": "Replicate {data} (chunk {chunkhandle}, number {serial})",
-        "ReplicatedMessage": "Replicated (chunk {chunkhandle}, number {serial})",
-        "StoredMessage": "Stored {data} ({result})",
+        "File2ChunkReqMessage": _label("Find chunk {chunkindex} of {filename}"),
+        "File2ChunkRspMessage": _label("Locations {locations}"),
+        "AllocateChunkReqMessage": _label("Allocate on {chunkservers}"),
+        "AllocateChunkRspMessage": _label("Allocation {result}"),
+        "RecordAppendReqMessage": _label("Append {data}"),
+        "RecordAppendRspMessage": _label("Append {result}"),
+        "ReplicateMessage": _label("Replicate {data} as #{serial}"),
+        "ReplicatedMessage": _label("Replicated #{serial}"),
+        "StoredMessage": _label("Append {data} {result}"),
         "HeartbeatMessage": "Heartbeat",
         "QuitMessage": "Quit",
     },

@@ -6,6 +6,7 @@ from collections.abc import Sequence, Sized
 from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture09_mapreduce.key_moments import MapReduceMoments
 
 if TYPE_CHECKING:
     from emulators.api.students import Device
@@ -32,7 +33,7 @@ def _marks(device: object) -> Marks:
     if role == "REDUCER":
         return {
             "role": "reducer",
-            "values": {"part": peek.whole(peek.attribute(device, "R_my_partition"))},
+            "values": {"partition": peek.whole(peek.attribute(device, "R_my_partition"))},
         }
     finished = peek.whole(peek.attribute(device, "number_finished_reducers"))
     if finished is not None and (wanted := peek.whole(peek.attribute(device, "number_partitions"))):
@@ -63,17 +64,12 @@ def _format_count(number: int, noun: str) -> str:
     return f"1 {noun}" if number == 1 else f"{number:,} {noun}s"
 
 
-def _format_size(task: Any) -> str:
-    files = _format_count(len(task.filenames), "file")
-    return f"{files}, {_format_count(task.number_partitions, 'partition')}"
-
-
 def _label_visit(visit: Any) -> str:
     """Return a message to which students add the fields. Word counts are too long to show."""
     if set(visit) == {"partition", "counts"}:
         if visit.counts is None:
-            return f"Visit (partition {visit.partition})"
-        return f"Counts of {_format_count(len(visit.counts), 'word')} (partition {visit.partition})"
+            return f"Fetch partition {visit.partition}"
+        return f"Partition {visit.partition}"
     fields = ", ".join(f"{name}={visit[name]!r}" for name in visit)
     return f"Visit({fields})" if fields else "Visit"
 
@@ -82,24 +78,21 @@ PICTURE = Picture(
     places=_places,
     marks=_marks,
     sentences={
+        "mapper": "{device} becomes a mapper",
         "books": "{device} has mapped {value} books",
-        "part": "{device} becomes the reducer of partition {value}",
+        "partition": "{device} becomes the reducer of partition {value}",
         "results": "{device} has {value} results",
         "fetched": "{device} has fetched its partition from {value} mappers",
     },
+    key_moments=MapReduceMoments,
     labels={
-        "ClientJobStartMessage": lambda job: f"Job ({_format_size(job)})",
-        "MapTaskMessage": lambda task: f"Map task ({_format_size(task)})",
-        "MappingDoneMessage": "MappingDone (mapper {mapper})",
-        "ReduceTaskMessage": (
-            "Reduce task (partition {my_partition} of {number_partitions}, "
-            "{number_mappers} mappers)"
-        ),
+        "ClientJobStartMessage": lambda job: f"Job ({_format_count(len(job.filenames), 'book')})",
+        "MapTaskMessage": lambda task: f"Map {_format_count(len(task.filenames), 'book')}",
+        "MappingDoneMessage": "Mapper {mapper} done",
+        "ReduceTaskMessage": lambda task: f"Reduce partition {task.my_partition}",
         "ReducerVisitMapperMessage": _label_visit,
-        "ReducingDoneMessage": "Result file {result_filename}",
-        "ClientJobCompletedMessage": lambda job: (
-            f"Job result ({_format_count(len(job.result_files), 'file')})"
-        ),
+        "ReducingDoneMessage": lambda message: "Reducer done",
+        "ClientJobCompletedMessage": lambda message: "Job done",
         "QuitMessage": "Quit",
     },
     reasons={

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
-from contextlib import suppress
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture10_blockchain.key_moments import NAME_LENGTH, ForkMoments
 
-_DIGITS = 4
-"""So much of its hash names a block."""
 _MOST_IN_A_TABLE = 12
 
 
@@ -37,7 +36,7 @@ def _marks(device: object) -> dict[str, Any]:
         peek.attribute(device, "blockchain"), "unconfirmed_transactions", (list, set)
     )
     if pool is not None:
-        names = [name[:_DIGITS] for name, _ in _chain(device)]
+        names = [name[:NAME_LENGTH] for name, _ in _chain(device)]
         return {"cells": {"chain": names} if names else None, "values": {"pool": len(pool)}}
     confirmed, sent = peek.attribute(device, "confirmed", int), peek.attribute(device, "sent", list)
     if confirmed is not None and sent:
@@ -49,27 +48,14 @@ def _marks(device: object) -> dict[str, Any]:
 
 
 def _label_chain(message: Any) -> str:
-    chain = message.chain
-    if len(chain) == 1:
-        return "Blockchain of 1 block"
-    text = f"Blockchain of {len(chain)} blocks"
-    # A label cannot call `Block.hash`. The last link shows whether that is still the template's.
-    with suppress(AttributeError, LookupError, TypeError):
-        if _template_hash(chain[-2]) == chain[-1].previous_hash:
-            text += f" ending in {_template_hash(chain[-1])[:_DIGITS]}"
-    return text
+    count = len(message.chain)
+    return "Chain of 1 block" if count == 1 else f"Chain of {count} blocks"
 
 
-def _template_hash(block: Any) -> str:
-    """Return the hash that the template gives a block whose transactions are strings."""
-    from hashlib import sha256  # an ordinary run needs no labels
-
-    time = float(block.timestamp) if isinstance(block.timestamp, float) else block.timestamp
-    text = (
-        f"block {block.index} [{', '.join(block.transactions)}] at {time}"
-        f" after {block.previous_hash} nonce {block.nonce}"
-    )
-    return sha256(text.encode()).hexdigest()
+def _label_transaction(message: Any) -> str:
+    """Shorten the template's payments, also if a student has wrapped them, as with a signature."""
+    payment = re.search(r"payment (\d+) of client", str(message.transaction))
+    return f"Payment {payment[1]}" if payment else f"Transaction {message.transaction!r}"
 
 
 PICTURE = Picture(
@@ -81,10 +67,12 @@ PICTURE = Picture(
         "chain": "{device} now has {value} in its chain",
         "confirmed": "{device} has seen {value} transactions in the chain",
     },
+    key_moments=ForkMoments,
     labels={
         "BlockchainMessage": _label_chain,
-        "BlockchainRequestMessage": "BlockchainRequest",
-        "TransactionMessage": "Transaction {transaction!r}",
+        "ForkMessage": lambda message: f"Secret {_label_chain(message).lower()}",
+        "BlockchainRequestMessage": "Chain request",
+        "TransactionMessage": _label_transaction,
         "QuitMessage": "Quit",
     },
     reasons={

@@ -8,6 +8,7 @@ from functools import lru_cache
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture12_aodv.key_moments import RouteMoments
 
 _MOST_PLACED = 50
 _MOVES = 60
@@ -93,17 +94,16 @@ def _message_marks(message: object) -> dict[str, Any]:
 
 # -- labels
 
-_FIELD_WORDS = {"broadcast_id": "id", "sequence_number": "sequence number", "hops": "hops"}
+_FIELD_TEXTS = {"broadcast_id": "#{!r}", "sequence_number": "seq {!r}", "hops": "hops {!r}"}
 """For the fields of AODV that students add. Any other field is shown as ``name=value``."""
 
 
-def _format_route(message: Any) -> str:
-    texts = [f"{message.first} → {message.last}"]
+def _label_route(kind: str, message: Any, left_out: Sequence[str] = ()) -> str:
+    texts = [f"{kind} {message.first}→{message.last}"]
     for name in message:
-        if name in _FIELD_WORDS:
-            texts.append(f"{_FIELD_WORDS[name]} {message[name]!r}")
-        elif name not in ("first", "last"):
-            texts.append(f"{name}={message[name]!r}")
+        if name not in ("first", "last", *left_out):
+            template = _FIELD_TEXTS.get(name, name + "={!r}")
+            texts.append(template.format(message[name]))
     return ", ".join(texts)
 
 
@@ -116,10 +116,11 @@ PICTURE = Picture(
         "back to *": "{device} notes that the way {name} is through {value}",
         "data received": "{device} receives data addressed to it",
     },
+    key_moments=RouteMoments,
     labels={
-        "AodvRreqMessage": lambda request: f"RREQ ({_format_route(request)})",
-        "AodvRrepMessage": lambda reply: f"RREP ({_format_route(reply)})",
-        "DataMessage": "DATA {data!r} (for {last})",
+        "AodvRreqMessage": lambda request: _label_route("RREQ", request),
+        "AodvRrepMessage": lambda reply: _label_route("RREP", reply, left_out=["broadcast_id"]),
+        "DataMessage+": lambda message: f"Data for {message.last}",
         "QuitMessage": "Quit",
     },
     reasons={

@@ -1,5 +1,6 @@
 """Workload of lecture 12: data for another device, which may need a route first."""
 
+from inspect import signature
 from math import inf
 from typing import Any
 
@@ -22,7 +23,8 @@ def _message(node: object, receiver: int, data: str) -> Any:
 
 
 def _refuses(node: object, receiver: int, data: str) -> str:
-    _message(node, receiver, data)  # fails if the program's message takes other values
+    # This fails if the program's message takes other values, without running its constructor.
+    signature(live.defined(node, "DataMessage")).bind(0, 0, receiver, data)
     return live.not_another(node, receiver)
 
 

@@ -6,9 +6,26 @@ from collections import deque
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture14_monitor.key_moments import MonitorMoments
 
 
 def _marks(device: object) -> dict[str, Any]:
+    return {"name": _name(device), **_monitor_marks(device)}
+
+
+def _name(device: object) -> str:
+    """Return what a device is called in the programs whose devices do different things."""
+    index = peek.index(device)
+    if index is None:
+        return ""
+    if peek.is_a(device, "BoundedBuffer"):
+        return f"consumer {index}" if index > 0 else "producer 0"
+    if peek.is_a(device, "ReadersWriters"):
+        return f"reader {index}" if index % 2 else f"writer {index}"
+    return ""
+
+
+def _monitor_marks(device: object) -> dict[str, Any]:
     token, entries = peek.attribute(device, "token"), peek.attribute(device, "entries", int)
     counts = {} if entries is None else {"tasks done": entries}
     if not token:
@@ -39,17 +56,18 @@ def _message_marks(message: object) -> dict[str, Any]:
 
 
 def _label_token(token: Any) -> str:
-    queue = f"queue {token.queue}" if token.queue else "empty queue"
-    return f"Token ({queue}, served {token.ln}, {len(token.state)} bytes of state)"
+    return f"Token (queue {', '.join(map(str, token.queue))})" if token.queue else "Token"
 
 
 PICTURE = Picture(
     marks=_marks,
     message_marks=_message_marks,
     sentences={"token": "{device} now has the token"},
+    key_moments=MonitorMoments,
     labels={
-        "MonitorRequest": "Request number {number}",
+        "MonitorRequest": "Request #{number}",
         "MonitorToken": _label_token,
+        "MonitorFrame": lambda message: f"Frame of {len(message.frame)} bytes",
     },
     reasons={
         "token is None": "it has no token",

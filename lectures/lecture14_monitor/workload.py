@@ -29,14 +29,17 @@ def _take(device: Any) -> str:
 
 
 def _no_item(device: Any, item: int) -> str:
-    return f"an item must be a number from 0 to {_LARGEST_ITEM}" * (not 0 <= item <= _LARGEST_ITEM)
+    if 0 <= item <= _LARGEST_ITEM:
+        return ""
+    return f"an item must be a number from 0 to {_LARGEST_ITEM}"
 
 
 def _lacks_program(device: Any) -> str:
     """Return that a class reads and writes somewhere else than in `program`, where that is so."""
     owner = next(kind for kind in type(device).__mro__ if "program" in vars(kind))
-    reason = f"{type(device).__name__} must define a method program that reads or writes"
-    return reason * (owner.__name__ == "MonitorDevice")
+    if owner.__name__ != "MonitorDevice":
+        return ""
+    return f"{type(device).__name__} must define a method program that reads or writes"
 
 
 def _run_program(device: Any) -> None:

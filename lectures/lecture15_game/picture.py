@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
 from emulators.api.lectures import Score as ShownScore
+from lectures.lecture15_game.key_moments import RegisterMoments
 
 if TYPE_CHECKING:  # a run without a picture needs none of it
     from lectures.lecture15_game.score import Score
@@ -79,11 +80,14 @@ def _score(devices: Sequence[object]) -> ShownScore | None:
 
 def _label_without_numbers(message: Any) -> str:
     """Return a message without the two numbers that pair a request with its answer."""
-    name = str(message.class_name).removesuffix("Message")
-    fields = [
-        f"{field} {message[field]!r}" for field in message if field not in ("number", "answers")
-    ]
-    return f"{name} ({', '.join(fields)})" if fields else name
+    name = str(message.class_name).removeprefix("Client").removesuffix("Message")
+    name = name.removesuffix("Request").replace("Response", " reply").strip()
+    fields = [field for field in message if field not in ("number", "answers", "value")]
+    if "value" in list(message):
+        name += f" {message.value!r}"
+    return ", ".join(
+        [name or message.class_name, *(f"{field} {message[field]!r}" for field in fields)]
+    )
 
 
 PICTURE = Picture(
@@ -100,6 +104,7 @@ PICTURE = Picture(
     },
     score=_score,
     bookkeeping=_BOOKKEEPING,
+    key_moments=RegisterMoments,
     labels={
         "ServerMessage+": _label_without_numbers,
     },

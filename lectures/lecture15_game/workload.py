@@ -35,7 +35,7 @@ def _write(client: Any, value: int) -> None:
         client.writes = writes + 1
 
 
-def _is_busy(client: Any, value: int = 0) -> str:
+def _is_busy(client: Any) -> str:
     reason = f"client {client.index} has no answer to its last operation yet"
     return reason if client.last.endswith("…") else ""
 
@@ -51,27 +51,32 @@ def _route(gateway: Any, node: int) -> None:
     gateway.forwarded = gateway.nodes.index(node) - 1
 
 
-def _cannot_route(gateway: Any, node: int) -> str:
+def _follows_leader(gateway: Any) -> str:
     if gateway.leader is not None and live.defined(gateway, "ROUTING") == "leader":
         return "the gateway sends every request to the leader, because of ROUTING"
+    return ""
+
+
+def _is_no_node(gateway: Any, node: int) -> str:
     nodes = gateway.nodes
-    return f"the nodes are {nodes[0]} to {nodes[-1]}" * (node not in nodes)
+    return "" if node in nodes else f"the nodes are {nodes[0]} to {nodes[-1]}"
 
 
 WORKLOAD = Workload(
     {
         "write": ClientRequest(
-            _write, {"value": range(11, 100, 11)}, _is_client, "", _is_busy, only_live=True
+            _write, {"value": range(11, 100, 11)}, _is_client, unavailable=_is_busy, only_live=True
         ),
         "read": ClientRequest(
-            partial(_do, "read"), {}, _is_client, "read", _is_busy, only_live=True
+            partial(_do, "read"), to=_is_client, words="read", unavailable=_is_busy, only_live=True
         ),
         "route": ClientRequest(
             _route,
             {"node": lambda gateway: gateway.nodes},
             ("Gateway",),
             "send the next request to node {node}",
-            _cannot_route,
+            refuses=_is_no_node,
+            unavailable=_follows_leader,
         ),
     },
     stop=_stop_work,

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any
 
 from emulators.api.lectures import Picture, peek
 from lectures.lecture04_mutual_exclusion.picture import ASKS_TO_ENTER, order_of_requests
+from lectures.lecture16_coteries.key_moments import VoteMoments
 
 if TYPE_CHECKING:
     from emulators.api.students import Device
@@ -60,9 +61,10 @@ PICTURE = Picture(
         "votes": "{device} has {value} votes",
         "queue": "{device} queues the request from {devices}",
     },
+    key_moments=VoteMoments,
     labels={
-        "Request": "Request, timestamp {timestamp}",
-        "Inquire": "Inquire, timestamp {timestamp}",
+        "Request": "Request (time {timestamp})",
+        "Inquire": "Inquire (time {timestamp})",
         "Received": "Received #{number}",
     },
     reasons={

@@ -10,8 +10,9 @@ def _ask(device: Any) -> None:
 
 
 def _has_asked(device: Any) -> str:
-    reason = f"device {device.index} has asked to enter and has not left yet"
-    return reason * bool(device.waiting or device.inside)
+    if device.waiting or device.inside:
+        return f"device {device.index} has asked to enter and has not left yet"
+    return ""
 
 
 def _stop_asking(device: Any) -> None:

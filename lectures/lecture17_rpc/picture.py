@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture17_rpc.key_moments import RpcMoments
 
 _STORE, _VIEW_SERVER, _CLIENT = range(3)
 
@@ -79,13 +80,18 @@ PICTURE = Picture(
         "respond:put": "{device} has put {value} under {key}",
         "respond:append": "{device} has appended {value}: {key} is {result}",
     },
+    key_moments=RpcMoments,
     labels={
         "Operation": lambda operation: f"{operation.name} {operation.key} {operation.word or ''}",
         "View": _label_view,
         "Request": "Request #{number} ({operation})",
         "Reply": "Reply #{number} {result!r}",
         "Done": "Done #{number}",
-        "ViewIs": "ViewIs ({view})",
+        "ViewIs": lambda message: _label_view(message.view).capitalize(),
+        "Ping": lambda ping: f"Ping (view {ping.confirmed})" if ping.confirmed else "Ping",
+        "WhichView": "Which view?",
+        "Update": lambda update: f"Update {update.step} of view {update.view}",
+        "Updated": "Ack {step} of view {view}",
         "Call": lambda call: f"Call ({call.operation})",
         "Answer": lambda answer: f"Answer {answer.result!r}",
     },

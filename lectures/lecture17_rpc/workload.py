@@ -16,7 +16,9 @@ def _perform(name: str, client: StoreClient, key: str, word: str | None = None) 
 
 
 def _no_key(client: StoreClient, key: str, word: str = "") -> str:
-    return f"the store has the keys {' and '.join(KEYS)}, but not {key}" * (key not in KEYS)
+    if key in KEYS:
+        return ""
+    return f"the store has the keys {' and '.join(KEYS)}, but not {key}"
 
 
 def _close(device: object) -> None:

@@ -6,6 +6,8 @@ why it is right, and what it costs.
 
 from emulators.Medium import Medium
 from exercises.exercise5 import (
+    BasicMulticast,  # noqa: F401 (for the scene in docs/lectures/scenes.md)
+    COMulticast,  # noqa: F401 (the same)
     FifoGroupMulticast,
     Multicaster,  # noqa: F401 (so that --set finds its constants)
     Order,
