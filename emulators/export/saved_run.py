@@ -96,7 +96,7 @@ def _whole(config: RunConfig, stepper: Stepper) -> RunConfig:
 
 def _without_code(step: Step) -> Step:
     devices = (replace(view, state=(), changed=(), place=None) for view in step.devices)
-    return replace(step, devices=tuple(devices))
+    return replace(step, devices=tuple(devices), refusals=())
 
 
 def story_of_branch(config: RunConfig, stepper: Stepper) -> Story:

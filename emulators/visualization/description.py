@@ -14,6 +14,7 @@ from msgspec import Struct
 
 from emulators.course.declaration import Score
 from emulators.visualization.block_tree import Block
+from emulators.visualization.refusal import Refusal
 
 STEPS = ("send", "receive", "undeliverable")
 """Kinds of the events of messages that are steps. Any other step has a row that `begins_step`."""
@@ -273,7 +274,7 @@ class Step(Struct, frozen=True):
     `time` is in ticks. A run that `is_live` waits for the person, who can make `requests`.
     `clients` are the devices that its workload names so.
     `key_moment` is the latest one up to this step. At its own step it is the `sentence` too, and
-    counts as a change of a mark.
+    counts as a change of a mark. `refusals` are the actions that are not possible at the step.
     """
 
     number: int
@@ -305,6 +306,7 @@ class Step(Struct, frozen=True):
     is_live: bool = False
     clients: tuple[int, ...] = ()
     key_moment: KeyMoment | None = None
+    refusals: tuple[Refusal, ...] = ()
 
     def rows_at_hand(self, together: bool) -> tuple[int, ...]:
         """Return the row of its message or those of its batch; `together`, of its broadcast."""

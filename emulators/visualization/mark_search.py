@@ -68,6 +68,8 @@ def seek_mark(config: RunConfig, stepper: Stepper, word: str) -> Iterator[int | 
         count += 1
         yield None
     reach = f"in the next {count:,} steps" if count == _MOST_STEPS else "from here on"
+    if word == _KEY_MOMENT:
+        raise UsageError(f"there is no key moment {reach}")
     words = [other for other in seen if parse_mark_name(other)]
     if word in known:
         advice = "it does not change"

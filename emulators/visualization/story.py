@@ -48,7 +48,7 @@ class Story(Struct, frozen=True):
 
     `words` has each of the `rows` as a sentence, and `pasts` its causal past, if the run is small
     enough for that. `spans`, `times`, `unfolded`, `others` and `partitions` are those of its
-    `EventIndex`; the text of a partition is its name.
+    `EventIndex`; the text of a partition is its name. `positions` are the columns of the rows.
     One that is `illustrated` has `boards` for its steps, and `pills` for its rows; `labels`
     for the lights of each step, and the step of its failure `headed` by that.
     """
@@ -72,6 +72,7 @@ class Story(Struct, frozen=True):
     partitions: tuple[Span, ...] = ()
     labels: tuple[list[list[Label]], ...] = ()
     headed: Step | None = None
+    positions: tuple[float, ...] = ()
 
 
 def story_of(title: str, about: str, narrator: Narrator, findings: Findings) -> Story:
@@ -109,6 +110,7 @@ def story_from(title: str, about: str, steps: tuple[Step, ...], rows: Sequence[E
         unfolded=tuple(history.unfolded) if history.others else (),
         others=history.others,
         partitions=tuple(history.partitions),
+        positions=tuple(history.columns.positions),
     )
 
 

@@ -61,7 +61,7 @@ def _preferred_value(device: object) -> Sequence[int]:
     return (preference,) if type(preference) is int else _VALUES["value"]
 
 
-def _has_proposed(device: object, value: int) -> str:
+def _has_proposed(device: object) -> str:
     is_muted = "check_prepare" in vars(attribute(device, "proposer"))
     if is_muted:
         return ""
@@ -85,7 +85,7 @@ OF_PAXOS = Workload(
             _propose,
             {"value": _preferred_value},
             to=_has_proposer,
-            refuses=_has_proposed,
+            unavailable=_has_proposed,
             only_live=True,
         )
     },

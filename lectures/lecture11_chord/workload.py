@@ -41,18 +41,15 @@ def _no_address(client: Any, key: int) -> str:
 
 
 def _refuses_put(client: Any, key: int, data: str) -> str:
-    is_taken = key in (attribute(client, "stored") or ())
-    taken = f"key {key} already has data, and this exercise does not replace data" * is_taken
-    return _lacks(client, "PutMessage") or _no_address(client, key) or taken
-
-
-def _refuses_get(client: Any, key: int) -> str:
-    return _lacks(client, "GetReqMessage", "GetRspMessage") or _no_address(client, key)
+    if key in (attribute(client, "stored") or ()):
+        return f"key {key} already has data, and this exercise does not replace data"
+    return _no_address(client, key)
 
 
 def _refuses_join(client: Any) -> str:
-    again = f"device {_NEWCOMER} has already been asked to join" * hasattr(client, "has_invited")
-    return _lacks(client, "StartJoinMessage", "JoinDoneMessage") or again
+    if hasattr(client, "has_invited"):
+        return f"device {_NEWCOMER} has already been asked to join"
+    return _lacks(client, "StartJoinMessage", "JoinDoneMessage")
 
 
 def _send(client: Any, name: str, *fields: object) -> None:
@@ -111,9 +108,15 @@ OF_CLIENT = Workload(
             to=_CLIENT,
             words="put {data} under {key}",
             refuses=_refuses_put,
+            unavailable=lambda client: _lacks(client, "PutMessage"),
         ),
         "get": ClientRequest(
-            _get, {"key": _known_keys}, to=_CLIENT, words="look up key {key}", refuses=_refuses_get
+            _get,
+            {"key": _known_keys},
+            to=_CLIENT,
+            words="look up key {key}",
+            refuses=_no_address,
+            unavailable=lambda client: _lacks(client, "GetReqMessage", "GetRspMessage"),
         ),
         "join": ClientRequest(
             _join, to=_CLIENT, words=f"let device {_NEWCOMER} join", refuses=_refuses_join

@@ -16,8 +16,9 @@ def _others(node: Node) -> list[int]:
 
 
 def _is_scripted(node: Node) -> str:
-    reason = "a script controls this bank; start again with --live, or without --script"
-    return reason * bool(peek.attribute(node, "commanders"))
+    if peek.attribute(node, "commanders"):
+        return "a script controls this bank; start again with --live, or without --script"
+    return ""
 
 
 def _cannot_pay(node: Node, amount: int, receiver: int) -> str:
@@ -28,8 +29,9 @@ def _cannot_pay(node: Node, amount: int, receiver: int) -> str:
         return f"node {node.index} has no channel to {receiver}; the other nodes are {others}"
     if amount < 1:
         return f"the amount must be at least 1, not {amount}"
-    is_too_much = node.is_in_business and amount > node.balance
-    return f"node {node.index} has only {node.balance}" * is_too_much
+    if node.is_in_business and amount > node.balance:
+        return f"node {node.index} has only {node.balance}"
+    return ""
 
 
 def _await_business(node: Node) -> None:
@@ -65,6 +67,7 @@ WORKLOAD = Workload(
             ("Node",),
             "transfer {amount} to node {receiver}",
             _cannot_pay,
+            unavailable=_is_scripted,
         ),
         "snapshot": ClientRequest(
             _snapshot, to=("Node",), words="take a snapshot", refuses=_is_scripted, only_live=True

@@ -75,5 +75,5 @@ export interface Story {
   title: string; about: string; steps: Step[]; rows: EventRow[]; start: number; arrows: Arrow[];
   words: string[]; pasts: number[][]; sources: Excerpt[]; captions: Caption[];
   spans: Span[]; times: string[]; unfolded: number[][]; others: string[]; boards: Board[]; pills: (Pill | null)[]; partitions: Span[];
-  labels: Label[][][]; headed: Step | null;
+  labels: Label[][][]; headed: Step | null; positions: number[];
 }

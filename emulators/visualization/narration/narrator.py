@@ -366,6 +366,7 @@ class Narrator(Observer, ProgramRewriter):
             self._end_handling()
         if device is None or not (self.wanted(number) and self.closely(number)):
             return _Open(event)
+        self._controls.begin_step(device)
         place = self.looks.place_of(frames)
         if event.kind not in STEPS:
             self._end_handling()
@@ -478,6 +479,7 @@ class Narrator(Observer, ProgramRewriter):
             time=run.scheduler.now if event is None else event.time,
             timers=self._controls.timers() if is_seen else (),
             requests=self._controls.requests(),
+            refusals=self._controls.refusals(scene.devices) if is_seen else (),
             is_live=run.is_live,
             clients=self._controls.clients,
         )
