@@ -556,7 +556,7 @@ FORMER = {
     "window.comparison": "window.model.comparison",
     "window.event_index": "visualization.history visualization.causes visualization.narration.rows",
     "window.footer": "window.views.footer",
-    "window.headline": "window.views.headline",
+    "window.headline": "window.views.headline window.views.header",
     "window.inspector": "window.views.inspector",
     "window.lecture_pictures": "course.layout visualization.block_tree",
     "window.model.questions": "window.model.why_navigation",
@@ -689,7 +689,8 @@ MOVED = {
     "visualization.narration.guarded_calls": "simulation.read_only",
     "visualization.sentences": "base.device_names",
     "website.messages": "checklists.results",
-    "window.actions": "window.widgets.basic window.views.device_menu",
+    "window.actions": "window.widgets.basic window.views.device_menu window.views.message_menu "
+    "window.views.dialogs",
     "window.main_window": "window.run_files",
     "window.model.run_controller": "window.model.navigation",
     "window.model.run_thread": "window.model.run_controller window.model.navigation",
@@ -698,8 +699,8 @@ MOVED = {
     "window.presenter_remote": "window.key_listener",
     "window.start.start_window": "window.start.run_view window.start.run_form",
     "window.views.footer": "window.views.timeline",
+    "window.views.headline": "window.views.header",
     "window.views.network_view": "window.views.network_canvas",
-    "window.views.strips": "window.views.caption",
     "window.widgets": "window.widgets.basic",
     "workers.cluster": "workers.pool",
 }

@@ -23,18 +23,25 @@ _UNREMARKABLE = ("live", "end", "deliver")
 
 
 class Landmark(NamedTuple):
-    """A remarkable event at a `step`: its `kind`, a `label` of a word or two, and its sentence."""
+    """A remarkable event at a `step`: its `kind`, a `label` of a word or two, and its sentence.
+
+    The label calls a device by its index, as in "crash device 2". If it has no room, the name of
+    the `device` at which the event happens is better than nothing.
+    """
 
     step: int
     kind: str
     label: str
     sentence: str
+    device: int | None = None
 
 
 def landmarks_of(rows: Iterable[EventRow], names: Names) -> list[Landmark]:
     """Return the landmarks among some events."""
     return [
-        Landmark(row.step, _KINDS.get(row.kind, ACTION), _label(row), words_of(row, names))
+        Landmark(
+            row.step, _KINDS.get(row.kind, ACTION), _label(row), words_of(row, names), row.device
+        )
         for row in rows
         if row.kind in _KINDS or (row.by_person and row.kind not in _UNREMARKABLE)
     ]
@@ -43,11 +50,11 @@ def landmarks_of(rows: Iterable[EventRow], names: Names) -> list[Landmark]:
 def _label(row: EventRow) -> str:
     """Return an event in a word or two; nothing for one of which a run may have hundreds."""
     if row.kind == "request":
-        return row.text
+        return f"device {row.device}: {row.text}"
     if row.kind in ("lose", "enter") and not row.by_person:
         return ""
     label = wording_of(row.kind).label
-    return label if row.device is None or row.message else f"{label} {row.device}"
+    return label if row.device is None or row.message else f"{label} device {row.device}"
 
 
 def with_actions(

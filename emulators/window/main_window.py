@@ -1,36 +1,36 @@
-"""Main window: arranges the views and forwards the actions."""
+"""The main window: creates the views, arranges them, and carries out the actions.
+
+It has two views of the same run. The lecture view is meant for a class, and is the default for
+live and captioned runs. The full view adds the device details, and a few buttons for debugging.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from operator import attrgetter
 
-from PyQt6.QtCore import QEvent, Qt, QTimer
+from PyQt6.QtCore import QEvent, Qt
 from PyQt6.QtGui import QCloseEvent, QKeyEvent, QResizeEvent
-from PyQt6.QtWidgets import (
-    QApplication,
-    QLabel,
-    QMainWindow,
-    QMenu,
-    QVBoxLayout,
-    QWidget,
-)
+from PyQt6.QtWidgets import QApplication, QLabel, QMainWindow, QVBoxLayout, QWidget
 
-from emulators.base.device_names import capitalize_first, device_name
-from emulators.runs.run import RunConfig
 from emulators.visualization.network.layout import LAYOUTS
 from emulators.visualization.sentences import named
-from emulators.window.actions import ActionEntry, Actions, action_dialog, question_dialog
+from emulators.window.action_states import SELECT_A_DEVICE, ActionStates
+from emulators.window.actions import ActionEntry, Actions
+from emulators.window.keyboard_focus import KeyboardFocus
+from emulators.window.menus import add_menus
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import Questions
+from emulators.window.notices import Notices
 from emulators.window.run_files import RunFiles
 from emulators.window.views.action_forms import PartitionForm
-from emulators.window.views.bookmark_menu import BookmarkList
-from emulators.window.views.caption import CaptionEditor, CaptionStrip
-from emulators.window.views.first_steps import FirstSteps
+from emulators.window.views.caption import CaptionEditor
+from emulators.window.views.dialogs import KeysDialog, action_dialog, question_dialog
 from emulators.window.views.floating_banner import FloatingBanner
 from emulators.window.views.footer import Footer
-from emulators.window.views.headline import Header, Headline
+from emulators.window.views.header import Header
+from emulators.window.views.headline import Headline
 from emulators.window.views.inspector import Inspector
 from emulators.window.views.main_area import MainArea
 from emulators.window.views.network_view import NetworkView
@@ -39,66 +39,57 @@ from emulators.window.views.spacetime_view import CLOCKS, SpaceTimeView
 from emulators.window.views.strips import FailureStrip
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets import theme as themes
-from emulators.window.widgets.basic import fit_to_screen
-from emulators.window.widgets.theme import LEAST_TYPE, Theme, short
+from emulators.window.widgets.basic import FlatButton, fit_to_screen
+from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, Theme, short
 
-_LOOK = 700
-"""Milliseconds after which the window says what the run is busy with."""
-_CLOSING = 0.4
+_CLOSING_TIMEOUT = 0.4
 _WIDTH, _HEIGHT = 1280, 720
-_MOST_GROWN = 1.125
-_CONTROLS = 0.875
-"""Size of the type of the buttons, which only the one at the keyboard reads."""
+_MAX_FONT_GROWTH = 1.125
 _POINTS_PER_INCH = 72
 
 
 class MainWindow(QMainWindow):
-    """Window to step through a run: what happens in words, two diagrams, and lists below them."""
+    """Window to step through a run: what happens in words, the pictures, and the controls."""
 
     def __init__(self, session: Session) -> None:
         super().__init__()
         self.session = session
-        session.theme_changed.connect(_dress_application)  # before all views, which measure type
-        _dress_application(session.theme)
+        session.theme_changed.connect(_apply_theme)  # before all views, which measure their text
+        _apply_theme(session.theme)
         self.actions_table = Actions(self._call, self, session.story is not None)
-        self.header = Header(session)
-        self.headline = Headline(session)
-        self.failure = FailureStrip(session)
-        self.caption = CaptionStrip(session)
-        self.editor = CaptionEditor(session)
-        self.banner = FloatingBanner()
-        self.network = NetworkView(session)
-        self.network.animate(True)
-        self.spacetime = SpaceTimeView(session)
-        self.inspector = Inspector(session)
-        self.footer = Footer(session, self.actions_table)
-        self.files = RunFiles(session, self, self.editor, (self.network, self.spacetime.surface))
-        self.footer.buttons["picture"].setMenu(self.files.export_menu)
-        self.panels = Panels(session)
         self.questions = Questions(session)
-        self.why = WhyPane(session, self.questions, self.actions_table)
-        self._said: tuple[str, ...] = ()
-        self._hidden: list[QWidget] = []
-        self._before_queue: tuple[bool, int] | None = None  # the lists before Tab was pressed
-        self._usual = self.geometry()
+        self._action_states = ActionStates(session, self.questions, self.actions_table)
+        self._hidden_in_full_screen: list[QWidget] = []
+        self._lists_before_queue: tuple[bool, int] | None = None
+        self._usual_geometry = self.geometry()
         self._clocks = CLOCKS[0]
+        self._create_views()
         self._lay_out()
-        self._build_menus()
-        self._look = QTimer(self)
-        self._look.setInterval(_LOOK)
-        self._look.timeout.connect(self._say_busy)
         self._connect()
         fit_to_screen(self, _WIDTH, _HEIGHT)
         self._name_window()
         self.network.setFocus()
-        self.banner.dress(session.theme)
+        self._action_states.update()
         self.area.make_room()
+        is_for_class = session.config is None or session.config.is_live
+        self.actions_table["lecture"].setChecked(is_for_class)
 
     # -- building
 
-    def _lay_out(self) -> None:
-        self.area = area = MainArea(
-            self.session,
+    def _create_views(self) -> None:
+        session = self.session
+        self.header = Header(session)
+        self.headline = Headline(session)
+        self.editor = CaptionEditor(session)
+        self.failure = FailureStrip(session)
+        self.network = NetworkView(session)
+        self.network.animate(True)
+        self.spacetime = SpaceTimeView(session)
+        self.inspector = Inspector(session)
+        self.why = WhyPane(session, self.questions, self.actions_table)
+        self.panels = Panels(session)
+        self.area = MainArea(
+            session,
             self.questions,
             self.actions_table,
             network=self.network,
@@ -107,141 +98,89 @@ class MainWindow(QMainWindow):
             why=self.why,
             panels=self.panels,
         )
-        self.side, self.lists, self.pictures = area.side, area.lists, area.pictures
-        self.first_steps = FirstSteps(self.session, area.diagram)
-        self.listening = QLabel()
-        self.listening.setAccessibleName("Presenter remote")
-        self.listening.hide()
-        self.busy = QLabel()
-        self.busy.setAccessibleName("What the run is doing")
-        self.busy.setContentsMargins(20, 0, 20, 4)
-        self.busy.hide()
+        self.side, self.lists, self.pictures = self.area.side, self.area.lists, self.area.pictures
         self.legend = QLabel()
-        self.legend.setAccessibleName("What the annotations beside the devices mean")
+        self.legend.setAccessibleDescription("What the annotations beside the devices mean")
         self.legend.setWordWrap(True)
         self.legend.setTextFormat(Qt.TextFormat.PlainText)
-        self.legend.setContentsMargins(20, 4, 20, 0)
-        centre = QWidget()
-        layout = QVBoxLayout(centre)
+        self.legend.setContentsMargins(MARGIN, 4, MARGIN, 0)
+        self.footer = Footer(session, self.actions_table)
+        self.files = RunFiles(session, self, self.editor, (self.network, self.spacetime.surface))
+
+    def _lay_out(self) -> None:
+        center = QWidget()
+        layout = QVBoxLayout(center)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.setSpacing(0)
-        above: list[QWidget] = [self.header, self.headline, self.caption, self.editor]
-        above += [self.failure]
-        below: list[QWidget] = [self.legend, self.busy, self.listening, self.footer]
-        for widget in (*above, area, *below):
-            layout.addWidget(widget, int(widget is area))
-        self.banner.float_over(area, beside=self.network)
-        self.setCentralWidget(centre)
+        for widget in (self.header, self.headline, self.failure):
+            layout.addWidget(widget)
+        layout.addWidget(self.area, 1)
+        layout.addWidget(self.legend)
+        layout.addWidget(self.footer)
+        self.setCentralWidget(center)
+        self.headline.add_editor(self.editor)
+        self.banner = FloatingBanner(center, self.footer.hint, self.pictures)
+        self.notices = Notices(self.session, self.questions, self.banner)
+        panes = (self.network, self.spacetime, self.inspector, self.why, self.panels)
+        regions = (self.header, self.editor, *panes, self.footer)
+        self.keyboard = KeyboardFocus(self, regions, home=self.network)
 
-    def _build_menus(self) -> None:
-        bar = self.menuBar()
-        assert bar is not None
-        self.menus: dict[str, QMenu] = {}
-        for entry, action in sorted(self.actions_table, key=lambda row: _MENUS.index(row[0].menu)):
-            self.addAction(action)
-            if entry.menu not in self.menus:
-                made = bar.addMenu(f"&{entry.menu}")
-                assert made is not None
-                self.menus[entry.menu] = made
-            self.menus[entry.menu].addAction(action)
-        self.menus["Run"].addMenu(self.footer.filter_menu)
-        self.bookmark_list = BookmarkList(self.session, self.menus["Bookmarks"])
-        for menu in self.menus.values():
-            if (title := menu.menuAction()) is not None:
-                title.setVisible(any(action.isVisible() for action in menu.actions()))
+        menu_bar = self.menuBar()
+        assert menu_bar is not None
+        menu_bar.setAccessibleName("Menus")
+        self.menus = add_menus(menu_bar, self.session, self.actions_table)
+        # The keys also have to work in full screen, where the menu bar is hidden.
+        self.addActions(action for _, action in self.actions_table)
 
     def _connect(self) -> None:
         session = self.session
         session.moved.connect(self._on_moved)
-        session.failed.connect(lambda text: self.banner.say(text, session.theme))
-        session.noted.connect(lambda text: self.banner.say(text, session.theme, bad=False))
-        session.going_on.connect(self._drop_remark)
+        session.running.connect(self._announce_step)
         session.opened.connect(self._on_opened)
-        session.playback.switched.connect(self._add_remark)
+        session.program_missing.connect(self.files.ask_program)
+        session.theme_changed.connect(self._fit_fonts)
         self.files.renamed.connect(self._name_window)
-        session.program_missing.connect(self.ask_program)
-        session.theme_changed.connect(self.banner.dress)
-        session.theme_changed.connect(lambda theme: self._fit_type())
-        session.remote_changed.connect(self._on_remote)
-        session.device_selected.connect(self._on_device)
-        session.busy.connect(self._on_busy)
-        session.progressed.connect(lambda position: self._postpone_busy_note())
-        self.caption.double_clicked.connect(self.editor.begin)
-        self.editor.toggled.connect(self.caption.cover)
-        self.editor.toggled.connect(lambda on: on or self.network.setFocus())
+        self.notices.said.connect(self.keyboard.announce)
+        self.notices.busy_text_changed.connect(self.footer.show_busy)
+        self.actions_table.refused_key_pressed.connect(self._on_refused_key)
+        self.headline.double_clicked.connect(self.editor.begin)
+        self.editor.toggled.connect(self._on_editor_toggled)
 
-    # -- what actions ask for
+    # -- actions on the run
 
     def _call(self, entry: ActionEntry, on: bool) -> None:
-        attrgetter(entry.method)(self)(*((on,) if entry.checked else entry.arguments))
+        method = attrgetter(entry.method)(self)
+        if entry.checked:
+            method(on)
+        else:
+            method(*entry.arguments)
 
-    def show_panel(self, title: str) -> None:
-        """Show one of the lists below the diagrams, or hide it if it is shown."""
-        panel = self.panels.panels[title]
-        shown = self.panels.isVisible() and self.panels.currentWidget() is panel
-        self.panels.setCurrentWidget(panel)
-        self.actions_table["bottom"].setChecked(not shown)
-
-    def show_side(self, on: bool) -> None:
-        """Show or hide state and code; the wish is kept for moments like this."""
-        self.area.show_side(on)
-
-    def show_lists(self, on: bool) -> None:
-        """Show or hide the lists below the diagrams; the network takes the keyboard from them."""
-        if not on and self.lists.isAncestorOf(self.focusWidget()):
-            self.network.setFocus()
-        self.lists.setVisible(on)
-
-    def switch_queue(self) -> None:
-        """Show the list of messages in transit, or close it if the same key has opened it."""
-        if not self._close_queue():
-            self.show_queue()
-
-    def _close_queue(self) -> bool:
-        """Undo `show_queue`; return whether its list was still shown."""
-        before, self._before_queue = self._before_queue, None
-        if before is None or not self.panels.transit.isVisible():
-            return False
-        were_shown, panel = before
-        self.panels.setCurrentIndex(panel)
-        self.actions_table["bottom"].setChecked(were_shown)
-        self.lists.setVisible(were_shown)
-        self.network.setFocus()
-        return True
-
-    def show_queue(self) -> None:
-        """Show the list of messages in transit, and give it the keyboard."""
-        if not self.panels.transit.isVisible():
-            self._before_queue = self.lists.isVisible(), self.panels.currentIndex()
-        self.panels.setCurrentWidget(self.panels.transit)
-        self.actions_table["bottom"].setChecked(True)
-        self.lists.show()  # a presentation has hidden them without that action
-        self.panels.transit.take_focus()
+    def _on_refused_key(self, entry: ActionEntry) -> None:
+        if self.session.is_busy:
+            # The reason may be outdated by the time the run gets to this key, so let it decide.
+            self._call(entry, True)
+        else:
+            self.session.noted.emit(self.actions_table.refusal(entry.id))
 
     def act_on_message(self, kind: str) -> None:
-        """Carry out an action on the selected message."""
+        """Carry out an action on the selected message. Without one, show the list of messages."""
         session = self.session
-        selected = [
-            message for message in session.waiting if message.serial == session.selected_message
-        ]
-        if not selected:
+        serial = session.selected_message
+        message = next((message for message in session.waiting if message.serial == serial), None)
+        if message is None:
             self.show_queue()
             return
-        session.request("act", kind, selected[0].serial)
+        session.request("act", kind, serial)
         if kind == "pick":
-            receiver = named(selected[0].destination, session.names).text
-            session.noted.emit(f"Next to be received: {short(selected[0].text)}, by {receiver}")
+            receiver = named(message.destination, session.names).text
+            session.noted.emit(f"Next to be received: {short(message.text)}, by {receiver}")
 
     def act_on_device(self, kind: str) -> None:
         """Crash, restart or isolate the selected device."""
-        device = self.session.device(self.session.selected_device)
-        if device is None:
-            self.session.noted.emit("Select a device first: click it, or press ← or →")
-        elif kind == "crash" and {"ended", "crashed", "failed"} & {*device.flags}:
-            name = capitalize_first(device_name(device.index, self.session.names))
-            self.session.noted.emit(f"{name} has already {device.condition}")
+        if self.session.selected_device == NONE:
+            self.session.noted.emit(SELECT_A_DEVICE)
         else:
-            self.session.request("act", kind, device.index)
+            self.session.request("act", kind, self.session.selected_device)
 
     def ask_action(self) -> None:
         """Ask for an action in words, and carry it out."""
@@ -255,49 +194,109 @@ class MainWindow(QMainWindow):
         """Ask for a question in words, and answer it."""
         question_dialog(self.session, self).open()
 
+    # -- actions on the views
+
+    def show_lecture_view(self, on: bool) -> None:
+        """Switch between the lecture view and the full view."""
+        for part in (self.header, self.headline, self.area, self.footer):
+            part.show_lecture_view(on)
+
     def present(self, on: bool) -> None:
-        """Switch the presentation on or off: full screen, large type, only the diagrams."""
+        """Switch full screen with large type on or off."""
         if on:
             parts = (self.menuBar(), self.lists)
-            self._hidden = [part for part in parts if part is not None and not part.isHidden()]
-        for part in self._hidden:
+            self._hidden_in_full_screen = [part for part in parts if part and not part.isHidden()]
+        for part in self._hidden_in_full_screen:
             part.setVisible(not on)
         self.questions.keep_quiet(on)
         self.area.make_room()
         self.session.set_presentation(on)
-        screen = self.screen()
         if on:
-            self._usual = self.geometry()
-            if screen is not None:  # also where there is no window manager
+            self._usual_geometry = self.geometry()
+            if (screen := self.screen()) is not None:  # for a screen without a window manager
                 self.setGeometry(screen.geometry())
             self.showFullScreen()
         else:
             self.showNormal()
-            self.setGeometry(self._usual)
+            self.setGeometry(self._usual_geometry)
+
+    def show_side(self, on: bool) -> None:
+        """Show or hide the device details. This never reveals code that is hidden."""
+        self.area.show_side(on)
+
+    def show_code(self, on: bool) -> None:
+        """Show or hide the program's code. It appears in an open answer, or else in the details."""
+        self.session.show_code(on)
+        if on and self.questions.answer is None:
+            self.show_side(True)
+
+    def show_lists(self, on: bool) -> None:
+        """Show or hide the lists below the pictures."""
+        if not on and self.lists.isAncestorOf(self.focusWidget()):
+            self.keyboard.go_home()
+        self.lists.setVisible(on)
+
+    def show_panel(self, title: str) -> None:
+        """Show one of the lists, or hide it if it is shown."""
+        panel = self.panels.panels[title]
+        was_shown = panel.isVisible()
+        self.panels.setCurrentWidget(panel)
+        self._switch_lists(not was_shown)
+
+    def switch_queue(self) -> None:
+        """Show the list of messages in transit, or close it if the same key has opened it."""
+        if not self._close_queue():
+            self.show_queue()
+
+    def show_queue(self) -> None:
+        """Show the list of messages in transit, and give it the keyboard."""
+        if not self.panels.transit.isVisible():
+            self._lists_before_queue = self.lists.isVisible(), self.panels.currentIndex()
+        self.panels.setCurrentWidget(self.panels.transit)
+        self._switch_lists(True)
+        self.panels.transit.take_focus()
+
+    def _close_queue(self) -> bool:
+        """Undo `show_queue`, and return whether its list was still shown."""
+        before, self._lists_before_queue = self._lists_before_queue, None
+        if before is None or not self.panels.transit.isVisible():
+            return False
+        were_shown, panel = before
+        self.keyboard.go_home()
+        self.panels.setCurrentIndex(panel)
+        self._switch_lists(were_shown)
+        return True
+
+    def _switch_lists(self, on: bool) -> None:
+        # Full screen hides the lists and leaves their switch on, so the switch alone would not do.
+        self.actions_table.mirror("bottom", on)
+        self.show_lists(on)
+
+    def show_keys(self) -> None:
+        """Open the list of all actions and their keys."""
+        dialog = self.findChild(KeysDialog) or KeysDialog(self.session, self)
+        dialog.setFont(self.legend.font())
+        dialog.show()
+        dialog.activateWindow()
 
     def next_clocks(self) -> None:
         """Show the next kind of logical clocks in the diagram: none, Lamport, vector."""
-        self._clocks = CLOCKS[(CLOCKS.index(self._clocks) + 1) % len(CLOCKS)]
+        self._clocks = _next_of(CLOCKS, self._clocks)
         self.spacetime.show_clocks(self._clocks)
 
     def next_layout(self) -> None:
         """Change the layout of the network diagram: circle, line, star or grid."""
-        number = LAYOUTS.index(self.network.layout_name) + 1
-        self.network.arrange(LAYOUTS[number % len(LAYOUTS)])
+        self.network.arrange(_next_of(LAYOUTS, self.network.layout_name))
 
     def next_theme(self) -> None:
         """Change to the next color theme."""
-        names = themes.NAMES
-        self.session.set_theme(names[(names.index(self.session.theme.name) + 1) % len(names)])
+        self.session.set_theme(_next_of(themes.NAMES, self.session.theme.name))
 
-    def next_panel(self) -> None:
-        """Move the keyboard focus to the next panel."""
-        places = [self.network, self.spacetime, self.why.steps, self.footer.slider]
-        places += self.panels.panels.values()
-        shown = [place for place in places if place.isVisible()]
-        focus = QApplication.focusWidget()
-        here = [n for n, place in enumerate(shown) if place is focus or place.isAncestorOf(focus)]
-        shown[(here[0] + 1 if here else 0) % len(shown)].setFocus(Qt.FocusReason.TabFocusReason)
+    def next_panel(self, forwards: bool = True) -> None:
+        """Move the keyboard focus to the next or the previous pane."""
+        self.keyboard.move(forwards, by_pane=True)
+
+    # -- actions on files
 
     def ask_save(self) -> None:
         """Ask for a file name, and save the run there."""
@@ -311,23 +310,17 @@ class MainWindow(QMainWindow):
         """Open a recorded run in place of this one; ask first if anything would be lost."""
         self.files.open(path)
 
-    def ask_program(self, recording: str) -> None:
-        """Ask for the exercise file with which a run was recorded, and open the run with it."""
-        self.files.ask_program(recording)
-
     def ask_picture(self) -> None:
         """Ask for a file and export the run."""
         self.files.ask_export()
 
     def export(self, path: str) -> None:
-        """Write the run in the format that the ending of a file names."""
+        """Write the run in the format that the extension of a file names."""
         self.files.export(path)
 
-    # -- what has happened
+    # -- following the run
 
-    def _on_opened(self, run: RunConfig) -> None:
-        self.banner.hide()
-        self._said = ()
+    def _on_opened(self) -> None:
         self.area.forget_crowding()
         self._name_window()
 
@@ -335,103 +328,56 @@ class MainWindow(QMainWindow):
         config, story = self.session.config, self.session.story
         if config is not None:
             run = f"{config.heading.replace(', ', ': ', 1)}, {config.devices} devices"
-            self.setWindowTitle(" · ".join(filter(None, (run, self.files.name))))
+            self.setWindowTitle(f"{run} · {self.files.name}" if self.files.name else run)
         elif story is not None:
             self.setWindowTitle(f"{story.title}: {story.about}")
 
-    def _add_remark(self, text: str) -> None:
-        """Say something more about the last thing done, unless an error is shown."""
-        if not (self.session.is_presented or self.banner.text in self._said):
-            both = ". ".join(filter(None, (self.banner.text, text)))
-            self.banner.say(both, self.session.theme, bad=False)
-
     def _on_moved(self, snapshot: Snapshot) -> None:
-        """Update the legend, and the banner with the errors of the program, for a new snapshot."""
         legend = next((view.legend for view in snapshot.devices if view.legend), "")
         self.legend.setText(legend)
         self.legend.setVisible(bool(legend))
         self.area.make_room()
-        self._postpone_busy_note()
-        said = () if snapshot.step.failure else snapshot.failures  # or else the strip tells them
-        new = [text for text in said if text not in self._said]
-        if new:
-            self.banner.say(new[0], self.session.theme)
-        elif len(said) < len(self._said):
-            self.banner.hide()
-        self._said = said
+        self._announce_step()
 
-    def _on_device(self, index: int) -> None:
-        name = "the selected device" if index == NONE else device_name(index, self.session.names)
-        self.actions_table["next"].setText(f"Next message of {name}")
+    def _announce_step(self) -> None:
+        """Let a screen reader say the step, unless Play goes on faster than anybody can speak."""
+        if not self.session.is_hurried:
+            step, notice = self.headline.spoken_text, self.banner.text
+            self.keyboard.announce(f"{notice}. {step}" if notice else step)
 
-    def _on_remote(self, on: bool) -> None:
-        """Show whether the keys of a presenter remote are read."""
-        self.listening.setText("● presenter remote is listening" if on else "")
-        self.listening.setContentsMargins(20, 0, 20, 4)
-        self.listening.setStyleSheet(f"color: {self.session.theme.bad}; font-weight: bold")
-        self.listening.setVisible(on)
-        self.actions_table["remote"].setChecked(on)
+    def _on_editor_toggled(self, on: bool) -> None:
+        self.headline.make_room_for_editor(self.editor.sizeHint().height() if on else 0)
+        if not on:
+            self.keyboard.go_home()
 
-    def _drop_remark(self) -> None:
-        """Hide what was said about the last thing done, but not an error of the program."""
-        if self.banner.text not in self._said:
-            self.banner.hide()
+    def _fit_fonts(self) -> None:
+        """Choose type that the last row can read. A larger window mostly shows more."""
+        font, center = QApplication.font(), self.centralWidget()
+        growth = min(_MAX_FONT_GROWTH, max(1, min(self.width() / _WIDTH, self.height() / _HEIGHT)))
+        pixels = round(LEAST_TYPE * growth * self.session.theme.font_scale)
+        font.setPointSizeF(max(font.pointSizeF(), pixels * _POINTS_PER_INCH / self.logicalDpiY()))
+        self.legend.setFont(themes.sized(font, LEAST_TYPE * growth))  # it leaves the marks room
+        if center is not None and center.font() != font:
+            center.setFont(font)
 
-    def _on_busy(self, on: bool) -> None:
-        if on:
-            self._drop_remark()
-            self._look.start()
-        else:
-            self._look.stop()
-            self.busy.hide()
-
-    def _postpone_busy_note(self) -> None:
-        """Restart the wait for the note of a slow step, because the run has just made progress."""
-        if self._look.isActive():
-            self._look.start()
-
-    def _say_busy(self) -> None:
-        """Show which line of student code is running, when a step takes long."""
-        found = self.session.current_line()
-        if self.questions.is_waiting:
-            self.busy.setText("looking for the answer … Escape cancels")
-        elif found is None or self.session.is_running:
-            self.busy.setText("working … Escape cancels")
-        else:
-            device, place = found
-            who = (
-                "The file"
-                if device is None
-                else capitalize_first(device_name(device, self.session.names))
-            )
-            self.busy.setText(f"{who} is busy at {place}")
-        self.busy.setVisible(not self.session.is_running)
+    # -- Qt's events
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
         """Adapt the type to the window."""
         super().resizeEvent(event)
-        self._fit_type()
+        self._fit_fonts()
         self.area.make_room()
-
-    def _fit_type(self) -> None:
-        """Choose type for the last row; a larger window shows more, in hardly larger type."""
-        font, centre = QApplication.font(), self.centralWidget()
-        grown = min(_MOST_GROWN, max(1.0, min(self.width() / _WIDTH, self.height() / _HEIGHT)))
-        pixels = round(LEAST_TYPE * grown * self.session.theme.font_scale)
-        font.setPointSizeF(max(font.pointSizeF(), pixels * _POINTS_PER_INCH / self.logicalDpiY()))
-        self.legend.setFont(themes.sized(font, LEAST_TYPE * grown))  # it leaves the marks room
-        if centre is not None and centre.font() != font:
-            centre.setFont(font)
-            font.setPointSizeF(_CONTROLS * font.pointSizeF())
-            self.footer.setFont(font)
-
-    # -- keys and closing
 
     def event(self, event: QEvent | None) -> bool:
         """Stop fast-forward when the window loses the keyboard while its key is held."""
         if event is not None and event.type() == QEvent.Type.WindowDeactivate:
             self.actions_table["fast"].setChecked(False)
         return super().event(event)
+
+    def focusNextPrevChild(self, next: bool) -> bool:  # noqa: A002, N802
+        """Let Tab and Shift+Tab follow the order in which the window is read."""
+        self.keyboard.move(next, by_pane=False)
+        return True
 
     def keyReleaseEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
         """Stop fast-forward when its key is released."""
@@ -446,15 +392,15 @@ class MainWindow(QMainWindow):
         super().keyPressEvent(event)
 
     def _escape(self) -> None:
-        """Do the first that applies: close the list of Tab, stop, hide the message or the
-        answer, end the presentation, deselect.
-        """
-        has_closed = self._close_queue()
+        """Stop or close the innermost thing that is in progress."""
+        has_closed_queue = self._close_queue()
         if self.session.is_busy:
             self.questions.cancel()
             self.session.pause()
-        elif has_closed:
+        elif has_closed_queue:
             return
+        elif isinstance(self.focusWidget(), FlatButton):
+            self.keyboard.go_home()
         elif not self.banner.isHidden():
             self.banner.hide()
         elif self.questions.answer is not None:
@@ -465,6 +411,7 @@ class MainWindow(QMainWindow):
             self.session.select(NONE)
             self.session.select_message(0)
             self.session.select_device(NONE)
+            self.keyboard.go_home()
 
     def closeEvent(self, event: QCloseEvent | None) -> None:  # noqa: N802
         """End the run when the window is closed; ask first if bookmarks would be lost."""
@@ -472,15 +419,16 @@ class MainWindow(QMainWindow):
             event.ignore()
             return
         self.hide()
-        self._look.stop()
-        self.session.close(_CLOSING)
+        self.notices.stop()
+        self.session.close(_CLOSING_TIMEOUT)
         super().closeEvent(event)
 
 
-def _dress_application(theme: Theme) -> None:
+def _apply_theme(theme: Theme) -> None:
     application = QApplication.instance()
     if isinstance(application, QApplication):
         themes.apply_theme(application, theme)
 
 
-_MENUS = ("File", "Run", "Bookmarks", "Why", "Network", "View", "Theme", "Help")
+def _next_of(choices: Sequence[str], current: str) -> str:
+    return choices[(choices.index(current) + 1) % len(choices)]

@@ -13,7 +13,7 @@ from pathlib import Path
 from PyQt6.QtCore import QBuffer, QObject, QPoint, QRect, QSize, Qt, QTimer
 from PyQt6.QtGui import QImage, QPainter
 from PyQt6.QtSvg import QSvgGenerator
-from PyQt6.QtWidgets import QApplication, QFileDialog, QMenu, QMessageBox, QWidget
+from PyQt6.QtWidgets import QApplication, QFileDialog, QMessageBox, QWidget
 
 from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
@@ -58,11 +58,6 @@ class RunFiles(QObject):
         self.name = ""
         self._after_saving: Callable[[], object] | None = None
         self._is_closing = False
-        self.export_menu = QMenu(window)
-        for ending, kind in _EXPORTS.items():
-            self.export_menu.addAction(
-                f"{kind.replace('*', '')} …", partial(self.ask_export, ending)
-            )
         self._prepared.connect(lambda go_on: go_on(), Qt.ConnectionType.QueuedConnection)
         session.saved.connect(self._on_saved)
         session.failed.connect(self._on_failed)
@@ -158,11 +153,11 @@ class RunFiles(QObject):
 
     # -- exporting
 
-    def ask_export(self, ending: str = "") -> None:
+    def ask_export(self) -> None:
         """Ask for a file, and export the run; by default as slides if it has bookmarks."""
         self._editor.finish()
         snapshot = self._session.snapshot
-        ending = ending or (".pdf" if snapshot is not None and snapshot.captions else ".html")
+        ending = ".pdf" if snapshot is not None and snapshot.captions else ".html"
         kinds = ";;".join(dict.fromkeys([_EXPORTS[ending], *_EXPORTS.values()]))
         ask_for(
             self._window, "Export the run", kinds, self.export, str(self._path.with_suffix(ending))

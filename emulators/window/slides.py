@@ -18,8 +18,8 @@ from emulators.bootstrap.required_packages import SetupError
 from emulators.visualization.sentences import plain
 from emulators.visualization.story import Story
 from emulators.window.model.session import Session
-from emulators.window.views.caption import CaptionStrip
-from emulators.window.views.headline import Header, Headline
+from emulators.window.views.header import Header
+from emulators.window.views.headline import Headline
 from emulators.window.views.network_view import NetworkView
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.strips import FailureStrip
@@ -50,7 +50,7 @@ class Slide(QWidget):
         self.setPalette(palette(session.theme))
         self.setFont(sized(self.font(), LEAST_TYPE * PRESENTATION))
         self.resize(SIZE)
-        self.caption = CaptionStrip(session)
+        self.headline = Headline(session)
         self.legend = QLabel()
         self.legend.setTextFormat(Qt.TextFormat.PlainText)
         self.legend.setWordWrap(True)
@@ -66,7 +66,7 @@ class Slide(QWidget):
         layout.setContentsMargins(0, 0, 0, MARGIN)
         layout.setSpacing(0)
         layout.setSizeConstraint(QVBoxLayout.SizeConstraint.SetNoConstraint)
-        for part in (Header(session), Headline(session), self.caption, FailureStrip(session)):
+        for part in (Header(session), self.headline, FailureStrip(session)):
             layout.addWidget(part)
         layout.addLayout(pictures, 1)
         layout.addWidget(self.legend)
@@ -94,7 +94,7 @@ class Slide(QWidget):
             self.legend.setText(next((view.legend for view in step.devices if view.legend), ""))
             self.legend.setVisible(bool(self.legend.text()))
             self._settle()
-            yield plain(step.sentence) + self.caption.text
+            yield plain(step.sentence) + self.headline.caption
 
     def _settle(self) -> None:
         """Carry out requests and lay out, but take no input: the person's window has to wait."""

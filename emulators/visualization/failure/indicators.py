@@ -1,12 +1,11 @@
-"""Fits the status indicators ("lights") of a run's properties into one line.
+"""Sums up the properties of a run (its "lights") in one indicator.
 
-The properties that hold share one label, and so do those that had nothing to check. Every other
-property needs attention, so it keeps its own label for as long as there is room.
+The indicator names the worst outcome. A property with nothing to check is no cause for a warning,
+and is only mentioned in the list of all properties.
 """
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
@@ -15,25 +14,24 @@ from emulators.base.outcomes import (
     BLOCKED,
     GOOD,
     NEUTRAL,
-    NOT_JUDGED,
+    NOT_CHECKED,
     NOTHING_TO_CHECK,
     NOTHING_TO_JUDGE,
     OPEN,
     SIGNS,
     VIOLATED,
+    count_properties,
+    describe_all_holding,
     describe_holding_count,
-    describe_holds,
-    describe_nothing_to_check,
+    describe_violated,
     outcome_name,
 )
-from emulators.visualization.description import Light
-
-_MOST_UNJUDGED = 2
-"""More lights that are not judged are counted: they have one cause, such as an exception."""
+from emulators.visualization.description import Failure, Light
+from emulators.visualization.failure.failures import DEADLOCK
 
 
 class Label(NamedTuple):
-    """The words of one light or several, in a `tone`. A violated one has the `step` of that."""
+    """What the indicator says, in a `tone`. For a violation it has the `step` of that."""
 
     text: str
     tone: str
@@ -49,82 +47,53 @@ def tone_of(light: Light, has_ended: bool) -> str:
     return OPEN if has_ended or light.outcome else GOOD
 
 
-def label_of(light: Light, has_ended: bool) -> Label:
-    """Return a light by its name; a yellow one also says why it is so."""
-    tone = tone_of(light, has_ended)
-    text = light.title
-    if tone == OPEN and light.outcome:
-        text += f": {outcome_name(light.outcome)}"
-    return _label(text, tone, light.step if tone == BAD else -1)
+def indicator_wordings(
+    lights: Sequence[Light], has_ended: bool, failure: Failure | None = None
+) -> list[Label]:
+    """Return the ways to word the indicator, the longest first. A run without lights has none.
+
+    A `failure` that no property has noticed, such as an exception, makes the indicator red too.
+    """
+    by_tone: dict[str, list[Light]] = {BAD: [], OPEN: [], GOOD: [], NEUTRAL: []}
+    for light in lights:
+        by_tone[tone_of(light, has_ended)].append(light)
+    if violated := sorted(by_tone[BAD], key=lambda light: light.step):
+        return _labels(_describe_violations(violated), BAD, violated[0].step)
+    if failure is not None:
+        return _labels([failure.title], BAD, failure.step)
+    if by_tone[OPEN]:
+        return _labels(_describe_open(by_tone[OPEN]), OPEN)
+    if by_tone[GOOD] and not has_ended:
+        return _labels(["no violation so far"], GOOD)
+    if holding := len(by_tone[GOOD]):
+        is_all = holding == len(lights) > 1
+        text = describe_all_holding(holding) if is_all else describe_holding_count(holding)
+        return _labels([text, "no violation"], GOOD)
+    return _labels([NOTHING_TO_CHECK], NEUTRAL) if lights else []
 
 
 def lines_of(lights: Sequence[Light], has_ended: bool) -> list[list[Label]]:
-    """Return the ways to show lights in a line, the longest first.
-
-    Violated ones come first, then blocked ones; the last of them are the first to be counted.
-    """
-    notable = [light for light in lights if tone_of(light, has_ended) in (BAD, OPEN)]
-    notable.sort(key=lambda light: (light.holds is not False, light.outcome != BLOCKED))
-    labels = [label_of(light, has_ended) for light in notable]
-    unjudged = sum(light.holds is None and light.outcome != BLOCKED for light in notable)
-    max_named = len(notable) - unjudged if unjudged > _MOST_UNJUDGED else len(notable)
-
-    def line(named: int, is_short: bool) -> list[Label]:
-        counted = _counted(notable[named:], are_more=named > 0)
-        return [*labels[:named], *counted, *_unremarkable(lights, has_ended, is_short)]
-
-    short_lines = [line(named, is_short=True) for named in range(max_named, -1, -1)]
-    return [line(max_named, is_short=False), *short_lines]
+    """Return the wordings of the indicator as the page of a run takes them: each as a line."""
+    return [[label] for label in indicator_wordings(lights, has_ended)] or [[]]
 
 
-def _unremarkable(lights: Sequence[Light], has_ended: bool, is_short: bool) -> list[Label]:
-    """Return a label for the lights that hold, and one for those with nothing to check.
-
-    A short line leaves out the second, unless there is nothing else to say.
-    """
-    holding = [light for light in lights if tone_of(light, has_ended) == GOOD]
-    idle_count = sum(tone_of(light, has_ended) == NEUTRAL for light in lights)
-    labels = []
-    if holding:
-        text = _describe_holding(holding, is_short)
-        labels.append(_label(text if has_ended else f"{text} so far", GOOD))
-    if idle_count and (not is_short or idle_count == len(lights)):
-        if has_ended:
-            labels.append(_label(describe_nothing_to_check(idle_count), NEUTRAL))
-        else:
-            labels.append(_label(f"{idle_count} with {NOTHING_TO_CHECK}", NEUTRAL))
-    return labels
+def _describe_violations(violated: Sequence[Light]) -> list[str]:
+    title, others = violated[0].title, len(violated) - 1
+    text = title if title == DEADLOCK else describe_violated(title)
+    if others:
+        text += f", and {others} more"
+    return [text, f"{len(violated)} {VIOLATED}"]
 
 
-def _describe_holding(lights: Sequence[Light], is_short: bool) -> str:
-    count = len(lights)
-    if is_short:
-        return "1 holds" if count == 1 else f"{count} hold"
-    if count == 1:
-        return describe_holds(f"“{lights[0].title}”")
-    return describe_holding_count(count)
+def _describe_open(lights: Sequence[Light]) -> list[str]:
+    """Describe the properties that neither hold nor are violated. Blocked ones matter most."""
+    if blocked := [light for light in lights if light.outcome == BLOCKED]:
+        return [f"{blocked[0].title}: {BLOCKED}", BLOCKED]
+    counted = f"{count_properties(len(lights))} {NOT_CHECKED}"
+    if len(lights) == 1 and lights[0].outcome:
+        return [f"{lights[0].title}: {outcome_name(lights[0].outcome)}", counted]
+    return [counted]
 
 
-def _counted(lights: Sequence[Light], are_more: bool) -> list[Label]:
-    """Return a label with a count for each outcome of some lights that have no room for a name."""
-    outcomes: Counter[str] = Counter()
-    for light in lights:
-        if light.holds is False:
-            outcomes[VIOLATED] += 1
-        elif light.outcome == BLOCKED:
-            outcomes[BLOCKED] += 1
-        else:
-            outcomes[NOT_JUDGED] += 1
-    labels = []
-    for outcome, count in outcomes.items():
-        if outcome != VIOLATED:
-            labels.append(_label(f"{count} {outcome_name(outcome)}", OPEN))
-        elif are_more:
-            labels.append(_label(f"{count} more {VIOLATED}", BAD))
-        else:
-            labels.append(_label(f"{count} {VIOLATED}", BAD))
-    return labels
-
-
-def _label(text: str, tone: str, step: int = -1) -> Label:
-    return Label(f"{SIGNS[tone]} {text}", tone, step)
+def _labels(texts: Sequence[str], tone: str, step: int = -1) -> list[Label]:
+    return [Label(f"{SIGNS[tone]} {text}", tone, step) for text in texts]

@@ -1,44 +1,45 @@
-"""List of all bookmarks of a run, at the end of their menu."""
+"""Menu with all bookmarks of a run."""
 
 from __future__ import annotations
 
 from functools import partial
 
-from PyQt6.QtCore import QObject
-from PyQt6.QtGui import QAction
 from PyQt6.QtWidgets import QMenu
 
+from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.session import Session
+from emulators.window.views.open_questions import HIDDEN, has_pending_question
 from emulators.window.widgets.theme import short
 
 
-class BookmarkList(QObject):
-    """Keeps an entry for each bookmark in a menu: those of this branch, then those of others."""
+class BookmarkMenu(QMenu):
+    """Lists the bookmarks of this branch, and then those of the others. A click goes there."""
 
-    def __init__(self, session: Session, menu: QMenu) -> None:
-        super().__init__(menu)
-        self._session, self._menu = session, menu
-        self.entries: list[QAction] = []
-        menu.aboutToShow.connect(self.fill)
+    def __init__(self, session: Session) -> None:
+        super().__init__("All bookmarks")
+        self._session = session
+        self.aboutToShow.connect(self.fill)
+        self.fill()
 
     def fill(self) -> None:
         """List the bookmarks that the run has now."""
-        for entry in self.entries:
-            self._menu.removeAction(entry)
-            entry.deleteLater()
-        self.entries = []
+        self.clear()
         snapshot = self._session.snapshot
-        if snapshot is None or snapshot.bookmarks is None:
-            return
-        groups = {"": snapshot.bookmarks.own, " on another branch": snapshot.bookmarks.others}
-        for where, bookmarks in groups.items():
-            self.entries.append(QAction(self))
-            self.entries[-1].setSeparator(True)
-            for bookmark in bookmarks:
-                text = f"Step {bookmark.step}{where}: {short(bookmark.text)}".removesuffix(": ")
-                entry = QAction(text.replace("&", "&&"), self)
-                entry.triggered.connect(
-                    partial(lambda to, _: self._session.request("go_to_bookmark", to), bookmark)
-                )
-                self.entries.append(entry)
-        self._menu.addActions(self.entries)
+        if snapshot is not None and snapshot.bookmarks is not None:
+            keeps_secrets = has_pending_question(snapshot)
+            for bookmark in snapshot.bookmarks.own:
+                self._add(bookmark, "", keeps_secrets and bookmark.step > snapshot.position)
+            if snapshot.bookmarks.others:
+                self.addSeparator()
+            for bookmark in snapshot.bookmarks.others:
+                self._add(bookmark, " on another branch", keeps_secrets)
+        if self.isEmpty() and (placeholder := self.addAction("No bookmarks yet")):
+            placeholder.setEnabled(False)
+
+    def _add(self, bookmark: Bookmark, branch: str, is_hidden: bool) -> None:
+        caption = HIDDEN if is_hidden else short(bookmark.text)
+        text = f"Step {bookmark.step}{branch}"
+        if caption:
+            text += f": {caption}"
+        go_there = partial(self._session.request, "go_to_bookmark", bookmark)
+        self.addAction(text.replace("&", "&&"), go_there)

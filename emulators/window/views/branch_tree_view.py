@@ -7,15 +7,15 @@ from difflib import SequenceMatcher
 from itertools import takewhile
 
 from PyQt6.QtCore import QSize, Qt
-from PyQt6.QtGui import QColor, QFont, QPainter, QPixmap, QShowEvent
+from PyQt6.QtGui import QColor, QFont, QPainter, QPixmap, QResizeEvent, QShowEvent
 from PyQt6.QtWidgets import (
     QFrame,
     QHBoxLayout,
     QHeaderView,
     QLabel,
+    QSizePolicy,
     QTreeWidget,
     QTreeWidgetItem,
-    QVBoxLayout,
     QWidget,
 )
 
@@ -28,7 +28,8 @@ from emulators.visualization.sentences import words_of
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import BranchView, Snapshot
 from emulators.window.views.network_canvas import paint_pieces
-from emulators.window.widgets.basic import Button, TallRows, describe_widget
+from emulators.window.views.open_questions import HIDDEN, has_pending_question
+from emulators.window.widgets.basic import FlatButton, TallRows, describe_widget
 from emulators.window.widgets.theme import Theme
 
 _MINIATURE = QSize(260, 170)
@@ -56,11 +57,12 @@ class HistoryView(QWidget):
         self.tree.setUniformRowHeights(True)
         self.tree.setItemDelegate(TallRows(self.tree))
         self.miniature = QLabel(self)
-        self.miniature.setFixedSize(_MINIATURE)
+        self.miniature.setFixedWidth(_MINIATURE.width())
+        self.miniature.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Ignored)
+        self.miniature.setAlignment(Qt.AlignmentFlag.AlignCenter)
         self.miniature.setAccessibleName("Miniature")
         self.miniature.setAccessibleDescription("The last view of the branch under the pointer")
-        self.button = Button("Compare", self)
-        self.button.setToolTip("Put the two selected branches side by side, event by event")
+        self.button = FlatButton("Compare", "Select two branches to put them side by side", self)
         self.button.setEnabled(False)
         self.pairs = QTreeWidget(self)
         self.pairs.setAccessibleName("Comparison")
@@ -81,25 +83,19 @@ class HistoryView(QWidget):
         self.tree.itemClicked.connect(self._on_click)
         self.tree.itemActivated.connect(lambda item, column: self._travel(item))
         self.tree.currentItemChanged.connect(self._on_current)
-        self.tree.itemSelectionChanged.connect(
-            lambda: self.button.setEnabled(len(self.tree.selectedItems()) == 2)
-        )
+        self.tree.itemSelectionChanged.connect(self._enable_comparison)
         self.button.clicked.connect(self.compare)
         session.moved.connect(self._on_moved)
         session.compared.connect(self._on_compared)
         session.theme_changed.connect(lambda theme: self.show_miniature(self._here))
 
     def _lay_out(self) -> None:
-        side = QVBoxLayout()
-        self.button.setFixedWidth(_MINIATURE.width())
-        side.addWidget(self.button)
-        side.addWidget(self.miniature)
-        side.addStretch(1)
         layout = QHBoxLayout(self)
         layout.setContentsMargins(0, 0, 4, 0)
         layout.addWidget(self.tree, 2)
         layout.addWidget(self.pairs, 3)
-        layout.addLayout(side)
+        layout.addWidget(self.button, 0, Qt.AlignmentFlag.AlignTop)
+        layout.addWidget(self.miniature)
 
     # -- the tree
 
@@ -110,6 +106,9 @@ class HistoryView(QWidget):
             self._build(snapshot)
         self._shown, self._here = snapshot.branches, snapshot.branch
         self._label(snapshot)
+        self._enable_comparison()
+        if has_pending_question(snapshot):
+            self.pairs.hide()
         if self.isVisible():
             self.show_miniature(snapshot.branch)
 
@@ -124,10 +123,13 @@ class HistoryView(QWidget):
         self.tree.expandAll()
 
     def _label(self, snapshot: Snapshot) -> None:
+        keeps_secrets = has_pending_question(snapshot)
         for branch in snapshot.branches:
             item = self._items[branch.number]
+            is_later = branch.at > snapshot.position
+            title = HIDDEN if keeps_secrets and is_later else branch.title
             here = branch.number == snapshot.branch
-            item.setText(0, ("● " if here else "○ ") + branch.title)
+            item.setText(0, ("● " if here else "○ ") + title)
             item.setText(1, f"{branch.at} – {branch.steps}")
             font = QFont()
             font.setBold(here)
@@ -143,6 +145,11 @@ class HistoryView(QWidget):
         self.show_miniature(self._here)
         super().showEvent(event)
 
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Fit the small picture into the new height."""
+        super().resizeEvent(event)
+        self.show_miniature(self._here)
+
     def _on_current(self, item: QTreeWidgetItem | None, before: QTreeWidgetItem | None) -> None:
         if item is not None:
             self.show_miniature(item.data(0, _ROLE))
@@ -156,10 +163,20 @@ class HistoryView(QWidget):
     def show_miniature(self, number: int) -> None:
         """Show a small picture of the last known state of a branch."""
         snapshot = self.session.miniatures.get(number)
-        if snapshot is not None:
-            self.miniature.setPixmap(miniature(snapshot, self.session.theme, self.font()))
+        is_secret = number != self._here and has_pending_question(self.session.snapshot)
+        if snapshot is None or is_secret:
+            self.miniature.clear()
+            return
+        size = _MINIATURE.scaled(
+            _MINIATURE.boundedTo(self.size()), Qt.AspectRatioMode.KeepAspectRatio
+        )
+        self.miniature.setPixmap(miniature(snapshot, self.session.theme, self.font(), size))
 
     # -- comparing
+
+    def _enable_comparison(self) -> None:
+        has_two = len(self.tree.selectedItems()) == 2
+        self.button.setEnabled(has_two and not has_pending_question(self.session.snapshot))
 
     def compare(self) -> None:
         """Show the events of the two selected branches side by side."""
@@ -190,16 +207,14 @@ def _words(event: EventRow | None) -> str:
     return "" if event is None else f"{event.row}  {words_of(event)}"
 
 
-def miniature(snapshot: Snapshot, theme: Theme, font: QFont) -> QPixmap:
+def miniature(snapshot: Snapshot, theme: Theme, font: QFont, size: QSize = _MINIATURE) -> QPixmap:
     """Return a small picture of the network for a snapshot."""
-    pixmap = QPixmap(_MINIATURE)
+    pixmap = QPixmap(size)
     pixmap.fill(QColor(theme.surface))
-    em = _MINIATURE.width() / _ACROSS
+    em = size.width() / _ACROSS
     board = Boards().of(snapshot.step, (), len(snapshot.waiting))
     flights = [Flight(message.source, message.destination, 0) for message in snapshot.waiting]
-    picture = NetworkPicture(
-        board, (_ACROSS, _MINIATURE.height() / em), flights, lambda row: Pill()
-    )
+    picture = NetworkPicture(board, (_ACROSS, size.height() / em), flights, lambda row: Pill())
     with QPainter(pixmap) as painter:
         paint_pieces(painter, picture.pieces, theme, font, em)
     return pixmap

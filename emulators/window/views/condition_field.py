@@ -9,6 +9,7 @@ from PyQt6.QtGui import QFocusEvent, QKeyEvent
 from PyQt6.QtWidgets import QListWidget
 
 from emulators.window.model.session import Session
+from emulators.window.views.open_questions import has_open_question
 from emulators.window.widgets.basic import LineEdit, describe_widget
 from emulators.window.widgets.theme import MARGIN
 
@@ -50,7 +51,9 @@ class ConditionField(LineEdit):
         """Ask the run for conditions."""
         super().focusInEvent(event)
         self._typed = ""
-        if self._session is not None:
+        self._found = {}
+        # The offers name what is about to happen, which might answer a question.
+        if self._session is not None and not has_open_question(self._session.snapshot):
             self._session.request("offer_conditions")
 
     def focusOutEvent(self, event: QFocusEvent | None) -> None:  # noqa: N802

@@ -1,270 +1,287 @@
-"""Headline of the window: the step at hand in one large sentence, and the verdicts so far."""
+"""The headline of the window: one large sentence, one small line, and the last key moment.
+
+The three share a height that stays the same from step to step, so that the pictures below do not
+jump. A long sentence gets smaller type or a second line, and the notes of the small line give way.
+Only what cannot be read otherwise, such as a long error message, makes the headline higher.
+"""
 
 from __future__ import annotations
 
-import re
-from collections.abc import Sequence
-from html import escape
+from collections.abc import Callable
+from functools import partial
 from math import ceil
+from typing import NamedTuple
 
-from PyQt6.QtCore import QEvent, QPoint, Qt
-from PyQt6.QtGui import QFontMetricsF, QPainter, QPaintEvent
-from PyQt6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QWidget
+from PyQt6.QtCore import QEvent, Qt
+from PyQt6.QtGui import QMouseEvent
+from PyQt6.QtWidgets import QVBoxLayout, QWidget
 
-from emulators.base.outcomes import BAD, GOOD, NEUTRAL, SIGNS
-from emulators.visualization.description import Light, Part, Step
-from emulators.visualization.failure.indicators import Label, lines_of, tone_of
-from emulators.visualization.failure.wording import headed_by_failure, printed_before_failure
+from emulators.base.outcomes import BAD
+from emulators.visualization.description import KeyMoment, Part, Sentence, Step
+from emulators.visualization.failure.wording import headed_by_failure, is_headline
 from emulators.visualization.sentences import plain
+from emulators.visualization.story import Caption
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.widgets.basic import changes_room
-from emulators.window.widgets.text_block import Span, TextBlock, fitted, spans_of
-from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, sized
+from emulators.window.views import headline_text
+from emulators.window.widgets.basic import changes_room, signal
+from emulators.window.widgets.text_block import (
+    Span,
+    TextBlock,
+    TextRow,
+    fitted,
+    line_height,
+    spans_of,
+)
+from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, as_tooltip, blend
 
-_SMALLER = 0.62
-_ONE_LINE = 0.65
-"""Share of its size down to which the headline stays in one line."""
-_BESIDE_CAPTIONS = 0.8
-"""Share of its size that the headline has in a presentation, if captions lead there."""
-_LINE = 1.35
-"""Height of a line, in sizes of its letters."""
-_NAMES = "names"
 _LOADING = Step(0, 0, sentence=(Part("Loading …"),))
 _NO_RUN = Step(
-    0, 0, sentence=(Part("The run cannot start"),), detail="fix it and press Space", tone=BAD
+    0, 0, sentence=(Part("The run cannot start"),), detail="Fix it and press Space", tone=BAD
 )
+_MAX_SIZE = 64.0
+_FULL_VIEW_SCALE = 0.84
+"""The full view has smaller type, which leaves more room for its panes."""
+_NOTE_SCALE, _KEY_MOMENT_SCALE = 0.56, 0.6
+_MIN_LEAD_SIZE = 20
+"""Pixels below which a sentence no longer looks like a headline."""
+_ONE_LINE_SCALE = 0.75
+"""A text stays in one line as long as it can keep this share of its size."""
+_PADDING = 3
+
+Styled = Callable[[float], list[Span]]
+"""A text that can be set in any size."""
 
 
-def largest_type(widget: QWidget) -> float:
-    """Return the size of the letters of the line that leads, in a widget as wide as the window."""
-    return min(64.0, max(1.5 * widget.fontInfo().pixelSize(), 0.029 * widget.width()))
+class _Sizes(NamedTuple):
+    """The sizes of the letters in pixels, if there is room for them."""
+
+    lead: float
+    note: float
+    key_moment: float
 
 
 class Headline(QWidget):
-    """One large sentence that says what happens, and a smaller line above it.
+    """Says what happens at the present step.
 
-    Long sentences get smaller type, then more lines. The height stays as long as they fit.
-    Below a failure stands what the program has last printed.
+    The `lead` is the step's sentence, and the `note` its caption or its reason. In a presentation
+    and on a slide, a caption leads and the sentence is the note. Below them stand the last
+    `key_moment`, and the program's last `output` before a failure.
     """
+
+    double_clicked = signal()
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._session = session
         self._step = _LOADING
-        self.blocks: list[TextBlock] = []
-        session.moved.connect(
-            lambda snapshot: self._show(headed_by_failure(snapshot.step, session.events))
-        )
+        self._is_lecture_view = False
+        self._editor_height = 0
+        self._measured_for: object = None
+        self._usual_height = 0.0
+        steps = session.story.steps if session.story else ()
+        self._key_moments = {step.key_moment for step in steps if step.key_moment}
+        self.lead, self.note = TextRow(self), TextRow(self)
+        self.key_moment, self.output = TextRow(self), TextRow(self)
+        self.setAccessibleName("Current step")
+        self.key_moment.setAccessibleDescription("The last key moment")
+        session.moved.connect(self._on_moved)
         session.failed.connect(self._on_failed)
-        session.theme_changed.connect(lambda theme: self._lay_out())
+        session.theme_changed.connect(self._lay_out)
 
     @property
     def text(self) -> str:
-        """The sentence as plain text."""
+        """The sentence of the step as plain text."""
         return plain(self._sentence)
 
     @property
-    def _sentence(self) -> Sequence[Part]:
-        broadcast = self._session.step_filter.broadcasts and self._step.broadcast
-        return (broadcast or self._step).sentence
+    def caption(self) -> str:
+        """The caption, question or answer that is shown, or an empty text."""
+        styled = self._styled_caption()
+        spans = styled(LEAST_TYPE) if styled else []
+        return "".join(span.text for span in spans).removeprefix(headline_text.STAR).strip()
 
-    def _on_failed(self, text: str) -> None:
-        """Say that there is no run yet, where the exercise file could not be loaded."""
-        if self._session.snapshot is None:
-            self._show(_NO_RUN)
+    @property
+    def spoken_text(self) -> str:
+        """The step as a screen reader should say it."""
+        text = f"Step {self._step.number}: {self.text}"
+        return f"{text}. {self.caption}" if self.caption else text
 
-    def _show(self, step: Step) -> None:
-        self._step = step
-        self.setAccessibleName(self.text)
-        self.setAccessibleDescription(plain(step.above))
+    def show_lecture_view(self, on: bool) -> None:
+        """Switch between the lecture view and the full view."""
+        self._is_lecture_view = on
         self._lay_out()
 
-    def _lay_out(self) -> None:
-        step, theme, width = self._step, self._session.theme, self.width() - 2.0 * MARGIN
-        large, snapshot = largest_type(self), self._session.snapshot
-        if self._session.is_presented and snapshot is not None and snapshot.captions:
-            large *= _BESIDE_CAPTIONS
-        small = max(LEAST_TYPE, _SMALLER * large)
-        height = _LINE * (large + small)
-        ink = theme.muted if step.is_rule else theme.text
+    def add_editor(self, editor: QWidget) -> None:
+        """Take the fields in which a caption is typed. They stand in place of the small lines."""
+        layout = QVBoxLayout(self)
+        layout.setContentsMargins(0, 0, 0, _PADDING)
+        layout.setSizeConstraint(QVBoxLayout.SizeConstraint.SetNoConstraint)
+        layout.addWidget(editor, 0, Qt.AlignmentFlag.AlignBottom)
 
-        def above(size: float) -> list[Span]:
-            return spans_of(step.above, theme, size, ink)
+    def make_room_for_editor(self, height: int) -> None:
+        """Leave the bottom free for the fields of a caption. A height of 0 takes it back."""
+        self._editor_height = height
+        self._lay_out()
 
-        def headline(size: float) -> list[Span]:
-            detail = Span(f"   {step.detail}", max(LEAST_TYPE, _SMALLER * size), theme.muted)
-            spans = spans_of(self._sentence, theme, size, theme.of_tone(step.tone), bold=True)
-            return [*spans, detail] if step.detail else spans
-
-        self.blocks = [fitted(above, small, self.font(), width)] if step.above else []
-        taken = sum(block.height for block in self.blocks)
-        below = fitted(headline, large, self.font(), width)
-        if below.size < _ONE_LINE * large:
-            below = fitted(headline, large, self.font(), width, height - taken)
-        if below.size < small:  # it would be no headline any more
-            below = fitted(headline, small, self.font(), width, 3 * _LINE * small)
-        self.blocks.append(below)
-        height = max(height, taken + below.height)
-        if printed := self._printed_spans():
-            self.blocks.append(TextBlock(printed, self.font(), width))
-            height += self.blocks[-1].height
-        self.setFixedHeight(ceil(height))
-        self.update()
-
-    def _printed_spans(self) -> list[Span]:
-        """Return the last lines of output side by side, which leaves room for the explanation."""
-        parts: list[Part] = []
-        for label, text in printed_before_failure(self._step):
-            parts += [label, Part(f"{text}     ")]
-        theme = self._session.theme
-        return spans_of(parts, theme, LEAST_TYPE, theme.text)
+    def show_step(self, step: Step) -> None:
+        """Show the sentences of a step."""
+        self._step = step
+        self._lay_out()
 
     def event(self, event: QEvent | None) -> bool:
-        """Adapt the letters to another width or type."""
+        """Adapt the letters to another width or font."""
         if changes_room(event):
             self._lay_out()
         return super().event(event)
 
-    def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
-        """Paint the line above and the headline, with even room around them."""
-        gap = (self.height() - sum(block.height for block in self.blocks)) / (len(self.blocks) + 1)
-        top = gap
-        with QPainter(self) as painter:
-            for block in self.blocks:
-                block.paint(painter, MARGIN, top)
-                top += block.height + gap
+    def mouseDoubleClickEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
+        """Ask for the fields in which the caption is changed."""
+        if self.caption:
+            self.double_clicked.emit()
 
+    def _on_moved(self, snapshot: Snapshot) -> None:
+        self.show_step(headed_by_failure(snapshot.step, self._session.events))
 
-class Header(QWidget):
-    """Line at the top: which run this is, and its lights, which open a `listing`.
+    def _on_failed(self, text: str) -> None:
+        """Say that there is no run yet, if the exercise file could not be loaded."""
+        if self._session.snapshot is None:
+            self.show_step(_NO_RUN)
 
-    Before a known failure it says so. A class is shown neither that, nor the seed and the arrow.
-    """
+    # -- the texts
 
-    def __init__(self, session: Session, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self._session = session
-        self._shown: object = None
-        self.title, self.lights = QLabel(self), QLabel(self)
-        for label in (self.title, self.lights):
-            label.setTextFormat(Qt.TextFormat.RichText)
-        self.title.setAccessibleName("Run")
-        self.lights.setAccessibleName("Properties")
-        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
-        self.lights.setFocusPolicy(Qt.FocusPolicy.NoFocus)
-        self.lights.linkActivated.connect(self._on_link)
-        self.listing, self._popup = QLabel(), QMenu(self)
-        self.listing.setAccessibleName("All properties")
-        self.listing.setTextFormat(Qt.TextFormat.RichText)
-        self.listing.setWordWrap(True)
-        inside = QHBoxLayout(self._popup)
-        inside.setContentsMargins(*[MARGIN // 2] * 4)
-        inside.addWidget(self.listing)
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(MARGIN, 6, MARGIN, 2)
-        layout.addWidget(self.title, 1)
-        layout.addWidget(self.lights)
-        session.moved.connect(lambda snapshot: self.refresh())
-        session.theme_changed.connect(lambda theme: self.refresh())
+    @property
+    def _sentence(self) -> Sentence:
+        broadcast = self._session.step_filter.broadcasts and self._step.broadcast
+        return (broadcast or self._step).sentence
 
-    def _on_link(self, link: str) -> None:
-        if link == _NAMES:
-            self.open_listing()
-        else:
-            self._session.request("go_to", int(link))
-
-    def open_listing(self) -> None:
-        """Show all properties with what they mean, below the lights."""
-        if self._session.snapshot is None or not self._session.snapshot.lights:
-            self._session.noted.emit("No properties are checked in this run")
-            return
-        width = min(self.width() - 3 * MARGIN, _LISTING * LEAST_TYPE)
-        self.listing.setFont(sized(self.font(), LEAST_TYPE))
-        self._popup.setFixedSize(width + MARGIN, self.listing.heightForWidth(width) + MARGIN)
-        corner = QPoint(self.width() - MARGIN - self._popup.width(), self.height())
-        self._popup.popup(self.mapToGlobal(corner))
-
-    def event(self, event: QEvent | None) -> bool:
-        """Show as much as there is room for, when the width or the type changes."""
-        if changes_room(event):
-            self.refresh()
-        return super().event(event)
-
-    def refresh(self) -> None:
-        """Show the run and its verdicts so far; the lights get their room first."""
-        snapshot, theme = self._session.snapshot, self._session.theme
-        if snapshot is None:
-            return
-        is_presented, warning = self._session.is_presented, self._warning(snapshot)
-        said = (snapshot.title, snapshot.about, snapshot.lights, snapshot.ended, warning)
-        if self._shown == (shown := (said, theme, self.width(), self.font())):
-            return
-        self._shown = shown
-        room = self.width() - 2 * MARGIN - self._width(f"{snapshot.title}{_GAP}", bold=True)
-        for lights in lines_of(snapshot.lights, snapshot.ended):
-            line = warning + [_dimmed(label) if warning else label for label in lights]
-            width = self._width(_OPENS) + sum(
-                self._width(label.text + _GAP, label.tone == BAD) for label in line
-            )
-            if width <= room:
-                break
-        has_arrow = bool(lights) and not is_presented
-        if has_arrow and line[-1].step < 0:
-            line[-1] = line[-1]._replace(text=line[-1].text + _OPENS)
-        elif has_arrow:
-            line.append(Label(_OPENS, BAD))
-        self.lights.setText(_GAP.join(map(self._link, line)))
-        self.lights.setToolTip("Click to see all properties" if lights else "")
-        self.listing.setText(self._table(snapshot.lights, snapshot.ended))
-        about = re.sub(r", seed -?\d+", "", snapshot.about) if is_presented else snapshot.about
-        while about and self._width(about + _GAP) > room - width:
-            about = about[: max(0, about.rfind(" · "), about.rfind(", "))]
-        self.title.setText(
-            f"<b>{escape(snapshot.title)}</b>&nbsp;&nbsp;"
-            f"<span style='color:{theme.muted}'>{escape(about)}</span>"
-        )
-        self.title.setToolTip(escape(snapshot.about))
-
-    def _warning(self, snapshot: Snapshot) -> list[Label]:
-        """Return a label that leads to the failure, if that is known to come."""
-        if not snapshot.fails_later or self._session.is_presented or self._session.story:
-            return []
-        step = snapshot.failure_step
-        where = "the end" if step == snapshot.end else f"step {step}"
-        return [Label(f"{SIGNS[BAD]} this run fails at {where}", BAD, step)]
-
-    def _link(self, label: Label) -> str:
-        """Return a label as HTML that leads to the step of a violation, or to the listing."""
+    def _styled_sentence(self, size: float, bold: bool = True) -> list[Span]:
         theme = self._session.theme
-        ink = theme.of_tone(label.tone) if label.tone else theme.muted
-        style = f"color:{ink}; text-decoration:none"
-        style += "; font-weight:bold" * (label.tone == BAD)
-        target = label.step if label.step >= 0 else _NAMES
-        return f"<a style='{style}' href='{target}'>{escape(label.text)}</a>"
+        return spans_of(self._sentence, theme, size, theme.of_tone(self._step.tone), bold)
 
-    def _table(self, lights: Sequence[Light], has_ended: bool) -> str:
-        """Return HTML with the name of each property, and what is known of it."""
-        rows, note = [], "" if has_ended else f"<p><b>{_SO_FAR}</b></p>"
-        for light in sorted(lights, key=lambda light: light.holds is not False):
-            tone = tone_of(light, has_ended)
-            text = f"{SIGNS[tone]} {light.title}"
-            style = f"color:{self._session.theme.of_tone(tone)}; white-space:nowrap"
-            rows.append(f"<tr><td style='{style}'>{escape(text)}<td>{escape(light.text)}")
-        return f"{note}<table cellspacing='0' cellpadding='4'>{''.join(rows)}</table>"
+    def _styled_caption(self) -> Styled | None:
+        snapshot = self._session.snapshot
+        if snapshot is None or snapshot.caption is None or self._editor_height:
+            return None
+        return self._style_caption(snapshot.caption, snapshot.is_answered)
 
-    def _width(self, text: str, bold: bool = False) -> float:
-        font = sized(self.font(), self.fontInfo().pixelSize(), bold)
-        return QFontMetricsF(font).horizontalAdvance(text)
+    def _style_caption(self, caption: Caption, is_answered: bool) -> Styled:
+        theme, leads = self._session.theme, self._session.is_presented
+        return partial(headline_text.caption_spans, caption, is_answered, theme, leads)
 
+    # -- fitting them in
 
-def _dimmed(label: Label) -> Label:
-    """Return a label without its green, which would look like a success."""
-    return label._replace(tone=NEUTRAL) if label.tone == GOOD else label
+    @property
+    def _width(self) -> float:
+        return self.width() - 2.0 * MARGIN
 
+    @property
+    def _sizes(self) -> _Sizes:
+        lead = min(_MAX_SIZE, max(1.5 * self.fontInfo().pixelSize(), 0.029 * self.width()))
+        if not (self._is_lecture_view or self._session.is_presented):
+            lead *= _FULL_VIEW_SCALE
+        return _Sizes(
+            lead, max(LEAST_TYPE, _NOTE_SCALE * lead), max(LEAST_TYPE, _KEY_MOMENT_SCALE * lead)
+        )
 
-_GAP = "\u00a0" * 4
-_OPENS = "\u00a0▾"
-_SO_FAR = "✓ means not violated so far. Some properties can only be checked at the end."
-_LISTING = 60
-"""The width of the listing, in sizes of its letters."""
+    def _fit_line(self, styled: Styled, size: float) -> TextBlock:
+        """Return a text in one line, or in as many as it needs in the smallest type."""
+        return fitted(styled, size, self.font(), self._width)
+
+    def _fit_lead(self, styled: Styled, height: float) -> TextBlock:
+        """Return the large sentence in one line if it stays large there, or else in a height."""
+        size = self._sizes.lead
+        size *= min(1.0, (height + 0.5) / line_height(self.font(), size))
+        block = self._fit_line(styled, size)
+        if block.lines > 1 or block.size < _ONE_LINE_SCALE * self._sizes.lead:
+            block = fitted(styled, size, self.font(), self._width, height)
+        return block
+
+    def _fit_key_moment(self, moment: KeyMoment) -> TextBlock:
+        styled = partial(headline_text.key_moment_spans, moment, self._session.theme)
+        return self._fit_line(styled, self._sizes.key_moment)
+
+    def _fit_notes(self, notes: list[Sentence], keeps_all: bool) -> TextBlock | None:
+        """Return as many of the last notes as fit into one line, but at least one."""
+        block = None
+        for first in range(len(notes)):
+            styled = partial(headline_text.note_spans, notes[first:], self._session.theme)
+            block = self._fit_line(styled, self._sizes.note)
+            if block.lines == 1 or keeps_all:
+                break
+        return block
+
+    def _height_for_all_steps(self) -> float:
+        """Return a height that has room for every caption and key moment that is known."""
+        snapshot, sizes, font = self._session.snapshot, self._sizes, self.font()
+        captions = snapshot.captions if snapshot else ()
+        state = (captions, self.width(), sizes, font, self._session.is_presented)
+        if state != self._measured_for:
+            self._measured_for = state
+            note_heights = [
+                self._fit_line(self._style_caption(caption, is_answered), sizes.note).height
+                for caption in captions
+                for is_answered in (False, True)
+            ]
+            key_heights = [self._fit_key_moment(moment).height for moment in self._key_moments]
+            self._usual_height = (
+                line_height(font, sizes.lead)
+                + max([line_height(font, sizes.note), *note_heights])
+                + max([line_height(font, sizes.key_moment), *key_heights])
+                + 2 * _PADDING
+            )
+        return self._usual_height
+
+    def _fit_lead_and_note(self, height: float) -> tuple[TextBlock, TextBlock | None]:
+        """Divide a height between the large sentence and the small line."""
+        step, caption = self._step, self._styled_caption()
+        styled_lead: Styled = self._styled_sentence
+        note_must_stay = step.is_end or is_headline(step)
+        if self._editor_height:
+            note = None
+        elif caption is None:
+            note = self._fit_notes(headline_text.notes_of(step), note_must_stay)
+        elif self._session.is_presented:
+            styled_lead = caption
+            note = self._fit_line(partial(self._styled_sentence, bold=False), self._sizes.note)
+        else:
+            note_must_stay = True
+            note = self._fit_line(caption, self._sizes.note)
+
+        room = height - (note.height if note else 0)
+        lead = self._fit_lead(styled_lead, room)
+        if (lead.size < _MIN_LEAD_SIZE or lead.height > room) and not note_must_stay:
+            return self._fit_lead(styled_lead, height), None
+        return lead, note
+
+    def _lay_out(self) -> None:
+        step, theme = self._step, self._session.theme
+        height = self._height_for_all_steps()
+        is_key_step = step.key_moment is not None and step.key_moment.step == step.number
+        key_moment = None
+        if step.key_moment is not None and not is_key_step and not self._editor_height:
+            key_moment = self._fit_key_moment(step.key_moment)
+        room = height - self._editor_height
+        if key_moment is not None:
+            room -= key_moment.height + 2 * _PADDING
+        lead, note = self._fit_lead_and_note(room)
+
+        # An ordinary sentence stands at the same height, whether or not it has a note.
+        lead_height = max(lead.height, line_height(self.font(), self._sizes.lead))
+        note_height = note.height if note else line_height(self.font(), self._sizes.note)
+        top = max(0.0, (room - lead_height - note_height) / 2)
+        lead_height = max(lead.height, min(lead_height, room - (note.height if note else 0)))
+        highlight = blend(theme.window, theme.lit, 0.7)
+        is_lead_lit = is_key_step and not (self.caption and self._session.is_presented)
+        lead_top = top + (lead_height - lead.height) / 2
+        self.lead.place(lead, lead_top, highlight if is_lead_lit else "")
+        bottom = self.note.place(note, top + lead_height)
+        bottom = self.key_moment.place(key_moment, max(bottom, room) + _PADDING, highlight)
+        printed = headline_text.output_spans(step, theme, LEAST_TYPE)
+        output = TextBlock(printed, self.font(), self._width) if printed else None
+        bottom = self.output.place(output, bottom)
+        self.setFixedHeight(ceil(max(height, bottom + self._editor_height - _PADDING) + _PADDING))
+
+        notes = "; ".join(plain(note) for note in headline_text.notes_of(step))
+        self.setAccessibleDescription(self.spoken_text)
+        self.setToolTip(as_tooltip(notes))

@@ -25,11 +25,11 @@ from emulators.visualization.network.partition_gesture import SHORTEST, Stroke, 
 from emulators.visualization.partitions import Partition, partition_of
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.why_questions.question_parser import question_of, subject_of_mark
-from emulators.window.actions import message_menu
 from emulators.window.model.answers import Question
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit
 from emulators.window.views.device_menu import device_menu, network_menu
+from emulators.window.views.message_menu import message_menu
 from emulators.window.views.network_canvas import NetworkCanvas
 from emulators.window.widgets.basic import describe_widget, open_menu
 from emulators.window.widgets.theme import as_tooltip, next_in_circle, qpoint

@@ -6,20 +6,19 @@ from PyQt6.QtCore import QModelIndex, Qt
 from PyQt6.QtWidgets import (
     QHBoxLayout,
     QListWidget,
-    QTextBrowser,
     QVBoxLayout,
     QWidget,
 )
 
-from emulators.window.actions import controls_as_html, message_menu
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.branch_tree_view import HistoryView
 from emulators.window.views.condition_field import ConditionField
 from emulators.window.views.device_menu import device_menu
+from emulators.window.views.message_menu import message_menu
 from emulators.window.views.tables import DeviceTable, EventView, TransitTable, offer_why
 from emulators.window.widgets.basic import (
-    Button,
+    FlatButton,
     OutputText,
     TableView,
     TextTabs,
@@ -42,9 +41,6 @@ class Panels(TextTabs):
         self.history = HistoryView(session)
         self.output = OutputView(session)
         self.breakpoints = BreakpointView(session)
-        self.controls = QTextBrowser()
-        describe_widget(self.controls, "Keys", "All actions and their keys")
-        self.controls.setFrameShape(QTextBrowser.Shape.NoFrame)
         self.panels: dict[str, QWidget] = {
             "In transit": self.transit,
             "Events": self.events,
@@ -52,16 +48,10 @@ class Panels(TextTabs):
             "History": self.history,
             "Output": self.output,
             "Breakpoints": self.breakpoints,
-            "Keys": self.controls,
         }
         for title, panel in self.panels.items():
             if session.story is None or title not in _OF_PROGRAMS:
                 self.addTab(panel, title)
-        session.theme_changed.connect(lambda theme: self._show_controls())
-        self._show_controls()
-
-    def _show_controls(self) -> None:
-        self.controls.setHtml(controls_as_html(self.session.theme, self.session.story is not None))
 
 
 class DeviceList(TableView):
@@ -160,8 +150,7 @@ class BreakpointView(QWidget):
         self.setFocusProxy(self.list)
         self.field = ConditionField("Stop whenever this becomes true", session)
         self.field.returnPressed.connect(self.add)
-        self.button = Button("Remove", self)
-        self.button.setToolTip("Remove the selected breakpoint")
+        self.button = FlatButton("Remove", "Remove the selected breakpoint", self)
         self.button.clicked.connect(self.remove)
         line = QHBoxLayout()
         line.addWidget(self.field, 1)

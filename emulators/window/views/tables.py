@@ -25,6 +25,7 @@ from emulators.visualization.description import DeviceView, EventRow
 from emulators.visualization.sentences import words_of
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
+from emulators.window.views.open_questions import has_pending_question
 from emulators.window.widgets.basic import LineEdit, TableView, describe_widget
 from emulators.window.widgets.theme import Theme
 
@@ -266,7 +267,7 @@ class EventView(QWidget):
         self.device = QComboBox(self)
         self.kind = QComboBox(self)
         self.text = LineEdit(self)
-        self._kinds: list[str] = []
+        self._first_row_of_kind: dict[str, int] = {}
         self.setFocusProxy(self.list)
         self._lay_out()
         self.device.addItem(_ALL)
@@ -320,10 +321,15 @@ class EventView(QWidget):
             self.device.clear()
             names = (view.name or str(view.index) for view in snapshot.devices)
             self.device.addItems([_ALL, *names])
+        if has_pending_question(snapshot):
+            for name, row in list(self._first_row_of_kind.items()):
+                if row >= snapshot.kept:  # it was seen before the user went back
+                    del self._first_row_of_kind[name]
+                    self.kind.removeItem(self.kind.findText(name))
         for event in snapshot.events:
             for name in (event.kind, event.type):
-                if name and name not in self._kinds:
-                    self._kinds.append(name)
+                if name and name not in self._first_row_of_kind:
+                    self._first_row_of_kind[name] = event.row
                     self.kind.addItem(name)
 
     # -- following

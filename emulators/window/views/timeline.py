@@ -5,21 +5,27 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from PyQt6.QtCore import QEvent, QPointF, QRectF, QSignalBlocker, Qt
-from PyQt6.QtGui import QFontMetricsF, QHelpEvent, QMouseEvent, QPainter, QPaintEvent
+from PyQt6.QtGui import QFontMetricsF, QHelpEvent, QMouseEvent, QPainter, QPaintEvent, QPalette
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSlider, QToolTip, QWidget
 
+from emulators.base.device_names import Names, device_name, with_names
 from emulators.visualization.landmarks import ACTION, FAULT, INSIDE, REPAIR
 from emulators.visualization.slider_labels import Label, placed
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
-from emulators.window.views.caption import STAR
+from emulators.window.views.headline_text import STAR, clock_of
+from emulators.window.views.open_questions import (
+    has_open_question,
+    has_pending_question,
+    later_captions,
+)
 from emulators.window.widgets.basic import changes_room, describe_widget
 from emulators.window.widgets.theme import as_tooltip, color, draw_cross, pen
 
 _LOOKS = {
     FAULT: ("✗", "bad"),
     REPAIR: ("✓", "good"),
-    ACTION: ("●", "text"),
+    ACTION: ("●", "muted"),
     INSIDE: ("", "inside"),
 }
 """The sign and the color of each kind of landmark."""
@@ -41,18 +47,21 @@ class _Pin(NamedTuple):
     ink: str
     text: str
     tip: str
+    short_text: str = ""
 
 
 class Timeline(QSlider):
     """Slider over the run, with its failure, its bookmarks, its faults and a person's actions.
 
-    A click on one of them goes there. A label is whole, or only its star. A presentation gives
-    nothing away: of what is still to come, it shows only the stars.
+    A click on one of them goes there. A label is whole, or only its star. A class is not told
+    what is still to come, and nobody is before a question: only the stars of later bookmarks are
+    shown then. While a question is open, not even those are.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(Qt.Orientation.Horizontal, parent)
         self._session = session
+        self.is_lecture_view = False
         describe_widget(
             self, "Timeline", "The position in this run; drag it to move through the run"
         )
@@ -65,7 +74,7 @@ class Timeline(QSlider):
         self._fit()
 
     def _fit(self) -> None:
-        self.setFixedHeight(self.fontMetrics().height() + 2 * _KNOB + 6)
+        self.setFixedHeight(self.fontMetrics().height() + 2 * _KNOB + 4)
 
     def x_of(self, position: int) -> float:
         """Return where a step is on the slider."""
@@ -83,24 +92,31 @@ class Timeline(QSlider):
         return self._labels
 
     @property
+    def _has_class(self) -> bool:
+        return self.is_lecture_view or self._session.is_presented
+
+    @property
     def _last_told(self) -> int:
         """The last step of which the slider says what happens."""
-        return self.value() if self._session.is_presented else self.maximum()
+        snapshot = self._session.snapshot
+        if snapshot is not None and (self._has_class or has_pending_question(snapshot)):
+            return snapshot.position
+        return self.maximum()
 
     def _lay_out(self) -> None:
         snapshot = self._session.snapshot
         if snapshot is None:
             return
-        told = self._last_told
-        wanted = (snapshot.captions, snapshot.landmarks, told, self.maximum(), self.width())
-        if (wanted, self.font()) == self._laid_out:
+        last_told = self._last_told
+        state = (
+            (snapshot.captions, snapshot.caption, snapshot.is_answered, snapshot.landmarks),
+            (last_told, self._has_class, self.maximum(), self.width(), self.font()),
+        )
+        if state == self._laid_out:
             return
-        self._laid_out = wanted, self.font()
-        self._pins = [
-            pin if pin.step <= told else pin._replace(text="", tip="")
-            for pin in _pins_of(snapshot)
-            if pin.step <= (self.maximum() if pin.sign == STAR else told)
-        ]
+        self._laid_out = state
+        self._pins = _bookmark_pins(snapshot, tells_all=last_told > snapshot.position)
+        self._pins += _landmark_pins(snapshot, last_told, self._session.names)
         metrics = QFontMetricsF(self.font())
         self._labels = placed(
             self._wishes(),
@@ -111,19 +127,24 @@ class Timeline(QSlider):
 
     def _wishes(self) -> list[Label]:
         """Return the labels that are wanted, the most important first."""
-        stars = [number for number, pin in enumerate(self._pins) if pin.sign == STAR]
-        others = [number for number, pin in enumerate(self._pins) if pin.sign != STAR and pin.text]
-        faults = [number for number in others if self._pins[number].sign != _LOOKS[ACTION][0]]
-        others = others[:: len(others) // _MOST_LABELLED + 1]
-        named = stars * (not self._session.is_presented)  # there the caption is large already
-        rounds = [(stars, False), (faults[:_FIRST_FAULTS], True), (named, True), (others, True)]
-        return [
-            Label(number, self.x_of(pin.step), f"{pin.sign} {pin.text * has_words}".strip())
-            for numbers, has_words in rounds
-            for number in numbers[: 2 * _MOST_LABELLED]
-            for pin in [self._pins[number]]
-            if not has_words or len(pin.text) <= _LONGEST
-        ]
+        pins = list(enumerate(self._pins))
+        stars = [(number, pin) for number, pin in pins if pin.sign == STAR][: 2 * _MOST_LABELLED]
+        marks = [(number, pin) for number, pin in pins if pin.sign != STAR and pin.text]
+        faults = [(number, pin) for number, pin in marks if pin.sign != _LOOKS[ACTION][0]]
+        marks = marks[:: len(marks) // _MOST_LABELLED + 1]
+
+        texts = [(number, "") for number, _ in stars]
+        texts += [(number, pin.text) for number, pin in faults[:_FIRST_FAULTS]]
+        if not self._has_class:  # a class reads each caption in the headline
+            texts += [(number, pin.text) for number, pin in stars]
+        texts += [(number, pin.short_text) for number, pin in marks if pin.short_text]
+        texts += [(number, pin.text) for number, pin in marks]
+        wishes = []
+        for number, text in texts:
+            pin = self._pins[number]
+            if len(text) <= _LONGEST:
+                wishes.append(Label(number, self.x_of(pin.step), f"{pin.sign} {text}".strip()))
+        return wishes
 
     @property
     def failure(self) -> int | None:
@@ -148,7 +169,7 @@ class Timeline(QSlider):
             for (is_named, x), ink in sorted(ticks.items()):
                 half = _TICK if is_named else 2.5
                 painter.fillRect(QRectF(x - 1, y - half, 3, 2 * half), color(getattr(theme, ink)))
-            painter.setPen(pen(color(theme.inside if self.hasFocus() else theme.text), 2))
+            painter.setPen(pen(color(theme.text), 2))
             painter.setBrush(color(theme.surface))
             painter.drawEllipse(QPointF(here, y), _KNOB - 1, _KNOB - 1)
             if self.failure is not None:
@@ -222,34 +243,58 @@ class Timeline(QSlider):
         self.setSliderDown(False)
 
 
-def _pins_of(snapshot: Snapshot) -> list[_Pin]:
-    pins = [
-        _Pin(caption.step, STAR, "inside", caption.text, caption.text)
-        for caption in snapshot.captions
-    ]
-    return pins + [
-        _Pin(mark.step, *_LOOKS[mark.kind], mark.label, mark.sentence)
-        for mark in snapshot.landmarks
-    ]
+def _bookmark_pins(snapshot: Snapshot, tells_all: bool) -> list[_Pin]:
+    later = later_captions(snapshot)
+    pins = []
+    for caption in snapshot.captions:
+        if tells_all or caption not in later:
+            pins.append(_Pin(caption.step, STAR, "inside", caption.text, caption.text))
+        elif not has_open_question(snapshot):
+            pins.append(_Pin(caption.step, STAR, "inside", "", ""))
+    return pins
+
+
+def _landmark_pins(snapshot: Snapshot, last_step: int, names: Names) -> list[_Pin]:
+    pins = []
+    for mark in snapshot.landmarks:
+        if mark.step <= last_step:
+            sign, ink = _LOOKS[mark.kind]
+            label = with_names(mark.label, names) if mark.label else ""
+            short_label = ""
+            if mark.kind == ACTION and mark.device is not None:
+                short_label = device_name(mark.device, names)
+            pins.append(_Pin(mark.step, sign, ink, label, mark.sentence, short_label))
+    return pins
 
 
 class TimelineRow(QWidget):
-    """The slider, and beside it the number of the step."""
+    """The slider, and beside it the number of the step. The full view adds its round or time."""
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.session = session
         self.slider = Timeline(session, self)
         self.label = QLabel(self)
-        self.label.setAlignment(Qt.AlignmentFlag.AlignRight)
+        self.clock = QLabel(self)
+        self.clock.setTextFormat(Qt.TextFormat.PlainText)
+        for label in (self.clock, self.label):
+            label.setAlignment(Qt.AlignmentFlag.AlignRight)
+            label.setForegroundRole(QPalette.ColorRole.PlaceholderText)
         self._has_end = False
         layout = QHBoxLayout(self)
         layout.setContentsMargins(0, 0, 0, 0)
         layout.addWidget(self.slider, 1)
-        layout.addWidget(self.label, 0, Qt.AlignmentFlag.AlignBottom)
+        for label in (self.clock, self.label):
+            layout.addWidget(label, 0, Qt.AlignmentFlag.AlignBottom)
         self.slider.valueChanged.connect(self._on_value)
         session.moved.connect(self._on_moved)
         session.progressed.connect(self._on_progress)
+
+    def show_lecture_view(self, on: bool) -> None:
+        """Switch between the lecture view and the full view."""
+        self.clock.setVisible(not on)
+        self.slider.is_lecture_view = on
+        self.slider.update()
 
     def _on_value(self, value: int) -> None:
         self.session.request("go_to", value)
@@ -276,6 +321,8 @@ class TimelineRow(QWidget):
             slider.blockSignals(False)
             self._has_end = snapshot.end == slider.maximum()
             self._say(snapshot.position)
+        self.clock.setMinimumWidth(self.fontMetrics().horizontalAdvance("round 000"))
+        self.clock.setText(clock_of(snapshot.step))
         slider.update()
 
     def _say(self, position: int) -> None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from functools import partial
 from html import escape
 
@@ -10,6 +10,7 @@ from PyQt6.QtCore import (
     QAbstractItemModel,
     QEvent,
     QItemSelection,
+    QMargins,
     QModelIndex,
     QPoint,
     QRect,
@@ -51,7 +52,7 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.window.widgets.theme import MARGIN, Theme, as_tooltip, blend, pen
+from emulators.window.widgets.theme import MARGIN, Theme, as_tooltip, blend, pen, text_width
 
 
 def describe_widget(widget: QWidget, name: str, description: str) -> None:
@@ -78,6 +79,17 @@ def fit_to_screen(window: QWidget, width: int, height: int) -> None:
 _FRAME = QSize(16, 48)
 """Room for the border and the title of a window, whose size is known only once it is shown."""
 _ENTER = (Qt.Key.Key_Return, Qt.Key.Key_Enter)
+FOCUS_MARK_WIDTH = 3
+
+
+def claim_keys(event: QEvent | None, keys: Collection[Qt.Key]) -> bool:
+    """If Qt asks whether a widget needs one of these keys more than its window does, say yes."""
+    if not isinstance(event, QKeyEvent) or event.type() != QEvent.Type.ShortcutOverride:
+        return False
+    if event.key() not in keys:
+        return False
+    event.accept()
+    return True
 
 
 class LineEdit(QLineEdit):
@@ -89,9 +101,7 @@ class LineEdit(QLineEdit):
 
     def event(self, event: QEvent | None) -> bool:
         """Handle Tab and Return here, so that they trigger no action of the window."""
-        is_own = isinstance(event, QKeyEvent) and event.key() in (Qt.Key.Key_Tab, *_ENTER)
-        if event is not None and is_own and event.type() == QEvent.Type.ShortcutOverride:
-            event.accept()
+        if claim_keys(event, (Qt.Key.Key_Tab, *_ENTER)):
             return True
         return super().event(event)
 
@@ -117,48 +127,79 @@ class Button(QPushButton):
 
 
 class FlatButton(QPushButton):
-    """Button with round corners that never takes the keyboard.
+    """Button with round corners. A click leaves the keyboard focus where it is.
 
-    The one that `is_strong` is dark, and one that `is_lit` shows that something is switched on.
+    Only F6 or Tab gives it the focus. Space, Return and Tab then have their usual meaning, instead
+    of being keys of the window. One that `is_strong` is dark, and one that `is_lit` shows that
+    something is switched on.
     """
 
     def __init__(self, text: str, tip: str, parent: QWidget | None = None) -> None:
         super().__init__(text, parent)
         self.is_strong = self.is_lit = False
+        self.widest_text = ""
+        """The button is wide enough for this text too, so that it keeps its size."""
         self.setToolTip(tip)
-        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
 
     def sizeHint(self) -> QSize:  # noqa: N802
         """Return the size of the text with some room around it."""
-        metrics = self.fontMetrics()
-        width = metrics.horizontalAdvance(self.text()) * (1.15 if self.is_strong else 1)
-        return QSize(
-            round(max(width, 1.2 * metrics.height()) + 1.3 * metrics.height()),
-            metrics.height() + 14,
-        )
+        line = self.fontMetrics().height()
+        texts = (self.text(), self.widest_text)
+        width = max(text_width(self.font(), text, self.is_strong) for text in texts)
+        return QSize(round(max(width, 1.2 * line) + 1.3 * line), line + 14)
 
     def minimumSizeHint(self) -> QSize:  # noqa: N802
         """Return the usual size, so that the text is never cut."""
         return self.sizeHint()
+
+    def event(self, event: QEvent | None) -> bool:
+        """Keep Space, Return and Tab from triggering an action of the window."""
+        if claim_keys(event, (Qt.Key.Key_Space, Qt.Key.Key_Tab, *_ENTER)):
+            return True
+        return super().event(event)
+
+    def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
+        """Press the button with Return."""
+        if event is not None and event.key() in _ENTER:
+            self.click()
+        else:
+            super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the button in the colors of its palette."""
         colors, font = self.palette(), QFont(self.font())
         ground, ink = colors.button().color(), colors.buttonText().color()
         edge = QColor(blend(ground.name(), ink.name(), 0.35))
-        if self.is_strong:
+        if self.is_strong and self.isEnabled():
             ground, ink, edge = ink, ground, ink
         elif self.is_lit:
             ground, ink = colors.highlight().color(), colors.highlightedText().color()
+        if self.isDown():
+            ground = QColor(blend(ground.name(), ink.name(), 0.15))
         font.setBold(self.is_strong)
+        # The face shrinks, so that the focus mark stands clear of it in any color.
+        inset = 4.5 if self.hasFocus() else 0.5
         with QPainter(self) as painter:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(pen(edge))
-            painter.setBrush(QColor(blend(ground.name(), ink.name(), 0.15 * self.isDown())))
-            painter.drawRoundedRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5), 6, 6)
+            painter.setPen(pen(ground if self.hasFocus() else edge))
+            painter.setBrush(ground)
+            face = QRectF(self.rect()).adjusted(inset, inset, -inset, -inset)
+            painter.drawRoundedRect(face, 5, 5)
             painter.setPen(ink)
             painter.setFont(font)
             painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter, self.text())
+            if self.hasFocus():
+                paint_focus_mark(painter, self)
+
+
+def paint_focus_mark(painter: QPainter, widget: QWidget) -> None:
+    """Paint the mark of the keyboard focus along the edge of a widget."""
+    inset = FOCUS_MARK_WIDTH / 2
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    painter.setPen(pen(widget.palette().highlight().color(), FOCUS_MARK_WIDTH))
+    painter.setBrush(Qt.BrushStyle.NoBrush)
+    painter.drawRoundedRect(QRectF(widget.rect()).adjusted(inset, inset, -inset, -inset), 6, 6)
 
 
 class Card(QWidget):
@@ -184,7 +225,9 @@ class TextTabs(QTabWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        self.setTabBar(_TextTabBar())
+        bar = _TextTabBar()
+        bar.setAccessibleName("Tabs")
+        self.setTabBar(bar)
         self.setDocumentMode(True)
         self.setUsesScrollButtons(False)
 
@@ -193,32 +236,42 @@ class TextTabs(QTabWidget):
 
 
 class _TextTabBar(QTabBar):
+    """A tab without room for its title shows the first word of that, and is never cut."""
+
     def tabSizeHint(self, index: int) -> QSize:  # noqa: N802
-        metrics = self.fontMetrics()
-        return QSize(metrics.horizontalAdvance(self.tabText(index)) + 20, metrics.height() + 5)
+        return self._size_for(self.tabText(index))
 
     def minimumTabSizeHint(self, index: int) -> QSize:  # noqa: N802
-        return QSize(40, self.tabSizeHint(index).height())
+        return self._size_for(self._first_word(index))
 
     def tabLayoutChange(self) -> None:  # noqa: N802
         if self.expanding():
             self.setExpanding(False)
 
+    def shown_text(self, index: int) -> str:
+        """Return as much of the title of a tab as it shows."""
+        title = self.tabText(index)
+        fits = self._size_for(title).width() <= self.tabRect(index).width()
+        return title if fits else self._first_word(index)
+
+    def _first_word(self, index: int) -> str:
+        return self.tabText(index).partition(" ")[0].rstrip(",")
+
+    def _size_for(self, text: str) -> QSize:
+        metrics = self.fontMetrics()
+        return QSize(metrics.horizontalAdvance(text) + 20, metrics.height() + 5)
+
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         colors = self.palette()
         with QPainter(self) as painter:
             for index in range(self.count()):
-                area = self.tabRect(index).adjusted(4, 0, 0, -2)
+                area, text = self.tabRect(index).adjusted(4, 0, 0, -2), self.shown_text(index)
                 is_chosen = index == self.currentIndex() and self.count() > 1
                 painter.setPen((colors.text() if is_chosen else colors.placeholderText()).color())
-                text = self.fontMetrics().elidedText(
-                    self.tabText(index), Qt.TextElideMode.ElideLeft, area.width()
-                )
                 painter.drawText(area, Qt.AlignmentFlag.AlignVCenter, text)
                 if is_chosen:
-                    line = colors.highlight() if self.hasFocus() else colors.text()
                     width = self.fontMetrics().horizontalAdvance(text)
-                    painter.fillRect(area.x(), area.bottom(), width, 2, line)
+                    painter.fillRect(area.x(), area.bottom(), width, 2, colors.text())
 
 
 class TallRows(QStyledItemDelegate):
@@ -367,7 +420,11 @@ class OutputText(QPlainTextEdit):
 
 
 class Banner(QFrame):
-    """Line at the top of a window that shows an error or a remark."""
+    """Strip that shows an error or a remark."""
+
+    ground_margins = QMargins(MARGIN, 0, MARGIN, 4)
+    text_margins = QMargins(14, 4, 4, 4)
+    first_line_size = "+1"
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -384,7 +441,7 @@ class Banner(QFrame):
         button.setToolTip("Close (Esc)")
         button.clicked.connect(self.hide)
         layout = QHBoxLayout(self)
-        layout.setContentsMargins(MARGIN + 14, 4, MARGIN + 4, 8)
+        layout.setContentsMargins(self.ground_margins + self.text_margins)
         layout.addWidget(self.label, 1)
         layout.addWidget(button, 0, Qt.AlignmentFlag.AlignTop)
         self._bad, self._text = True, ""
@@ -406,7 +463,8 @@ class Banner(QFrame):
             others[_MOST_LINES - 1 :] = [f"… hover for {len(others) - _MOST_LINES + 1} more lines"]
         rest = "".join(f"\n{line}" for line in others)
         self.label.setToolTip(as_tooltip(text))
-        self.label.setText(f"<p style='white-space:pre-wrap'><font size='+1'>{first}</font>{rest}")
+        first = f"<font size='{self.first_line_size}'>{first}</font>"
+        self.label.setText(f"<p style='white-space:pre-wrap'>{first}{rest}")
         self.dress(theme)
         self.show()
         if bad:
@@ -424,11 +482,8 @@ class Banner(QFrame):
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the colored ground."""
         with QPainter(self) as painter:
-            paint_strip(
-                painter,
-                self.rect().adjusted(MARGIN, 0, -MARGIN, -4),
-                self.palette().window().color(),
-            )
+            area = self.rect().marginsRemoved(self.ground_margins)
+            paint_strip(painter, area, self.palette().window().color())
 
 
 def paint_strip(painter: QPainter, area: QRect, ground: QColor) -> None:

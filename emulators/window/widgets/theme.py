@@ -11,7 +11,7 @@ import os
 from dataclasses import dataclass, replace
 
 from PyQt6.QtCore import QEvent, QPointF, QSettings, Qt
-from PyQt6.QtGui import QColor, QFont, QPainter, QPalette, QPen
+from PyQt6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPalette, QPen
 from PyQt6.QtWidgets import QApplication, QToolTip
 
 from emulators.base.outcomes import BAD, GOOD, OPEN
@@ -225,6 +225,13 @@ def sized(font: QFont, pixels: float, bold: bool = False) -> QFont:
     made.setPixelSize(max(5, round(pixels)))
     made.setBold(bold)
     return made
+
+
+def text_width(font: QFont, text: str, bold: bool = False) -> int:
+    """Return the width of a text in pixels."""
+    font = QFont(font)
+    font.setBold(bold)
+    return QFontMetrics(font).horizontalAdvance(text)
 
 
 _MOST_SHOWN = 2000

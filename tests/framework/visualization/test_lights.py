@@ -1,40 +1,44 @@
-"""Lights that hold are one; all others stand by themselves for as long as they have room."""
+"""One indicator sums up all properties of a run, by the worst of their outcomes."""
+
+import pytest
 
 from emulators.visualization.description import Light
-from emulators.visualization.failure.indicators import lines_of
+from emulators.visualization.failure.indicators import indicator_wordings
 
-KEPT = [Light(name, name, None, "") for name in "abc"]
+OPEN_SO_FAR = Light("a", "a", None, "")
+HOLDS = Light("b", "b", True, "")
 VIOLATED = Light("safety", "safety", False, "", 7)
+DEADLOCK = Light("deadlock", "deadlock", False, "", 9)
 BLOCKED = Light("all decide", "all decide", None, "", outcome="blocked")
 UNJUDGED = Light("termination", "termination", None, "", outcome="not judged")
+IDLE = Light("fairness", "fairness", None, "", outcome="nothing to judge")
 
 
-def ways(lights, has_ended=False):
-    return [[label.text for label in line] for line in lines_of(lights, has_ended)]
+@pytest.mark.parametrize(
+    ("lights", "has_ended", "text", "tone"),
+    [
+        ([OPEN_SO_FAR, IDLE], False, "✓ no violation so far", "good"),
+        ([HOLDS, HOLDS, HOLDS], True, "✓ all 3 properties hold", "good"),
+        ([HOLDS, HOLDS, IDLE], True, "✓ 2 properties hold", "good"),
+        ([IDLE, IDLE], True, "○ nothing to check", ""),
+        ([HOLDS, OPEN_SO_FAR, OPEN_SO_FAR], True, "○ 2 properties not checked", "open"),
+        ([OPEN_SO_FAR, UNJUDGED], False, "○ termination: not checked", "open"),
+        ([HOLDS, UNJUDGED, BLOCKED], True, "○ all decide: blocked", "open"),
+        ([HOLDS, BLOCKED, VIOLATED], False, "✗ safety is violated", "bad"),
+        ([HOLDS, DEADLOCK], True, "✗ deadlock", "bad"),
+    ],
+)
+def test_the_indicator_names_the_worst_outcome(lights, has_ended, text, tone):
+    label = indicator_wordings(lights, has_ended)[0]
+    assert (label.text, label.tone) == (text, tone)
 
 
-def test_properties_that_hold_are_one_light_after_the_others():
-    assert ways([*KEPT, UNJUDGED, BLOCKED, VIOLATED])[0] == [
-        *("✗ safety", "○ all decide: blocked", "○ termination: not checked"),
-        "✓ 3 properties hold so far",
+def test_several_violations_lead_to_the_first_and_are_counted_in_a_narrow_line():
+    assert indicator_wordings([DEADLOCK, VIOLATED], True) == [
+        ("✗ safety is violated, and 1 more", "bad", 7),
+        ("✗ 2 violated", "bad", 7),
     ]
 
 
-def test_in_a_narrow_line_the_violated_light_is_the_last_to_lose_its_name():
-    assert ways([*KEPT, UNJUDGED, VIOLATED])[-2:] == [
-        ["✗ safety", "○ 1 not checked", "✓ 3 hold so far"],
-        ["✗ 1 violated", "○ 1 not checked", "✓ 3 hold so far"],
-    ]
-
-
-def test_properties_with_nothing_to_check_are_counted_without_a_warning():
-    idle = Light("fairness", "fairness", None, "", outcome="nothing to judge")
-    line = lines_of([Light("d", "d", True, ""), idle, idle], has_ended=True)[0]
-    assert [(label.text, label.tone) for label in line] == [
-        ("✓ “d” holds", "good"),
-        ("○ 2 had nothing to check", ""),
-    ]
-
-
-def test_at_the_end_a_property_that_was_not_judged_does_not_hold():
-    assert ways([*KEPT, Light("d", "d", True, "")], True)[0] == ["○ 3 not checked", "✓ “d” holds"]
+def test_a_run_without_properties_has_no_indicator():
+    assert indicator_wordings([], True) == []

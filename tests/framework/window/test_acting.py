@@ -1,7 +1,7 @@
 """Acting in the window: the menu of a device, partitions, undo, and live runs."""
 
 import pytest
-from PyQt6.QtCore import QPoint, Qt
+from PyQt6.QtCore import QPoint, QRect, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication
 
@@ -105,7 +105,7 @@ def test_a_remark_on_the_model_moves_nothing(counter):
     choose(counter, 2, "Crash")
     assert "not meant to survive" in counter.banner.text
     assert (counter.network.mapTo(counter, QPoint()), counter.network.size()) == before
-    assert counter.banner.x() >= counter.network.width()
+    assert not counter.banner.geometry().intersects(QRect(*before))
 
 
 @pytest.mark.slow
@@ -136,7 +136,7 @@ def test_a_stroke_that_cuts_nothing_more_is_no_action(shown):
 
 @pytest.mark.slow
 def test_a_partition_is_made_with_the_buttons_of_a_form(shown):
-    shown.footer.buttons["partition"].click()
+    shown.actions_table["partition"].trigger()
     form = shown.findChild(PartitionForm)
     for index in (0, 1, 3, 1):
         form.buttons[index].click()
@@ -172,7 +172,7 @@ def test_an_action_at_the_end_is_done_a_step_before_it(shown):
 def test_a_live_run_says_that_it_waits_and_enter_ends_it(shown):
     press(shown, Key.Key_V)
     assert "live" in shown.header.title.text()
-    assert "wait" in shown.footer.clients.text()
+    assert shown.actions_table["clients"].isChecked()
     go_to(shown, 1000)
     press(shown, Key.Key_Space)
     assert "until you act" in shown.banner.text
@@ -189,18 +189,3 @@ def test_what_is_done_to_a_run_that_waits_is_seen_at_once(shown):
     position = shown.session.snapshot.position
     draw(shown, *loop_around(shown, 0))
     assert (shown.session.snapshot.position, splits(shown)) == (position, (((0,), (1, 2, 3)),))
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("is_presented", [False, True])
-def test_the_footer_is_complete_at_1280_by_720(app, shown, is_presented):
-    shown.session.set_presentation(is_presented)
-    shown.resize(1280, 720)
-    app.processEvents()
-    footer = shown.footer
-    names = ("back", "step", "change", "run", "why", "partition", "undo", "bookmark", "picture")
-    parts = [footer.speed, footer.clients, footer.until, footer.filter, footer.side]
-    for part in [*parts, *map(footer.buttons.get, names)]:
-        assert part.isVisible(), part.text()
-        assert footer.rect().contains(part.geometry()), part.text()
-        assert part.fontMetrics().horizontalAdvance(part.text()) < part.width(), part.text()

@@ -8,6 +8,7 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QFileDialog, QMessageBox
 
 from emulators.window.slides import SIZE
+from emulators.window.views.bookmark_menu import BookmarkMenu
 from tests.framework.window.walking import go_to, press, settled, wait
 
 Key, Buttons = Qt.Key, QMessageBox.StandardButton
@@ -15,7 +16,7 @@ Key, Buttons = Qt.Key, QMessageBox.StandardButton
 
 def type_caption(shown, step, text, answer=""):
     go_to(shown, step)
-    shown.footer.buttons["bookmark"].click()
+    shown.actions_table["bookmark"].trigger()
     QTest.keyClicks(shown.editor.text, text)
     QTest.keyClicks(shown.editor.answer, answer)
 
@@ -47,7 +48,7 @@ def request(shown, *words):
 
 def told(shown, key):
     press(shown, key)
-    return shown.session.snapshot.position, shown.caption.text
+    return shown.session.snapshot.position, shown.headline.caption
 
 
 def captions(shown):
@@ -98,20 +99,21 @@ def test_a_bookmark_that_a_fork_leaves_behind_is_mentioned_and_listed(shown):
     go_to(shown, 5)
     request(shown, "act", "crash", 1)
     assert (list(captions(shown)), "1 bookmark stays" in shown.banner.text) == ([3], True)
-    shown.bookmark_list.fill()
-    shown.bookmark_list.entries[-1].trigger()
+    menu = shown.findChild(BookmarkMenu)
+    menu.fill()
+    menu.actions()[-1].trigger()
     settled(shown.session)
-    assert "Who is next?" in shown.caption.text
+    assert "Who is next?" in shown.headline.caption
 
 
 @pytest.mark.slow
 def test_the_slider_names_bookmarks_and_coming_faults_and_a_click_goes_there(shown):
     go_to(shown, 10)
     request(shown, "act", "crash", 1)
-    go_to(shown, 0)
+    go_to(shown, 9)  # after the question
     slider = shown.footer.slider
     *_, question, crash = slider.labels()
-    assert (question.text, crash.text) == ("★ Who is next?", "✗ crash 1")
+    assert (question.text, crash.text) == ("★ Who is next?", "✗ crash device 1")
     QTest.mouseClick(slider, Qt.MouseButton.LeftButton, pos=QPoint(round(crash.left) + 9, 5))
     settled(shown.session)
     assert shown.session.snapshot.position == 10
@@ -120,7 +122,7 @@ def test_the_slider_names_bookmarks_and_coming_faults_and_a_click_goes_there(sho
 @pytest.mark.slow
 def test_a_caption_and_the_lists_do_not_make_the_window_grow_beyond_a_small_screen(shown):
     shown.resize(1260, 660)
-    shown.listening.show()
+    shown.footer.listening.show()
     shown.show_queue()
     go_to(shown, 3)
     for _ in range(5):  # each layout tells the one around it

@@ -14,7 +14,7 @@ def test_a_broadcast_is_one_step_while_the_switch_is_on(opened):
     shown = opened(sending((0, 1, "hi"), (0, 2, "hi")))
     press(shown, Key.Key_K, Key.Key_Space)
     assert shown.headline.text == "Device 0 sends Hello(text='hi') to all others"
-    assert shown.footer.filter.text().startswith("Broadcast as one")
+    assert shown.footer.hint.text().startswith("Broadcast as one")
     press(shown, Key.Key_B)
     assert shown.session.snapshot.position == 0
     press(shown, Key.Key_K, Key.Key_Space)

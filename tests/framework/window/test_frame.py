@@ -35,10 +35,10 @@ def test_a_long_sentence_wraps_in_type_that_can_be_read(opened):
     go_to(shown, 1)
     headline, step = shown.headline, shown.session.snapshot.step
     long = (replace(step.sentence[0], text="many words " * 80),)
-    headline._show(replace(step, sentence=long, above=long))
-    assert all(block.lines > 1 for block in headline.blocks)
-    assert min(span.size for block in headline.blocks for span in block.spans) >= 16
-    assert sum(block.height for block in headline.blocks) <= headline.height()
+    headline.show_step(replace(step, sentence=long))
+    block = headline.lead.block
+    assert (block.lines > 1, block.size >= 16) == (True, True)
+    assert headline.rect().contains(headline.lead.geometry())
 
 
 @pytest.mark.slow
@@ -86,7 +86,7 @@ def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(faili
     assert session.snapshot.position == failure.step < failing.footer.slider.maximum()
     assert (failing.headline.text, failing.failure.text) == (f"✗ {plain(failure.sentence)}", "")
     assert not failing.inspector.isVisible()
-    failing.footer.side.click()
+    press(failing, Qt.Key.Key_F7)
     assert failing.inspector.isVisible()
     press(failing, Qt.Key.Key_B)
     assert not failing.failure.isVisible()
@@ -95,11 +95,11 @@ def test_a_failure_has_a_strip_that_leads_to_it_and_gives_the_diagram_room(faili
 
 def test_the_light_of_what_holds_opens_a_list_of_all_properties(opened):
     shown = opened(checks=("termination", "deadlock"))
-    assert "✓ 2 properties hold so far" in shown.header.lights.text()
-    shown.header.lights.linkActivated.emit("names")
+    assert shown.header.indicator.text() == "✓ no violation so far"
+    shown.header.indicator.click()
     assert shown.header.listing.isVisible()
-    assert "✓ no deadlock" in shown.header.listing.text()
-    QTest.keyClick(shown.header.listing.window(), Qt.Key.Key_Escape)
+    assert "✓ no deadlock" in shown.header.listing.toPlainText()
+    QTest.keyClick(shown.header.listing, Qt.Key.Key_Escape)
     assert not shown.header.listing.isVisible()
 
 
@@ -157,7 +157,7 @@ def test_a_run_without_a_violation_is_found_from_the_step_of_the_failure(app, tm
     shown = window(RunConfig(4, "RicartAgrawala", "stepping", 3, 1, exercises=tmp_path))
     press(shown, Qt.Key.Key_Return)
     step = shown.session.snapshot.failure_step
-    shown.header.lights.linkActivated.emit(str(shown.session.snapshot.step.failure.step))
+    shown.header.indicator.click()
     settled(shown.session)
     press(shown, Qt.Key.Key_W)
     assert (shown.spacetime.is_comparing, shown.session.snapshot.position) == (True, step)

@@ -1,9 +1,9 @@
 """What the window tells a newcomer, what it offers, and what a presentation leaves out."""
 
 import pytest
-from PyQt6.QtCore import QCoreApplication, QEvent, Qt
+from PyQt6.QtCore import QCoreApplication, Qt
 from PyQt6.QtTest import QTest
-from PyQt6.QtWidgets import QApplication, QMessageBox
+from PyQt6.QtWidgets import QMessageBox
 
 from emulators.cli.stepping.step_navigation import Walk
 from emulators.runs.run import in_steps
@@ -27,14 +27,6 @@ def request(shown, *words):
 
 def roles(shown):
     return [device.marks[0].text for device in shown.session.snapshot.devices]
-
-
-@pytest.mark.slow
-def test_what_one_can_do_is_shown_until_the_run_moves(opened):
-    shown = opened()
-    assert shown.first_steps.isVisible()
-    go_to(shown, 1)
-    assert not shown.first_steps.isVisible()
 
 
 @pytest.mark.parametrize("text", ["violated", "failure", "Vote", "not message", "round 5", "a.b"])
@@ -89,18 +81,6 @@ def test_the_field_offers_roles_and_messages_that_are_still_to_come(opened):
 
 
 @pytest.mark.slow
-def test_a_presentation_folds_the_buttons_and_the_picture_stays_when_they_return(opened):
-    shown = opened()
-    shown.actions_table["present"].setChecked(True)
-    QCoreApplication.processEvents()
-    assert shown.footer.is_folded
-    size = shown.network.size()
-    QApplication.sendEvent(shown.footer, QEvent(QEvent.Type.Enter))
-    QCoreApplication.processEvents()
-    assert (shown.footer.is_folded, shown.network.size()) == (False, size)
-
-
-@pytest.mark.slow
 def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened, tmp_path):
     shown = opened()
     for step in (2, 6):
@@ -111,16 +91,15 @@ def test_a_class_sees_the_caption_largest_and_nothing_of_what_is_to_come(opened,
     shown.actions_table["present"].setChecked(True)
     go_to(shown, 2)
     assert [label.text for label in shown.footer.slider.labels()] == ["★", "★"]
-    assert shown.caption.block.size > shown.headline.blocks[-1].size
+    assert "It ends badly" in shown.headline.lead.text()
     assert "seed" not in shown.header.title.text()
-    assert "▾" not in shown.header.lights.text()
 
 
 def test_a_run_that_becomes_live_says_so_and_names_its_new_speed(opened):
     shown = opened()
-    assert shown.footer.clients.text() == "At the end: stop ▾"
+    assert not shown.actions_table["clients"].isChecked()
     press(shown, Qt.Key.Key_V)
-    assert shown.footer.clients.text() == "At the end: wait ▾"
+    assert shown.actions_table["clients"].isChecked()
     assert shown.banner.text.endswith("simulated time")
     assert shown.headline.text == "Nothing has happened yet"
 
@@ -160,7 +139,7 @@ def test_a_failed_run_opens_at_its_step_at_once_and_says_that_it_fails(opened, t
     wait(lambda: shown.questions.answer)
     settled(shown.session)
     assert {snapshot.position for snapshot in seen.values} == {2}
-    assert "this run fails at" in shown.header.lights.text()
+    assert "this run fails at" in shown.header.indicator.text()
     go_to(shown, 3)
     assert shown.questions.answer.why.lines
 

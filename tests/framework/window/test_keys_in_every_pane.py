@@ -5,6 +5,7 @@ from PyQt6.QtCore import Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QLineEdit, QWidget
 
+from emulators.window.widgets.basic import FlatButton
 from tests.framework.window.walking import go_to, settled, wait
 
 Key = Qt.Key
@@ -19,7 +20,7 @@ def shown(opened):
 
 
 def each_focus(shown):
-    """Give the focus to everything that takes it, but for text fields; each time at step 3."""
+    """Give the focus to all that takes it, except fields and buttons; each time at step 3."""
     for panel in shown.panels.panels.values():
         first = panel is shown.panels.transit
         shown.panels.setCurrentWidget(panel)
@@ -29,7 +30,8 @@ def each_focus(shown):
         ):
             shown.panels.setCurrentWidget(panel)
             takes_keys = widget.focusPolicy() != Qt.FocusPolicy.NoFocus and widget.isEnabled()
-            if takes_keys and widget.isVisible() and not isinstance(widget, QLineEdit):
+            has_own_keys = isinstance(widget, (QLineEdit, FlatButton))
+            if takes_keys and widget.isVisible() and not has_own_keys:
                 go_to(shown, 3)
                 widget.setFocus()
                 yield widget

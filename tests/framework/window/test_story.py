@@ -23,7 +23,7 @@ def shown():
 
 def told(shown, key):
     press(shown, key)
-    return shown.session.snapshot.position, shown.caption.text
+    return shown.session.snapshot.position, shown.headline.caption
 
 
 def test_space_goes_from_caption_to_caption_and_tells_an_answer_after_its_question(shown):
@@ -48,7 +48,7 @@ def test_all_that_is_offered_needs_no_program(shown):
     assert not shown.inspector.isVisible()
     shown.session.select_device(0)
     for entry, action in shown.actions_table:
-        if action.isVisible() and entry.id not in ("close", "picture") and entry.menu != "Theme":
+        if action.isVisible() and entry.id not in ("close", "picture") and "theme" not in entry.id:
             action.trigger()
             settled(shown.session)
             assert "recorded" not in shown.banner.text, entry.id

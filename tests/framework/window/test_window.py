@@ -18,6 +18,7 @@ from PyQt6.QtWidgets import (
 
 from emulators.runs.run import RunConfig
 from emulators.window.model.session import NONE
+from emulators.window.views.dialogs import KeysDialog
 from emulators.window.widgets import theme as themes
 from tests.framework.window.walking import LOOP, go_to, press, settled, wait, window
 
@@ -36,14 +37,15 @@ def session(shown):
 
 
 def test_every_action_has_keys_of_its_own_and_shows_them(shown):
+    shown.show_keys()
+    listed = shown.findChild(KeysDialog).table.toPlainText()
     keys = [key for entry, _ in shown.actions_table for key in entry.keys]
     assert len(keys) == len(set(keys))
     for entry, action in shown.actions_table:
-        names = [QKeySequence(key).toString(NATIVE) for key in entry.keys]
-        assert " or ".join(names) in action.toolTip(), entry.id
-        assert entry.tip in action.toolTip(), entry.id
-        assert entry.text in shown.panels.controls.toPlainText() or not action.isVisible(), entry.id
-        assert action in shown.menus[entry.menu].actions(), entry.id
+        if action.isVisible():
+            names = " or ".join(QKeySequence(key).toString(NATIVE) for key in entry.keys)
+            assert names in action.toolTip() or not action.isEnabled(), entry.id
+            assert all(text in listed for text in (names, entry.text, entry.tip)), entry.id
 
 
 @pytest.mark.slow
@@ -115,6 +117,7 @@ def test_every_action_can_be_done_without_a_traceback(shown, session, monkeypatc
         settled(session)
         if entry.checked:
             action.trigger()
+    shown.editor.remove()  # an unsaved bookmark would keep the window open
     settled(session)
     monkeypatch.undo()
 
@@ -174,11 +177,11 @@ def test_a_property_holds_only_so_far_before_the_end_and_a_deadlock_is_the_headl
         press(shown, Key.Key_Space)
         assert shown.headline.text.endswith("to let it enter: REQUEST")
         go_to(shown, 60)
-        assert "✓ “mutual exclusion” holds so far" in shown.header.lights.text()
+        assert shown.header.indicator.text() == "✓ no violation so far"
         press(shown, Key.Key_Return)
-        assert "✓ “mutual exclusion” holds\xa0" in shown.header.lights.text()
+        assert shown.header.indicator.text() == "✗ deadlock"
         assert shown.headline.text.startswith("✗ deadlock: Devices 0 and 1")
-        assert shown.footer.buttons["avoid"].isVisible()
+        assert shown.footer.hint.text() == "Press W to find a run without the deadlock"
     finally:
         assert shown.session.close()
 
@@ -360,8 +363,8 @@ def test_what_is_gone_is_not_acted_on(shown, session):
     session.select_device(1)
     shown.act_on_device("crash")
     settled(session)
-    shown.act_on_device("crash")
-    assert shown.banner.text == "Device 1 has already crashed"
+    QTest.keyClick(shown, Key.Key_K, Qt.KeyboardModifier.ControlModifier)
+    assert shown.banner.text.startswith("Cannot crash device 1: it has")
 
 
 @pytest.mark.slow

@@ -1,0 +1,258 @@
+"""The table of all that a user can ask of the window, with its keys and texts.
+
+`menus` arranges these actions, `refusals` says when one cannot be used, and the reference page of
+keys is generated from this table.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from emulators.window.widgets import theme as themes
+
+PROGRAM, STORY = "program", "story"
+"""What a window shows: the run of a program, or a captioned run with no program behind it."""
+
+
+@dataclass(frozen=True)
+class ActionEntry:
+    """The definition of one action."""
+
+    id: str
+    text: str
+    keys: tuple[str, ...]
+    tip: str
+    method: str
+    """A method of the window or of one of its parts, as in ``session.step``."""
+    arguments: tuple[Any, ...] = ()
+    only_for: str = ""
+    """`PROGRAM` or `STORY`, if the action makes no sense for the other."""
+    checked: bool = False
+    """Whether the action is a switch. Its method is then called with the new state."""
+    begins_on: bool = False
+    holds: bool = False
+    """Whether the switch is on only while its key is held down."""
+    repeats: bool = False
+    """Whether the action is repeated while its key is held down."""
+
+    def is_offered(self, is_story: bool) -> bool:
+        """Return whether the window of a story, or that of a program, has this action."""
+        return self.only_for in ("", STORY if is_story else PROGRAM)
+
+
+def _theme_entry(name: str, number: int) -> ActionEntry:
+    title = themes.theme(name).title
+    tip = f"Switch to the “{title}” color theme"
+    return ActionEntry(
+        f"theme-{name}", title, (f"Ctrl+{number}",), tip, "session.set_theme", (name,)
+    )
+
+
+# fmt: off
+_FILE = (
+    ActionEntry("open", "Open a run …", ("Ctrl+O",),
+        "Open a saved or recorded run and step through it", "ask_open", only_for=PROGRAM),
+    ActionEntry("save", "Save the run …", ("Ctrl+S",),
+        "Save this run to a file, with your actions and bookmarks", "ask_save", only_for=PROGRAM),
+    ActionEntry("picture", "Export …", ("Ctrl+P",),
+        "Export the bookmarked steps as slides or an animation, or the run as an HTML replay or "
+        "image", "ask_picture"),
+    ActionEntry("close", "Close", ("Ctrl+W", "Ctrl+Q"),
+        "End the run and close the window", "close"),
+)
+_EDIT = (
+    ActionEntry("undo", "Undo", ("Ctrl+Z",),
+        "Undo your last action or bookmark; the run with that action stays in History",
+        "session.undo", only_for=PROGRAM),
+    ActionEntry("redo", "Redo", ("Ctrl+Shift+Z", "Ctrl+Y"),
+        "Do again what you have just undone", "session.redo", only_for=PROGRAM),
+    ActionEntry("bookmark", "Bookmark this step …", ("F2", "*"),
+        "Bookmark this step and type its caption, or edit the existing caption",
+        "editor.begin", only_for=PROGRAM),
+    ActionEntry("unbookmark", "Remove the bookmark", ("Shift+F2",),
+        "Remove the bookmark from this step", "editor.remove", only_for=PROGRAM),
+)
+_RUN = (
+    ActionEntry("step", "Next", ("Space",),
+        "Go to the next step (a send or a receive), or to the next caption in a captioned run",
+        "session.step", repeats=True),
+    ActionEntry("back", "Back", ("B",),
+        "Go to the previous step, or to the previous caption in a captioned run",
+        "session.back", repeats=True),
+    ActionEntry("single", "One step forward", (".",),
+        "In a captioned run, go forward a single step",
+        "session.request", ("single", True), only_for=STORY, repeats=True),
+    ActionEntry("single-back", "One step back", (",",),
+        "In a captioned run, go back a single step",
+        "session.request", ("single", False), only_for=STORY, repeats=True),
+    ActionEntry("run", "Play or pause", ("R", "F5"),
+        "Play or pause the run. Playback stops at breakpoints. You can still perform actions "
+        "while the run is playing", "session.toggle_running"),
+    ActionEntry("fast", "Fast-forward", ("F",),
+        "Fast-forward while you hold down the key. The menu item turns fast-forward on and off",
+        "session.fast_forward", checked=True, holds=True),
+    ActionEntry("broadcasts", "Broadcast as one step", ("K",),
+        "Treat a device's broadcast to several devices as a single step",
+        "session.join_broadcasts", checked=True),
+    ActionEntry("only", "Messages of the selected device", ("D",),
+        "Stop only at messages to or from the selected device; press again to stop at all steps",
+        "session.follow_device"),
+    ActionEntry("restart", "Restart", ("Ctrl+R",),
+        "Restart with the same seed but without your actions; the old run stays in History",
+        "session.request", ("restart", False), only_for=PROGRAM),
+    ActionEntry("new-seed", "Restart with a new seed", ("Ctrl+Shift+R",),
+        "Restart the run with a different random seed",
+        "session.request", ("restart", True), only_for=PROGRAM),
+)
+_GO = (
+    ActionEntry("change", "Next change", ("C",),
+        "Go to the next key moment, or the next step that changes a device's annotations",
+        "session.request", ("change", True)),
+    ActionEntry("change-back", "Previous change", ("Shift+C",),
+        "Go to the previous key moment, or the previous step that changed a device's annotations",
+        "session.request", ("change", False)),
+    ActionEntry("round", "Next round", ("Shift+Space",),
+        "Go to the first message of the next round",
+        "session.request", ("next_round",), only_for=PROGRAM),
+    ActionEntry("next", "Next message of the selected device", ("N",),
+        "Go to the next message that the selected device sends or receives",
+        "session.next_of_device"),
+    ActionEntry("turn", "Next bookmark", ("PgDown",),
+        "Reveal the answer or go to the next bookmark; if there are no bookmarks, go to the "
+        "next step. Clickers send this key", "session.turn", (True,), repeats=True),
+    ActionEntry("turn-back", "Previous bookmark", ("PgUp",),
+        "Go to the previous bookmark or question; if there are no bookmarks, go to the previous "
+        "step", "session.turn", (False,), repeats=True),
+    ActionEntry("start", "Go to the start", ("Ctrl+Home",),
+        "Go back to the start of this branch", "session.request", ("go_to", 0)),
+    ActionEntry("until", "Run until …", ("U",),
+        "Run until a condition is met. Type a role, a message type, a round or an expression",
+        "footer.ask_until", only_for=PROGRAM),
+    ActionEntry("end", "Run to the end", ("Return", "Enter"),
+        "Go to the end of the run. A live run finishes without waiting for further requests, "
+        "and reports whether it passed", "session.request", ("finish",)),
+)
+_ACT = (
+    ActionEntry("device", "Act on a device …", ("X",),
+        "Open the selected device's menu (requests, timeout, faults), or a list of all devices",
+        "network.open_menu", only_for=PROGRAM),
+    ActionEntry("crash", "Crash", ("Ctrl+K",),
+        "Stop the selected device, as if it had crashed",
+        "act_on_device", ("crash",), only_for=PROGRAM),
+    ActionEntry("revive", "Restart after a crash", ("Ctrl+Shift+K",),
+        "Restart the selected device as if it were recovering from a crash",
+        "act_on_device", ("restart",), only_for=PROGRAM),
+    ActionEntry("isolate", "Isolate", ("Ctrl+I",),
+        "Cut the selected device off from all the others",
+        "act_on_device", ("isolate",), only_for=PROGRAM),
+    ActionEntry("pick", "Deliver next", ("S",),
+        "Deliver the selected message before any other message in transit",
+        "act_on_message", ("pick",), only_for=PROGRAM),
+    ActionEntry("drop", "Lose", ("Delete",),
+        "Drop the selected message so that it never arrives",
+        "act_on_message", ("drop",), only_for=PROGRAM),
+    ActionEntry("duplicate", "Duplicate", ("Ctrl+D",),
+        "Put a second copy of the selected message in transit",
+        "act_on_message", ("duplicate",), only_for=PROGRAM),
+    ActionEntry("delay", "Delay", ("Ctrl+L",),
+        "Make the selected message arrive later",
+        "act_on_message", ("delay",), only_for=PROGRAM),
+    ActionEntry("hold", "Hold back", ("Ctrl+J",),
+        "Keep the selected message from arriving until you release it",
+        "act_on_message", ("hold",), only_for=PROGRAM),
+    ActionEntry("partition", "Partition …", ("P",),
+        "Cut some devices off from the others. You can also drag a line between them",
+        "ask_partition", only_for=PROGRAM),
+    ActionEntry("heal", "Heal the network", ("Ctrl+Shift+I",),
+        "Heal all partitions, cancel all fault rules, and release the held messages",
+        "session.request", ("act_as_typed", "heal"), only_for=PROGRAM),
+    ActionEntry("release", "Release the held messages", ("Ctrl+Shift+J",),
+        "Release all the messages that you are holding back",
+        "session.request", ("act_as_typed", "release"), only_for=PROGRAM),
+    ActionEntry("clients", "Clients by hand", ("V",),
+        "Make the run live: it has no automatic clients, and waits for you instead of ending. "
+        "Switching this off restarts the run",
+        "session.set_clients", only_for=PROGRAM, checked=True),
+    ActionEntry("swap", "Swap sync and async", ("E",),
+        "Switch between the synchronous and the asynchronous network",
+        "session.request", ("act", "swap", 0), only_for=PROGRAM),
+    ActionEntry("type", "Type an action …", ("Ctrl+T",),
+        "Type any action that the terminal accepts, for example to partition the network, cut a "
+        "link in one direction or call a device's method", "ask_action", only_for=PROGRAM),
+)
+_WHY = (
+    ActionEntry("why", "Why?", ("Y",),
+        "Explain the selected message, this step or the failure; press again to trace the cause "
+        "further back", "questions.ask_again", only_for=PROGRAM),
+    ActionEntry("why-typed", "Type a question …", ("Shift+Y",),
+        "Type a question about any value, annotation or message, as in the terminal",
+        "ask_why", only_for=PROGRAM),
+    ActionEntry("why-back", "Back to the question", ("Backspace",),
+        "Return to the step where you asked the question", "questions.back", only_for=PROGRAM),
+    ActionEntry("properties", "Properties", ("I",),
+        "List the properties that are checked in this run, and the status of each",
+        "header.open_listing"),
+    ActionEntry("avoid", "Find a run without the violation", ("W",),
+        "Look for a message that, if delayed, would prevent the violation, and compare the two "
+        "runs", "session.request", ("avoid",), only_for=PROGRAM),
+)
+_VIEW = (
+    ActionEntry("lecture", "Lecture view", ("F4",),
+        "Switch between the lecture view, which is meant for a class, and the full view",
+        "show_lecture_view", checked=True),
+    ActionEntry("present", "Full screen", ("F11",),
+        "Fill the screen and use large type", "present", checked=True),
+    ActionEntry("remote", "Presenter remote", ("F9",),
+        "Step with a clicker while your slides have the focus. Keystrokes in other applications "
+        "are monitored only while this mode is on", "session.set_remote", checked=True),
+    ActionEntry("side", "Device details", ("F7",),
+        "Show or hide a device's state and, unless the code is hidden, the line that it is "
+        "executing", "show_side", only_for=PROGRAM, checked=True, begins_on=True),
+    ActionEntry("code", "Show the code", ("Ctrl+U",),
+        "Show or hide the program's code, also in the answers to “why”. The code of a reference "
+        "solution is hidden until you switch this on",
+        "show_code", only_for=PROGRAM, checked=True),
+    ActionEntry("bottom", "Show the lists", ("F8",),
+        "Show or hide the lists: events, messages in transit, history, output and more",
+        "show_lists", checked=True),
+    ActionEntry("queue", "Messages in transit", ("Tab",),
+        "Show or hide the list of messages that have been sent but not yet received",
+        "switch_queue"),
+    ActionEntry("messages", "Events", ("M",),
+        "Show a table of all the events in this run", "show_panel", ("Events",)),
+    ActionEntry("history", "History", ("H",),
+        "Show the tree of all the branches you have tried",
+        "show_panel", ("History",), only_for=PROGRAM),
+    ActionEntry("output", "Output and results", ("O",),
+        "Show what the run has printed", "show_panel", ("Output",), only_for=PROGRAM),
+    ActionEntry("breakpoints", "Breakpoints", ("Ctrl+B",),
+        "Show and edit the conditions that pause the run",
+        "show_panel", ("Breakpoints",), only_for=PROGRAM),
+    ActionEntry("whole", "Show the whole run, or the last events", ("0",),
+        "Fit the whole run into the diagram; press again to return to the normal size",
+        "spacetime.show_all"),
+    ActionEntry("follow", "Follow the newest event", ("Ctrl+F",),
+        "Scroll the diagram to keep the newest event in view",
+        "spacetime.set_follow", checked=True, begins_on=True),
+    ActionEntry("clocks", "Clocks: none, Lamport, vector", ("L",),
+        "Show no clocks, Lamport clocks or vector clocks in the diagram", "next_clocks"),
+    ActionEntry("layout", "Next network layout", ("G",),
+        "Arrange the devices in a circle, a line, a star or a grid", "next_layout"),
+    ActionEntry("motion", "Animate messages", ("A",),
+        "Animate messages in transit during single steps and slow playback",
+        "network.animate", checked=True, begins_on=True),
+    *(_theme_entry(name, number) for number, name in enumerate(themes.NAMES, start=1)),
+    ActionEntry("theme", "Next theme", ("T",),
+        "Cycle through the light, dark and high-contrast themes", "next_theme"),
+    ActionEntry("panel", "Focus the next pane", ("F6",),
+        "Move the keyboard focus to the next pane, or to the buttons", "next_panel"),
+    ActionEntry("panel-back", "Focus the previous pane", ("Shift+F6",),
+        "Move the keyboard focus to the previous pane, or to the buttons", "next_panel", (False,)),
+)
+_HELP = (
+    ActionEntry("controls", "All keys", ("F1",), "Show all actions and their keys", "show_keys"),
+)
+# fmt: on
+
+ACTIONS: tuple[ActionEntry, ...] = (*_RUN, *_GO, *_ACT, *_EDIT, *_WHY, *_VIEW, *_FILE, *_HELP)

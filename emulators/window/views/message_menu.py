@@ -1,0 +1,52 @@
+"""Menu of messages in transit: what a user can do to each of them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from PyQt6.QtWidgets import QMenu, QWidget
+
+from emulators.properties import subjects
+from emulators.window.model.session import Session
+from emulators.window.model.snapshot import MessageInTransit
+from emulators.window.widgets.theme import short
+
+_ON_MESSAGES = (
+    ("pick", "Deliver this message next"),
+    ("drop", "Lose"),
+    ("duplicate", "Duplicate"),
+    ("delay", "Delay"),
+    ("hold", "Hold back"),
+    ("release", "Release"),
+)
+_MAX_LISTED = 12
+"""So many messages have a menu each where several are at one place."""
+
+
+def message_menu(session: Session, messages: Sequence[MessageInTransit], parent: QWidget) -> QMenu:
+    """Return the entries of the menu for messages, such as to drop one."""
+    menu = QMenu(parent)
+    menu.setFont(parent.font())
+    if session.story is not None:
+        return menu
+    if len(messages) == 1:
+        _fill(menu, session, messages[0].serial)
+        return menu
+    for message in messages[:_MAX_LISTED]:
+        title = short(f"{message.serial}: {message.text}").replace("&", "&&")
+        inner = QMenu(title, menu)
+        inner.setFont(parent.font())
+        menu.addMenu(inner)
+        _fill(inner, session, message.serial)
+    if len(messages) > _MAX_LISTED:
+        rest = menu.addAction(f"and {len(messages) - _MAX_LISTED} more")
+        assert rest is not None
+        rest.setEnabled(False)
+    return menu
+
+
+def _fill(menu: QMenu, session: Session, serial: int) -> None:
+    menu.addAction("Deliver now", lambda: session.request("deliver", serial))
+    for kind, text in _ON_MESSAGES:
+        menu.addAction(text, lambda kind=kind: session.request("act", kind, serial))
+    menu.addAction("Why was it sent?", lambda: session.ask(subjects.message(serial)))
