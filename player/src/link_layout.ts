@@ -39,15 +39,21 @@ export function distanceToLine(point: Point, start: Point, end: Point): number {
   return distance(point, partWay(start, end, min(1, max(0, product / (distance(start, end) ** 2 || 1)))));
 }
 
+const tieBetween = (point: Point, box: Box): Line => [point, centerOf(movedInto([...point, 0, 0], grown(box, -0.4)))];
+
 export class LinkLayout {
   private readonly said = new Set<string>();
+  /** The discs and the texts. */
+  private readonly obstacles: Box[];
   private lines: Line[] = [];
   private readonly crosses: Point[] = [];
   private readonly controls = new Map<string, Point[]>();
 
   constructor(private readonly sheet: Sheet, private readonly centers: Point[], private readonly radius: number,
     private readonly table: Table | undefined, private readonly pills: (row: number) => Pill, private readonly token: Shape[],
-    private readonly groups: number[][]) {}
+    private readonly groups: number[][]) {
+    this.obstacles = sheet.taken.map((box) => grown(box, -0.3));
+  }
 
   draw(links: Link[], messages: Link[], flights: Flight[], chosen: number): void {
     const ways = links.map((link) => this.line(link));
@@ -152,7 +158,7 @@ export class LinkLayout {
     const asides = !table ? [0, reach, -reach] : table.is_row ? [0] : [-reach, 0];
     for (const shift of shifts) for (const aside of asides) {
       const box = movedInto(around([point[0] + aside, point[1] + shift], ...size), sheet.frame);
-      if (!sheet.isFree(box, lines)) continue;
+      if (!sheet.isFree(box, lines) || !this.isClear(tieBetween(point, box))) continue;
       this.tie(point, box, ink);
       return box;
     }
@@ -160,8 +166,12 @@ export class LinkLayout {
   }
 
   private tie(point: Point, box: Box, ink: string): void {
-    const end = centerOf(movedInto([...point, 0, 0], grown(box, -0.4)));
-    this.sheet.back.push({ shapes: [{ kind: "line", at: [...point, ...end], ink, width: 0.07 }] });
+    const line = tieBetween(point, box);
+    if (this.isClear(line)) this.sheet.back.push({ shapes: [{ kind: "line", at: line.flat(), ink, width: 0.07 }] });
+  }
+
+  private isClear(line: Line): boolean {
+    return !this.obstacles.some((box) => crosses(line, box));
   }
 
   private label({ label, reach }: Link, way: Way, lines: Line[]): void {

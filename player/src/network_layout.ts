@@ -106,14 +106,14 @@ export class NetworkPicture {
     sheet.frame = [left, top, width, height - 0.1];
   }
 
-  private spare({ size: [wide, high], strips, legend, is_row, heights }: Table): number {
+  private spare({ size: [wide, high], strips, legend, is_row, pitch }: Table): number {
     const [[, , width, height], disc] = [this.sheet.frame, 2 * this.board.stage.radius];
     if (is_row) return legend.width + strips.length * wide <= width ? height - ABOVE_ROW - disc - high : -Infinity;
-    return wide + disc + 3 <= width ? height - LINE - sum(heights) : -Infinity;
+    return wide + disc + 3 <= width ? height - LINE - strips.length * pitch : -Infinity;
   }
 
   private inLine(table: Table): Point[] {
-    const [{ sheet, radius, board: { partition, stage: { order } } }, { strips, legend, band, heights }] = [this, table];
+    const [{ sheet, radius, board: { partition, stage: { order } } }, { strips, legend, band }] = [this, table];
     const [[left, , width], [wide, high], count, gap] = [sheet.frame, table.size, strips.length, this.divider ? DIVIDER : 0];
     const spare = this.spare(table) - gap;
     let [, top, , height] = sheet.frame;
@@ -128,7 +128,8 @@ export class NetworkPicture {
       return strips.map((_, index) => [x + legend.width + (order.indexOf(index) + 0.5) * wide, y]);
     }
     if (spare >= PILL) [top, height] = [top + PILL, height - PILL];
-    const air = min(MOST_AIR, (height - LINE - gap - sum(heights)) / count), whole = LINE + gap + sum(heights) + count * air;
+    const pitch = min(table.pitch + MOST_AIR, (height - LINE - gap) / count);
+    const whole = LINE + gap + count * pitch;
     const [x, centers] = [left + min(width - wide, WIDEST_GUTTER), [] as Point[]];
     let y = top + (height - whole) / 2;
     if (band.length) sheet.back.push({ shapes: [{ kind: "box", at: [x + band[0]!, y, band[1]!, whole, 0.3], fill: "bad", opacity: 0.13 }] });
@@ -139,7 +140,6 @@ export class NetworkPicture {
         this.namePartition(partition, min(x, left + width - partition.width - HEAL - 0.8), y + gap / 2);
         y += gap;
       }
-      const pitch = heights[index]! + air;
       this.radii.set(index, min(radius, max(table.radius, pitch / 2 - RIM - 0.15)));
       centers[index] = [x - radius - 0.6, y + pitch / 2];
       y += pitch;
@@ -177,13 +177,12 @@ export class NetworkPicture {
     });
   }
 
-  private strips({ size: [wide, high], strips, rests, is_row, heights }: Table): void {
+  private strips({ size: [wide, high], strips, rests, is_row }: Table): void {
     const away = this.radius + 0.5;
     this.centers.forEach(([x, y], index) => {
       const [left, top] = is_row ? [x - wide / 2, y + away] : [x + away + 0.1, y - high / 2];
       for (const spot of strips[index]!) this.sheet.front.push({ shapes: spot.tile.shapes, at: [left + spot.x, top + spot.y], owner: index });
-      const own = is_row ? high : min(high, heights[index]!);
-      this.sheet.taken.push([left, top + (high - own) / 2, wide, own]);
+      this.sheet.taken.push([left, top, wide, high]);
     });
     this.enlarge(this.front.filter((index) => rests[index]!.length), (index) => rests[index]!);
   }
@@ -245,11 +244,10 @@ export class NetworkPicture {
   }
 }
 
-const sum = (numbers: number[]) => numbers.reduce((all, number) => all + number, 0);
-
 const gapBetween = (point: Point, box: Box) => distance(point, centerOf(movedInto([...point, 0, 0], box)));
 
-function scaled(shapes: Shape[], share: number): Shape[] {
+/** Return a disc that is a share as large, with letters of the usual size. */
+export function scaled(shapes: Shape[], share: number): Shape[] {
   return share === 1 ? shapes : shapes.map((shape) => ({ ...shape, at: shape.at.map((at) => share * at), size: 1 }));
 }
 

@@ -7,7 +7,7 @@ import { along, arrowHead } from "./link_layout";
 import type { NetworkPicture } from "./network_layout";
 import { type Box, movedInto, overlaps, type Piece, type Point, type Sheet, towards } from "./sheet";
 
-const [MOST, MOST_WAYS, MOST_LABELS, FIRST, LAST, WIDEST_LABEL] = [300, 24, 4, 0.03, 0.97, 8];
+const [MOST, MOST_WAYS, MOST_LABELS, FIRST, LAST, WIDEST_LABEL] = [300, 24, 4, 0.03, 0.97, 14];
 
 /** Return what draws some messages at any time. One whose fate the story does not know gets as far as a lost one. */
 export function trafficOf(picture: NetworkPicture, token: Piece["shapes"], { rows, pills }: Story, arrows: Arrow[]): (time: number) => Piece[] {

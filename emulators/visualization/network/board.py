@@ -20,8 +20,10 @@ from emulators.visualization.description import DeviceView, EventRow, Mark, Netw
 from emulators.visualization.drawing import Shape
 from emulators.visualization.network import links
 from emulators.visualization.network.cards import FEW, SOME, Card, Face, card_of, disc_of
+from emulators.visualization.network.column_table import ColumnTables
+from emulators.visualization.network.lane_board import LaneBoard, LaneBoards
 from emulators.visualization.network.links import Link
-from emulators.visualization.network.mark_table import Table, tables_of
+from emulators.visualization.network.mark_table import Table, row_tables
 from emulators.visualization.network.mark_tiles import Company, center_of, hexagon, legend_of_cells
 from emulators.visualization.network.score_tile import tile_of_score
 from emulators.visualization.partitions import Groups, Partition, partition_of
@@ -58,7 +60,7 @@ class Board(Struct, frozen=True):
     at hand are `together` if a broadcast is one step. Of `tables` and of `trees` of blocks the
     first that fits is shown; `notes` stand below the picture, and `hints` if marks are folded.
     The `score` of a game stands above it. `partition` is the name of one that is in force.
-    The `legend` of logs stands before the notes.
+    The `legend` of logs stands before the notes. `lane_board` is the table of the lecture view.
     """
 
     stage: Stage
@@ -76,12 +78,19 @@ class Board(Struct, frozen=True):
     score: Tile | None = None
     partition: Tile | None = None
     legend: tuple[Tile, ...] = ()
+    lane_board: LaneBoard | None = None
 
 
 class Boards:
-    """Makes the boards of the steps of a run. What has not changed is not drawn again."""
+    """Makes the boards of the steps of a run. What has not changed is not drawn again.
 
-    def __init__(self) -> None:
+    A page cannot make the table of the lecture view itself. If all `steps` of the run are given,
+    the boards carry that too.
+    """
+
+    def __init__(self, steps: Sequence[Step] = ()) -> None:
+        self._lane_boards = LaneBoards(steps) if steps else None
+        self._column_tables = ColumnTables()
         self._shown: object = None
         self._board = Board(Stage((), 0, ()), ())
         self._setting: object = None
@@ -113,6 +122,7 @@ class Boards:
             together=links.messages_of(step, rows, together=True) if step.broadcast else (),
             notes=board.notes + _on_their_way(flying),
             score=step.score and tile_of_score(step.score),
+            lane_board=self._lane_boards.of(step, lanes) if self._lane_boards else None,
         )
 
     def _at_rest(self, step: Step, guilty: Sequence[int], lanes: tuple[int, ...]) -> Board:
@@ -129,7 +139,7 @@ class Boards:
         arrows = () if line else tuple(link for _, link in links.arrows_of(pointers))
         routes, folded = tuple[tuple[Link, ...], ...](), ""
         if len(arrows) > links.MOST_POINTERS:
-            routes, folded = links.routes_of(pointers), f"{len(arrows)} pointers, some shown"
+            routes, folded = links.routes_of(pointers), "select a device to see its arrows"
             arrows = tuple(link for link in arrows if {link.source, link.destination} & {*guilty})
         if not line and not any(pointers):
             routes = links.partners_of(tuple(view.related for view in few))
@@ -142,6 +152,9 @@ class Boards:
         elif finals := [mark.final for marks in logs.values() for mark in marks if mark.numbers]:
             legend = (legend_of_cells(finals[0]),)
         has_more = FEW < len(faces) <= SOME and any(len(face.marks) > 1 for face in faces)
+        tables = row_tables(faces, company) if line == "row" else ()
+        if line:
+            tables += self._column_tables.of(step)
         return Board(
             stage,
             cards,
@@ -149,7 +162,7 @@ class Boards:
             legend=legend,
             links=(*links.waits_of(step), *arrows),
             routes=routes,
-            tables=tables_of(faces, company, line == "row", bool(guilty)) if line else (),
+            tables=tables,
             trees=trees_of(step.blocks),
             hints=(words("click to show everything", "muted"),) if has_more else (),
             partition=words(partition.name(labels), "bad", True) if partition else None,

@@ -8,7 +8,6 @@ from functools import lru_cache
 from typing import NamedTuple
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from emulators.visualization.description import DeviceView, Mark
 from emulators.visualization.drawing import Shape
@@ -188,9 +187,9 @@ def _disc(
     fill = "line" if stop else own or (ink if is_filled else "surface")
     dash = "dashed" if "waiting" in flags and not is_filled else ""
     width = 0.3 if is_acting and own else 0.08 if "ended" in flags else 0.17
+    if stop:  # The cross lies behind the disc, so that the label stays readable.
+        shapes += _cross(0, 0, radius, "bad", 0.26)
     shapes.append(Shape("polygon" if corners else "disc", at, ink, fill, width=width, dash=dash))
-    if stop:
-        shapes += (replace(line, opacity=0.45) for line in _cross(0, 0, 0.9 * radius, "bad", 0.3))
     on_fill = text_color_on(own) if fill == own else "on_color" if is_filled else ""
     size = 1.35 if radius > 1.2 and len(view.label) < 3 else 1.0
     label = fitted(view.label, 2 * radius / size, True)

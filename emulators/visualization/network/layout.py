@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import itertools
 import math
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -16,6 +16,7 @@ from emulators.visualization.description import RunningTimer
 from emulators.visualization.drawing import Shape
 from emulators.visualization.network.board import Board
 from emulators.visualization.network.cards import FEW, WHOLE
+from emulators.visualization.network.device_picture import HEAL, DevicePicture, scaled_disc
 from emulators.visualization.network.layout_canvas import LEADING, Line, Piece, Sheet
 from emulators.visualization.network.link_layout import Flight, LinkLayout
 from emulators.visualization.network.links import Pill
@@ -31,7 +32,6 @@ from emulators.visualization.network.placement import (
 )
 from emulators.visualization.network.regions import regions_of
 from emulators.visualization.network.score_tile import put_score
-from emulators.visualization.network.timer_rings import ring_of
 from emulators.visualization.shapes import Box, Point, distance_to_line
 from emulators.visualization.tiles import LINE, Rows, Tile
 
@@ -52,14 +52,6 @@ _NO_TABLE = 100
 """What is `folded` if a table has no room at all."""
 _DIVIDER = 1.9
 """The height of the name of a partition, and of the gap that it makes in a column."""
-_HEAL = Tile(
-    3.6,
-    1.6,
-    (
-        Shape("box", (0, 0, 3.6, 1.6, 0.4), "muted", "surface", width=0.07),
-        Shape("text", (1.8, 0.8), text="Heal", anchor="middle"),
-    ),
-)
 _ZERO = Tile(2.2, 1.2, (Shape("text", (1.1, 0.6), "muted", "", "id 0", anchor="middle"),))
 
 
@@ -73,13 +65,12 @@ def em_of(width: float, height: float, least: float) -> float:
     return max(round(least), math.floor(math.sqrt(16 * min(width / 34, height / 30))))
 
 
-class NetworkPicture:
-    """The network in a frame: `pieces` from the back to the front, and the devices' `centers`.
+class NetworkPicture(DevicePicture):
+    """The network in a frame: the devices with their marks, and the links and messages between.
 
     `pills` says what the message of a row says, and the step has so many `rows`. `moved` are the
     devices that a person has put elsewhere, as shares of the frame. `timers` are shown as they are
-    at a `time`. If a person `can_heal` a partition, its name has a button, whose box is `heal`.
-    `folded` says how much of the marks has had no room; 0 if nothing has. A picture that
+    at a `time`. If a person `can_heal` a partition, its name has a button. A picture that
     `is_cramped` could use more width.
     """
 
@@ -98,13 +89,13 @@ class NetworkPicture:
         time: float = 0,
         can_heal: bool = False,
     ) -> None:
-        self.heal: Box | None = None
-        self._timers, self._can_heal = timers, can_heal
+        sheet = Sheet(Box(0, 0, *size).grown(-_EDGE))
+        super().__init__(sheet, board.stage.radius, timers)
+        self._can_heal = can_heal
         self._board, self._stage = board, board.stage
         self._front = [
             at for at in dict.fromkeys((selected, *board.front)) if 0 <= at < len(board.cards)
         ]
-        self._sheet = sheet = Sheet(Box(0, 0, *size).grown(-_EDGE))
         if board.score:
             put_score(sheet, board.score)
         self._trees()
@@ -118,12 +109,8 @@ class NetworkPicture:
             self.folded += bool(board.legend)
         else:
             self._notes(size[1] - _EDGE - LINE, is_folded=not table or any(table.rests))
-        self._radii: dict[int, float] = {}
-        self._radius, self._panel, self._ring = (
-            board.stage.radius,
-            Box(0, 0, 0, 0),
-            tuple[float, ...](),
-        )
+        self._panel = Box(0, 0, 0, 0)
+        self._ring: tuple[float, ...] = ()
         self.centers = self._in_line(table) if table else self._spread()
         for index, share in (moved or {}).items():
             if index < len(self.centers):
@@ -148,11 +135,6 @@ class NetworkPicture:
         self.pieces = self.at_time(time)
 
     @property
-    def radius(self) -> float:
-        """The radius of the discs of the devices."""
-        return self._radius
-
-    @property
     def is_table(self) -> bool:
         """Whether the devices stand in a table, so that all ways are close together."""
         return self._table is not None
@@ -160,34 +142,6 @@ class NetworkPicture:
     def is_free(self, box: Box) -> bool:
         """Return whether a box is inside the frame, and covers no device and no text."""
         return self._sheet.is_free(box)
-
-    def at_time(self, time: float) -> list[Piece]:
-        """Return the pieces with the rings of the timers as they are at a time, in ticks."""
-        rings = [
-            Piece(shapes, self.centers[timer.device])
-            for timer in self._timers
-            if (shapes := ring_of(timer, time, self._radii.get(timer.device, self._radius)))
-        ]
-        return self._sheet.back + rings + self._sheet.front
-
-    def pieces_at(self, point: Point) -> list[Piece]:
-        """Return the devices and messages at a point, the foremost first."""
-        around = Box.around(point, 0.3, 0.3)
-        return [piece for piece in self.pieces[::-1] if piece.box and piece.box.overlaps(around)]
-
-    def mark_areas(self) -> Iterator[tuple[Box, int, str]]:
-        """Return where marks are shown, the foremost first, each with its device and name."""
-        for piece in reversed(self.pieces):
-            for shape in piece.shapes if piece.owner >= 0 else ():
-                if shape.kind == "box" and shape.text:
-                    x, y, width, height, _ = shape.at
-                    area = Box(piece.at.x + x, piece.at.y + y, width, height)
-                    yield area, piece.owner, shape.text
-
-    def mark_at(self, point: Point) -> tuple[int, str] | None:
-        """Return the device and the name of the mark at a point, or None."""
-        spot = Box(*point, 0, 0)
-        return next((found[1:] for found in self.mark_areas() if spot.is_inside(found[0])), None)
 
     def channel_at(self, point: Point) -> tuple[int, int] | None:
         """Return the closest channel near a point."""
@@ -213,10 +167,10 @@ class NetworkPicture:
         self._sheet.put(replace(name, shapes=(ground, *name.shapes)), x, middle - LINE / 2)
         if not self._can_heal:
             return name.width
-        place = Box(x + name.width + 0.6, middle - _HEAL.height / 2, _HEAL.width, _HEAL.height)
+        place = Box(x + name.width + 0.6, middle - HEAL.height / 2, HEAL.width, HEAL.height)
         self.heal = place.moved_into(self._sheet.whole.grown(0.2))
-        self._sheet.put(_HEAL, self.heal.x, self.heal.y)
-        return name.width + 0.6 + _HEAL.width
+        self._sheet.put(HEAL, self.heal.x, self.heal.y)
+        return name.width + 0.6 + HEAL.width
 
     def _divider_of(self, table: Table) -> int:
         """Return how many devices of a column stand above the name of a partition, or 0."""
@@ -269,7 +223,7 @@ class NetworkPicture:
         if table.is_row:
             is_narrow = table.legend.width + count * wide <= width
             return height - _ABOVE_ROW - disc - high if is_narrow else -math.inf
-        return height - LINE - sum(table.heights) if wide + disc + 3 <= width else -math.inf
+        return height - LINE - count * table.pitch if wide + disc + 3 <= width else -math.inf
 
     def _in_line(self, table: Table) -> list[Point]:
         """Return the places of devices that stand in a table, and put its legend."""
@@ -293,8 +247,8 @@ class NetworkPicture:
             return [Point(x + table.legend.width + (at + 0.5) * wide, y) for at in ranks]
         if spare >= _PILL:
             top, height = top + _PILL, height - _PILL
-        air = min(_MOST_AIR, (height - LINE - gap - sum(table.heights)) / count)
-        whole = LINE + gap + sum(table.heights) + count * air
+        pitch = min(table.pitch + _MOST_AIR, (height - LINE - gap) / count)
+        whole = LINE + gap + count * pitch
         x, y = left + min(width - wide, _WIDEST_GUTTER), top + (height - whole) / 2
         if table.band:
             band = (x + table.band[0], y, table.band[1], whole, 0.3)
@@ -303,10 +257,9 @@ class NetworkPicture:
         centers, y = [Point(0, 0)] * count, y + LINE
         for rank, index in enumerate(self._stage.order):
             if gap and rank == self._divider and (name := self._board.partition):
-                start = min(x, left + width - name.width - _HEAL.width - 0.8)
+                start = min(x, left + width - name.width - HEAL.width - 0.8)
                 self._name_partition(name, start, y + gap / 2)
                 y += gap
-            pitch = table.heights[index] + air
             self._radii[index] = min(radius, max(table.radius, pitch / 2 - RIM - 0.15))
             centers[index], y = Point(x - radius - 0.6, y + pitch / 2), y + pitch
         return centers
@@ -337,7 +290,7 @@ class NetworkPicture:
             radius, is_whole = self._radii.get(index, self._radius), self._radius == usual
             box = Box.around(center, 2 * radius, 2 * radius)
             dot = [Shape("disc", (0, 0, radius), fill=card.ink)]
-            shapes = _scaled(self._disc(index), radius / usual) if is_whole else dot
+            shapes = scaled_disc(self._disc(index), radius / usual) if is_whole else dot
             sheet.front.append(Piece(shapes, center, box, index))
             if len(cards) <= MOST_DISCS:
                 sheet.taken.append(box.grown(RIM))
@@ -352,8 +305,7 @@ class NetworkPicture:
                 Piece(spot.tile.shapes, Point(left + spot.x, top + spot.y), owner=index)
                 for spot in strip
             ]
-            own = high if table.is_row else min(high, table.heights[index])
-            self._sheet.taken.append(Box(left, top + (high - own) / 2, wide, own))
+            self._sheet.taken.append(Box(left, top, wide, high))
         self._enlarge({index: table.rests[index] for index in self._front if table.rests[index]})
 
     def _cards(self) -> None:
@@ -447,13 +399,6 @@ class NetworkPicture:
 
 def _gap(point: Point, box: Box) -> float:
     return math.dist(point, Box(*point, 0, 0).moved_into(box).center)
-
-
-def _scaled(shapes: Sequence[Shape], share: float) -> Sequence[Shape]:
-    """Return a disc that is a share as large, with letters of the usual size."""
-    if share == 1:
-        return shapes
-    return [replace(shape, at=tuple(share * at for at in shape.at), size=1.0) for shape in shapes]
 
 
 def _flow(rows: Rows, width: float) -> tuple[list[tuple[Tile, float, float]], float]:

@@ -76,6 +76,10 @@ def _size(saying: Saying) -> Point:
     return Point(max(saying.width, marks.width) + 0.7, height + _SECOND * bool(saying.second))
 
 
+def _tie_between(point: Point, box: Box) -> Line:
+    return point, Box(*point, 0, 0).moved_into(box.grown(-0.4)).center
+
+
 class LinkLayout:
     """Draws links between discs on a sheet. `pills` says what the message of a row says."""
 
@@ -92,6 +96,7 @@ class LinkLayout:
         self._sides = Partition(groups).sides
         self._sheet, self._centers, self._radius, self._table = sheet, centers, radius, table
         self._pills, self._token = pills, token
+        self._obstacles = [box.grown(-0.3) for box in sheet.taken]  # the discs and the texts
         self._said: set[str] = set()
         self._lines: list[Line] = []
         self._crosses: list[Point] = []
@@ -263,15 +268,19 @@ class LinkLayout:
         for shift, aside in itertools.product(shifts, asides):
             center = Point(point.x + aside, point.y + shift)
             box = Box.around(center, *size).moved_into(sheet.frame)
-            if sheet.is_free(box, lines):
+            if sheet.is_free(box, lines) and self._is_clear(_tie_between(point, box)):
                 self._tie(point, box, ink)
                 return box
         return None
 
     def _tie(self, point: Point, box: Box, ink: str) -> None:
-        """Draw a thin line from a message to what it says."""
-        end = Box(*point, 0, 0).moved_into(box.grown(-0.4)).center
-        self._sheet.back.append(Piece([Shape("line", (*point, *end), ink, width=0.07)]))
+        """Draw a thin line from a message to what it says, unless it would cross something."""
+        start, end = line = _tie_between(point, box)
+        if self._is_clear(line):
+            self._sheet.back.append(Piece([Shape("line", (*start, *end), ink, width=0.07)]))
+
+    def _is_clear(self, line: Line) -> bool:
+        return not any(crosses(line, box) for box in self._obstacles)
 
     def _label(self, link: Link, way: Way, lines: Sequence[Line]) -> None:
         label = link.label

@@ -76,8 +76,8 @@ def _rows(mark: Mark, width: float, company: Company) -> Rows:
 
 
 @lru_cache(maxsize=4096)
-def parts_of(mark: Mark, width: float, company: Company, lines: int = 2) -> Rows:
-    """Return a mark without its name, in parts no wider than a width; cells in so many lines."""
+def parts_of(mark: Mark, width: float, company: Company, lines: int = 3) -> Rows:
+    """Return a mark without its name, in parts no wider than a width and in so many lines."""
     if mark.kind == "cells":
         return _some_cells(mark, width, company, lines)
     if mark.kind == "dots":
@@ -91,7 +91,7 @@ def parts_of(mark: Mark, width: float, company: Company, lines: int = 2) -> Rows
         targets = ", ".join(labels.get(index, str(index)) for index in mark.numbers)
         texts = {"holds": mark.name, "points": f"→ {targets}" if targets else NO_VALUE}
         text = texts.get(mark.kind, mark.text) or NO_VALUE
-        parts = wrapped(text, width, "muted" if text == NO_VALUE else "", text != NO_VALUE)
+        parts = wrapped(text, width, "muted" if text == NO_VALUE else "", text != NO_VALUE, lines)
     return tuple(lit(part, mark.changed, 0.25 if mark.kind == "role" else 0.15) for part in parts)
 
 

@@ -12,6 +12,7 @@ from emulators.visualization.drawing import Shape, text_width
 from emulators.visualization.network.regions import regions_of
 from emulators.visualization.partitions import Partition
 from emulators.visualization.shapes import Box, Point, distance_to_line
+from emulators.visualization.tiles import fitted
 
 SHORTEST = 3.0
 """Length in em of the shortest stroke that is no slip of the hand."""
@@ -85,6 +86,7 @@ def preview(
     regions = regions_of(partition.groups, tuple(centers), frame)
     grounds = [replace(shape, opacity=0.16) for shape in regions if shape.kind == "polygon"]
     rest = stroke.completed if stroke.length >= SHORTEST else []
+    says = fitted(says, frame.width - 1, bold=True)
     (x, y), width = stroke.points[-1], text_width(says, True) + 1
     box = Box(x - width / 2, y - 3, width, 1.7).moved_into(frame)
     return [

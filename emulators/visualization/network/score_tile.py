@@ -13,6 +13,7 @@ from emulators.visualization.shapes import Box
 from emulators.visualization.tiles import LINE, Tile, fitted, room_for
 
 _SIZE, _HIGH, _WIDEST = 1.45, 1.8, 21.0
+SCORE_HEIGHT = _HIGH + LINE
 
 
 @lru_cache(maxsize=256)
@@ -25,7 +26,7 @@ def tile_of_score(score: Score) -> Tile:
         Shape("text", (width / 2, _HIGH / 2), ink, "", points, True, "middle", _SIZE),
         Shape("text", (width / 2, _HIGH + LINE / 2), ink or "muted", "", reason, anchor="middle"),
     )
-    return Tile(width, _HIGH + LINE, lines)
+    return Tile(width, SCORE_HEIGHT, lines)
 
 
 def put_score(sheet: Sheet, score: Tile) -> None:

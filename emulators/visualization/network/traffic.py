@@ -18,7 +18,7 @@ from emulators.visualization.shapes import Box, Point, arrow_head, short_texts
 _MOST, _MOST_WAYS, _MOST_LABELS = 300, 24, 4
 _FIRST, _LAST = 0.03, 0.97
 """The shares of its way between which a message is seen."""
-_WIDEST_LABEL = 10.0
+_WIDEST_LABEL, _WIDEST_LEGEND = 10.0, 19.0
 _KEY = 1.4
 """Width of the sign before a text of the legend."""
 
@@ -65,7 +65,7 @@ class Traffic:
                 piece = Piece(hexagon(0, 0), spot)
             messages.append(piece._replace(box=Box.around(spot, 1.3, 1.3), row=row.row))
             if share < _LAST:
-                spots.setdefault(_short(row.text), (spot, ink))
+                spots.setdefault(_short(row.text, self._picture.is_table), (spot, ink))
         lines = [*ways.values()] if len(ways) <= _MOST_WAYS else []
         return lines, [*self._labels(spots), *messages]
 
@@ -106,8 +106,8 @@ def _legend(text: str, box: Box, ink: str) -> Piece:
 
 
 @lru_cache(maxsize=256)
-def _short(text: str) -> str:
-    return short_texts(text, _WIDEST_LABEL, text_width)[0]
+def _short(text: str, is_legend: bool) -> str:
+    return short_texts(text, _WIDEST_LEGEND if is_legend else _WIDEST_LABEL, text_width)[0]
 
 
 _CROSS = tuple(Shape("line", (-0.5, -y, 0.5, y), "bad", width=0.28) for y in (0.5, -0.5))

@@ -2,20 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
-from PyQt6.QtCore import Qt, QTimer
-from PyQt6.QtWidgets import (
-    QSplitter,
-    QWidget,
-)
+from PyQt6.QtCore import QEvent, QObject, Qt, QTimer
+from PyQt6.QtWidgets import QSplitter, QWidget
 
 from emulators.visualization.description import NOBODY
 from emulators.visualization.failure.wording import raiser_of
+from emulators.visualization.network.lane_table import comfortable_height
 from emulators.window.actions import Actions
 from emulators.window.model.session import Session
 from emulators.window.model.why_navigation import Questions
 from emulators.window.views.network_view import NetworkView
+from emulators.window.views.pictures import EQUAL, USUAL, WIDE_NETWORK, Pictures, divide
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.why_pane import WhyPane
 from emulators.window.widgets.basic import Card
@@ -23,13 +20,14 @@ from emulators.window.widgets.theme import LEAST_TYPE, MARGIN
 
 _MOST_FOR_ANSWER = 0.45
 """Share of the height below the headline that an answer takes by itself."""
-_USUAL, _WIDE = (6, 7), (3, 2)
-"""Shares of the width for the network and the diagram; the latter if the network is crowded."""
+_SIDE_SHARE, _LISTS_SHARE = 0.36, 0.33
+"""Shares of that height with which state and code, and the lists, open."""
 _LEAST_NETWORK = 14.5
-"""Lines that the network keeps beside an answer: enough for six devices in a table."""
+"""Lines that the network keeps above other panes: enough for six devices in a table."""
 _USUALLY, _NO_ROOM, _AT_ERROR = "usually", "without room", "at an error"
 _LEAST_PART = 6
 """Lines to which diagrams, answer and lists shrink, so that a window stays within its screen."""
+_SHOWN_OR_HIDDEN = (QEvent.Type.ShowToParent, QEvent.Type.HideToParent)
 _ROOMY = 56
 """Height of a window, in lines, that has room for an answer beside state and code."""
 
@@ -37,7 +35,8 @@ _ROOMY = 56
 class MainArea(QSplitter):
     """The `pictures` above the `answer` to a question and the `lists`.
 
-    The pictures are the network and the `diagram`; below that, state and code are the `side`.
+    State and code are the `side`. They stand below the `diagram`, or below both pictures if these
+    can become one card.
     """
 
     def __init__(
@@ -55,58 +54,80 @@ class MainArea(QSplitter):
         super().__init__(Qt.Orientation.Vertical)
         self._session, self._questions, self._actions = session, questions, actions
         self._network, self._spacetime, self._why = network, spacetime, why
-        self._wants_side = {_USUALLY: session.story is None, _NO_ROOM: False, _AT_ERROR: True}
         self.is_lecture_view = False
+        self._side_wishes: dict[str, bool] = {}
         self._is_crowded = False
-        self._shares: tuple[int, int] = _USUAL
-        self.diagram, self.side = Card(spacetime), Card(inspector)
+        self._open_panes: list[QWidget] = []
+        self.pictures = Pictures(session, network, spacetime)
+        self.diagram, self.side = self.pictures.diagram, Card(inspector)
         self.answer, self.lists = Card(why), Card(panels)
-        right, self.pictures = QSplitter(Qt.Orientation.Vertical), QSplitter()
-        parts = [self.pictures, self.answer, self.lists]
-        _divide(right, [self.diagram, self.side], [13, 7])
-        _divide(self.pictures, [Card(network), right], _USUAL)
-        _divide(self, parts, [2, 1, 1])
+        divide(self, [self.pictures, self.answer, self.lists], [2, 1, 1])
+        self._put_side_below_diagram()
         self.answer.hide()
         self.lists.hide()
-        for part in parts:
+        for part in (self.pictures, self.side, self.answer, self.lists):
             part.setMinimumHeight(_LEAST_PART * LEAST_TYPE)
+        self.lists.installEventFilter(self)
         self.setContentsMargins(MARGIN, 2, MARGIN, 0)
         self._fitting = QTimer(self)  # waits until the pane has its width
         self._fitting.setSingleShot(True)
-        self._fitting.timeout.connect(self._fit_answer)
+        self._fitting.timeout.connect(self._share_height)
         session.compared.connect(lambda found: self.make_room())
         network.crowded.connect(self._on_crowded, Qt.ConnectionType.QueuedConnection)
         questions.changed.connect(self._on_answer)
-        why.more.toggled.connect(self.pictures.setHidden)
+        session.code_toggled.connect(self._on_code_toggled)
+        network.laid_out.connect(self._place_side)
+        why.more.toggled.connect(self._on_answer_enlarged)
         why.laid_out.connect(self._fitting.start)
 
     def show_lecture_view(self, on: bool) -> None:
         """Switch between the lecture view and the usual one.
 
         In the lecture view the pictures have the whole area, until `show_side` asks for more.
+        Only a student's own program opens with its code.
         """
         self.is_lecture_view = on
-        self._wants_side[_USUALLY] = not on and self._session.story is None
+        self._side_wishes.clear()
+        self.pictures.show_lecture_view(on)
         self.make_room()
 
     def show_side(self, on: bool) -> None:
         """Show or hide state and code; the wish is kept for moments like this."""
-        self._wants_side[self._occasion] = on
+        if on != self._wants_side:
+            self._side_wishes[self._occasion] = on
         self.make_room()
 
     def forget_crowding(self) -> None:
         """Forget that the network was crowded, as another run is opened."""
         self._is_crowded = False
 
+    def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
+        """Share the height anew when the lists are opened or closed."""
+        if event is not None and event.type() in _SHOWN_OR_HIDDEN:
+            self.make_room()
+        return False
+
+    @property
+    def _wants_side(self) -> bool:
+        """Whether state and code are to be shown now."""
+        occasion, session = self._occasion, self._session
+        if occasion in self._side_wishes:
+            return self._side_wishes[occasion]
+        if occasion == _USUALLY:
+            return session.story is None and not (self.is_lecture_view and session.is_reference)
+        return occasion == _AT_ERROR
+
     @property
     def _needs_room(self) -> bool:
         """Whether the diagram shows a failure or two branches, is shown to a hall, or has to share
-        a low window with an answer.
+        a low window with an answer, or in the lecture view with the lists.
         """
         snapshot, is_presented = self._session.snapshot, self._actions["present"].isChecked()
         is_focused = snapshot is not None and snapshot.step.is_focused
         height = (self.window() or self).height()
-        is_low = self._questions.answer is not None and height < _ROOMY * LEAST_TYPE
+        has_lists = self.is_lecture_view and not self.lists.isHidden()
+        is_shared = self._questions.answer is not None or has_lists
+        is_low = is_shared and height < _ROOMY * LEAST_TYPE
         return is_focused or self._spacetime.is_comparing or is_presented or is_low
 
     @property
@@ -125,14 +146,41 @@ class MainArea(QSplitter):
         """Fold state and code away while the diagram needs their room. In a presentation, or
         above an answer, a crowded network takes width from the diagram.
         """
-        is_wanted = self._wants_side[self._occasion]
+        is_wanted = self._wants_side
         self._actions["side"].setChecked(is_wanted)
-        self.side.setVisible(is_wanted)
+        self.side.setVisible(is_wanted and not self.pictures.isHidden())
         is_tight = self._actions["present"].isChecked() or self._questions.answer is not None
-        shares = _WIDE if self._is_crowded and is_tight and not is_wanted else _USUAL
-        if shares != self._shares:  # or else the person's own division stays
-            self._shares = shares
-            self.pictures.setSizes([1000 * share for share in shares])
+        if self._is_crowded and is_tight and not is_wanted:
+            self.pictures.share_width(WIDE_NETWORK)
+        else:
+            self.pictures.share_width(EQUAL if self.is_lecture_view else USUAL)
+        if self._panes() != self._open_panes:
+            self._fitting.start()
+
+    def _place_side(self) -> None:
+        """Keep state and code out of the way of lanes that may continue the rows of a table."""
+        spans_both = self._network.lane_board is not None
+        if spans_both == (self.side.parentWidget() is self):
+            return
+        if spans_both:
+            self.insertWidget(1, self.side)
+            self.setStretchFactor(1, 1)
+        else:
+            self._put_side_below_diagram()
+        self.make_room()
+
+    def _put_side_below_diagram(self) -> None:
+        divide(self.pictures.column, [self.diagram, self.side], [13, 7])
+
+    def _on_code_toggled(self, on: bool) -> None:
+        if on:
+            self.show_side(True)
+        else:
+            self.make_room()
+
+    def _on_answer_enlarged(self, on: bool) -> None:
+        self.pictures.setHidden(on)
+        self.make_room()
 
     def _on_crowded(self) -> None:
         if not self._is_crowded:
@@ -147,24 +195,39 @@ class MainArea(QSplitter):
         self.make_room()
         self.answer.setVisible(is_shown)
 
-    def _fit_answer(self) -> None:
-        """Make the pane of an answer as high as that needs."""
-        if self.answer.isHidden() or self.pictures.isHidden():
+    def _panes(self) -> list[QWidget]:
+        """Return the panes that are open below the pictures."""
+        panes = (self.side, self.answer, self.lists)
+        return [pane for pane in panes if pane.parentWidget() is self and not pane.isHidden()]
+
+    def _share_height(self) -> None:
+        """Give the panes below the pictures their height, as far as the pictures stay readable.
+
+        An answer gets what it needs. Other panes that were open before keep their height.
+        """
+        panes = self._panes()
+        if self.pictures.isHidden() or not self.isVisible():
             return
-        pictures, answer, lists = self.sizes()
-        both = pictures + answer
-        most = round(min(_MOST_FOR_ANSWER * both, both - _LEAST_NETWORK * LEAST_TYPE))
+        total = sum(self.sizes())
+        wishes: dict[QWidget | None, float] = {}
+        for pane, share in ((self.side, _SIDE_SHARE), (self.lists, _LISTS_SHARE)):
+            if pane in panes:
+                wishes[pane] = pane.height() if pane in self._open_panes else share * total
         needed = self._why.needed_height + self.answer.height() - self._why.height()
-        height = min(most, needed)
-        self._why.more.setVisible(needed > most)
-        self.setSizes([pictures + answer - height, height, lists])
+        if self.answer in panes:
+            wishes[self.answer] = min(needed, _MOST_FOR_ANSWER * (total - sum(wishes.values())))
+        self._open_panes = panes
 
+        spare = max(0.0, total - self._least_picture_height())
+        scale = min(1.0, spare / max(1.0, sum(wishes.values())))
+        least = _LEAST_PART * LEAST_TYPE
+        heights = {pane: max(least, round(scale * wish)) for pane, wish in wishes.items()}
+        heights[self.pictures] = total - sum(heights.values())
+        self.setSizes([heights.get(self.widget(index), 0) for index in range(self.count())])
+        if self.answer in panes:
+            self._why.more.setVisible(needed > heights[self.answer])
 
-def _divide(splitter: QSplitter, widgets: Sequence[QWidget], shares: Sequence[int]) -> None:
-    """Divide the space of a splitter among widgets, in proportion to `shares`."""
-    for number, (widget, share) in enumerate(zip(widgets, shares, strict=True)):
-        splitter.addWidget(widget)
-        splitter.setStretchFactor(number, share)
-    splitter.setSizes([1000 * share for share in shares])
-    splitter.setHandleWidth(8)
-    splitter.setChildrenCollapsible(False)
+    def _least_picture_height(self) -> float:
+        board = self._network.lane_board
+        lines = comfortable_height(board) if board else _LEAST_NETWORK
+        return lines * LEAST_TYPE + self.pictures.height() - self._network.height()

@@ -14,10 +14,14 @@ from PyQt6.QtGui import QFont, QPainter, QPaintEvent, QTransform, QWheelEvent
 from PyQt6.QtWidgets import QApplication, QStyle, QWidget
 
 from emulators.base.time_units import ROUND
+from emulators.visualization.description import Step
 from emulators.visualization.drawing import Shape
 from emulators.visualization.history import lanes_at
 from emulators.visualization.network.board import Boards
+from emulators.visualization.network.device_picture import DevicePicture
 from emulators.visualization.network.font_size import TypeSize
+from emulators.visualization.network.lane_board import LaneBoard, LaneBoards
+from emulators.visualization.network.lane_table import LaneTable, fit_table
 from emulators.visualization.network.layout import LAYOUTS, NetworkPicture, positions
 from emulators.visualization.network.layout_canvas import Piece
 from emulators.visualization.network.link_layout import Flight
@@ -37,10 +41,12 @@ _DURATION = 450
 class NetworkCanvas(QWidget):
     """Picture of the network at a step, or at a moment of Play in simulated time.
 
-    It is `crowded` when it could use more width.
+    It is `crowded` when it could use more width. Where a table is offered and the run has a
+    `lane_board`, the picture is a `LaneTable` if that fits. `laid_out` follows each new picture.
     """
 
     crowded = signal()
+    laid_out = signal()
     is_crowded = False
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
@@ -50,7 +56,10 @@ class NetworkCanvas(QWidget):
         self._moved: dict[int, Point] = {}
         self._zoom, self._corner = 1.0, QPointF()
         self._boards, self._type = Boards(), TypeSize(LEAST_TYPE)
-        self.picture: NetworkPicture | None = None
+        self._lane_boards = LaneBoards(session.story.steps if session.story else ())
+        self._card_width: int | None = None
+        self.lane_board: LaneBoard | None = None
+        self.picture: DevicePicture | None = None
         self._traffic: Traffic | None = None
         self.em = float(LEAST_TYPE)
         self.is_animated = False
@@ -64,6 +73,7 @@ class NetworkCanvas(QWidget):
         self.setMinimumSize(160, 120)
         session.playback.ticked.connect(self.update)
         session.moved.connect(self._on_moved)
+        session.opened.connect(lambda config: self._forget_run())
         session.device_selected.connect(lambda index: self.refresh())
         session.message_selected.connect(lambda serial: self.refresh())
         session.filter_changed.connect(lambda stops: self.refresh())
@@ -73,26 +83,73 @@ class NetworkCanvas(QWidget):
         """Switch the animation of messages on or off."""
         self.is_animated = on
 
+    def offer_table(self, card_width: int | None) -> None:
+        """Allow a table in a card of so many pixels, which it shares with the diagram; or none."""
+        if card_width != self._card_width:
+            self._card_width = card_width
+            self.refresh()
+
+    def _forget_run(self) -> None:
+        self._boards, self._lane_boards = Boards(), LaneBoards()
+
     def _on_moved(self, snapshot: Snapshot) -> None:
         self.motion.stop()
         forwards = snapshot.position == self._last_position + 1
         self._last_position = snapshot.position
         self.refresh()
         slow = self.is_animated and not self._session.is_hurried and _desktop_animates()
-        if slow and forwards and self._session.last_message and self._traffic is None:
+        has_message = self._session.last_message and not self.shows_table
+        if slow and forwards and has_message and self._traffic is None:
             self.motion.start()
 
     def refresh(self) -> None:
         """Compute the layout again, and repaint."""
-        session = self._session
-        if session.snapshot is None:
+        snapshot = self._session.snapshot
+        if snapshot is None:
             return
-        step, rows, flying = session.snapshot.step, session.events, session.history.in_transit()
+        lanes = lanes_at(self._session.history.partitions, snapshot.step.rows - 1)
+        allows_table = self._card_width is not None and self.layout_name == LAYOUTS[0]
+        self.lane_board = self._lane_boards.of(snapshot.step, lanes) if allows_table else None
+        self._traffic, self.is_crowded = None, False
+        if not self._lay_out_table(snapshot.step):
+            self._lay_out_network(snapshot, lanes)
+        self.update()
+        self.laid_out.emit()
+
+    def _lay_out_table(self, step: Step) -> bool:
+        """Make the picture a table, and return whether that is possible."""
+        board, session = self.lane_board, self._session
+        if board is None or self._card_width is None:
+            return False
+        wanted = round(LEAST_TYPE * session.theme.font_scale)
+        fit = fit_table(board, self._card_width, self.height(), wanted, LEAST_TYPE)
+        if fit is None:
+            return False
+        self.em, table = fit
+        self._zoom, self._corner = 1.0, QPointF()
+        self.picture = LaneTable(
+            board,
+            table,
+            self.height() / self.em,
+            selected=session.selected_device,
+            timers=step.timers,
+            time=step.time,
+            can_heal=session.story is None,
+        )
+        return True
+
+    @property
+    def shows_table(self) -> bool:
+        """Whether the picture is the table of the lecture view."""
+        return isinstance(self.picture, LaneTable)
+
+    def _lay_out_network(self, snapshot: Snapshot, lanes: Sequence[int]) -> None:
+        session = self._session
+        step, rows, flying = snapshot.step, session.events, session.history.in_transit()
         count = len(step.devices)
         if self.layout_name != LAYOUTS[0]:
             places = positions(count, self.layout_name)
             step = replace(step, network=replace(step.network, places=places, ring=()))
-        lanes = lanes_at(session.history.partitions, step.rows - 1)
         board = self._boards.of(step, rows, len(flying), lanes)
         if is_in_time := session.playback.time is not None:  # the traffic has all messages
             board, flying = replace(board, messages=(), together=(), acting=(), front=()), []
@@ -113,17 +170,13 @@ class NetworkCanvas(QWidget):
             )
 
         wanted = LEAST_TYPE * session.theme.font_scale
-        self.em, self.picture = self._type.fitted(self.width(), self.height(), wanted, lay_out)
-        self.is_crowded = (
-            self.picture.is_cramped or bool(self.picture.folded) or self.em < wanted - 1
-        )
+        self.em, picture = self._type.fitted(self.width(), self.height(), wanted, lay_out)
+        self.picture = picture
+        self.is_crowded = picture.is_cramped or bool(picture.folded) or self.em < wanted - 1
         if self.is_crowded:
             self.crowded.emit()
-        self._traffic = None
         if is_in_time:
-            journeys = [*self._journeys(session.snapshot)]
-            self._traffic = Traffic(journeys, self.picture)
-        self.update()
+            self._traffic = Traffic(list(self._journeys(snapshot)), picture)
 
     def arrange(self, layout: str) -> None:
         """Arrange the devices in a circle, line, star or grid.
@@ -157,8 +210,12 @@ class NetworkCanvas(QWidget):
     def pieces(self) -> list[Piece]:
         """Return the pieces of the picture as it is shown, from the back to the front."""
         time = self._session.playback.time
-        if self.picture is None or self._traffic is None or time is None:
-            return [] if self.picture is None else self.picture.pieces
+        if self.picture is None:
+            return []
+        if time is None:
+            return self.picture.pieces
+        if self._traffic is None:
+            return self.picture.at_time(time)
         ways, messages = self._traffic.at_time(time)
         return ways + self.picture.at_time(time) + messages
 
@@ -195,6 +252,8 @@ class NetworkCanvas(QWidget):
 
     def zoom(self, factor: float, at: QPointF | None = None) -> None:
         """Enlarge or reduce the diagram around a point; 0 makes it fit the view."""
+        if self.shows_table:  # Its rows have to stay level with the lanes.
+            return
         at = QPointF(self.rect().center()) if at is None else at
         before = self._zoom
         self._zoom = min(8.0, max(1.0, before * factor)) if factor else 1.0

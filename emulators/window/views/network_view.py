@@ -20,11 +20,16 @@ from emulators.properties.subjects import Subject
 from emulators.scenarios.actions import LINK_BASE
 from emulators.visualization.drawing import Shape
 from emulators.visualization.network.cards import in_words
+from emulators.visualization.network.changed_attributes import line_of_attribute
 from emulators.visualization.network.layout_canvas import Piece
 from emulators.visualization.network.partition_gesture import SHORTEST, Stroke, preview
 from emulators.visualization.partitions import Partition, partition_of
 from emulators.visualization.shapes import Box, Point
-from emulators.visualization.why_questions.question_parser import question_of, subject_of_mark
+from emulators.visualization.why_questions.question_parser import (
+    question_of,
+    subject_of_line,
+    subject_of_mark,
+)
 from emulators.window.model.answers import Question
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit
@@ -36,6 +41,7 @@ from emulators.window.widgets.theme import as_tooltip, next_in_circle, qpoint
 
 _DRAG = 6
 _ABOUT = "The devices and the messages in transit between them"
+_ABOUT_TABLE = "A row for each device, which continues as its lane in the diagram"
 _BUTTON = 1.3
 """The size of the button that opens the menu of a device, in em."""
 _HOW = "Draw a line between the devices, or a loop around some"
@@ -56,7 +62,12 @@ class _Press:
 
 
 class NetworkView(NetworkCanvas):
-    """View of the network, in which a person selects, asks and acts."""
+    """View of the network, in which a person selects, asks and acts.
+
+    A click selects a device and a second one opens its menu, unless it `opens_menu_at_once`.
+    """
+
+    opens_menu_at_once = False
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(session, parent)
@@ -65,9 +76,10 @@ class NetworkView(NetworkCanvas):
         self._on_message = False
         describe_widget(self, "Network", _ABOUT)
         self.setWhatsThis(
-            "Click a message to deliver it, or an annotation to ask why. The left and right arrow "
-            "keys select a device, and up and down select a message; X opens its menu. Drag a line "
-            "between the devices to partition them. Ctrl and the mouse wheel zoom."
+            "Click a device to act on it, a message to deliver it, or a value to ask why. The left "
+            "and right arrow keys select a device, and up and down select a message; X opens its "
+            "menu. Drag a line between the devices to partition them. Ctrl and the mouse wheel "
+            "zoom the network."
         )
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMouseTracking(True)
@@ -75,7 +87,10 @@ class NetworkView(NetworkCanvas):
     def refresh(self) -> None:
         """Compute the layout again, and repaint."""
         super().refresh()
-        self.setAccessibleDescription(self._text_of(*self._chosen()) or _ABOUT)
+        name, about = ("Devices", _ABOUT_TABLE) if self.shows_table else ("Network", _ABOUT)
+        if name != self.accessibleName():
+            self.setAccessibleName(name)
+        self.setAccessibleDescription(self._text_of(*self._chosen()) or about)
 
     def _overlay(self, pieces: Sequence[Piece]) -> Sequence[Shape]:
         """Return the frame of the selected message, the buttons of menus, and a stroke."""
@@ -98,7 +113,7 @@ class NetworkView(NetworkCanvas):
     def menu_buttons(self) -> dict[int, Box]:
         """Return the buttons of the selected device and of the one under the mouse."""
         picture = self.picture
-        if picture is None or self._session.story is not None:
+        if picture is None or self._session.story is not None or self.opens_menu_at_once:
             return {}
         away = 0.75 * picture.radius + 0.2
         return {
@@ -140,7 +155,11 @@ class NetworkView(NetworkCanvas):
         serials = dict.fromkeys(map(self._serial, pieces))
         found = [known[serial] for serial in serials if serial in known]
         devices = (piece.device for piece in pieces if piece.device != NONE)
-        return (NONE, found) if found else (next(devices, NONE), [])
+        if found:
+            return NONE, found
+        if self.picture is None or self.picture.mark_at(spot) or self._is_on_heal(place):
+            return next(devices, NONE), []
+        return next(devices, self.picture.row_at(spot)), []
 
     def _question_at(self, place: QPointF) -> Question:
         """Return the number of the message at a point of the widget, or the mark there."""
@@ -150,7 +169,11 @@ class NetworkView(NetworkCanvas):
         if pieces := self._pieces_at(place):
             return next(filter(None, map(self._serial, pieces)), None)
         mark = picture.mark_at(spot)
-        return None if mark is None else subject_of_mark(*mark)
+        view = None if mark is None else self._session.device(mark[0])
+        if mark is None or view is None:
+            return None
+        line = line_of_attribute(view, mark[1])
+        return subject_of_mark(*mark) if line is None else subject_of_line(view, line)
 
     def _chosen(self) -> tuple[int, list[MessageInTransit]]:
         """Return the device or message for which the menu key opens a menu."""
@@ -175,6 +198,8 @@ class NetworkView(NetworkCanvas):
         text, question = self._text_of(*self._at(place)), self._question_at(place)
         if isinstance(question, Subject):
             return as_tooltip(f"Click to ask: {question_of(question, self._session.names)}")
+        if not text and self.picture and (mark := self.picture.mark_at(self._spot(place))):
+            text = self._text_of(mark[0], ())  # A value may be cut short.
         return as_tooltip(text or ("Click to ask why" if question else ""))
 
     # -- menus
@@ -257,7 +282,8 @@ class NetworkView(NetworkCanvas):
             return partial(session.ask, question)
         if len(messages) == 1:
             return partial(session.request, "deliver", messages[0].serial)
-        if messages or index == session.selected_device != NONE:
+        is_direct = self.opens_menu_at_once and session.story is None
+        if messages or (index != NONE and (is_direct or index == session.selected_device)):
             return partial(self._open, index, messages, on_screen)
         link = self.picture.channel_at(self._spot(place)) if self.picture else None
         if link and index == NONE:
@@ -278,11 +304,13 @@ class NetworkView(NetworkCanvas):
         place, has_shift = event.position(), bool(event.modifiers() & _SHIFT)
         index, messages = self._at(place)
         press = _Press(place, self._click_at(place, has_shift), index)
-        if index == NONE and self._session.story is None and (self._zoom == 1 or has_shift):
+        if self.shows_table:  # Rows stay in their place, so a stroke may begin anywhere.
+            press.device = NONE
+        if press.device == NONE and self._session.story is None and (self._zoom == 1 or has_shift):
             press.points = [self._spot(place)]
         self._hold(press)
         self._on_message = bool(messages)
-        if index != NONE:
+        if press.device != NONE:
             self._session.select_device(index)
 
     def mouseMoveEvent(self, event: QMouseEvent | None) -> None:  # noqa: N802
@@ -333,8 +361,11 @@ class NetworkView(NetworkCanvas):
         self._hold(None)
         if press and press.is_dragged and press.points:
             self._cut(Stroke(press.points))
-        elif press and press.click and not press.is_dragged:
-            press.click()
+        elif press and not press.is_dragged:
+            if self.shows_table and (index := self._at(press.place)[0]) != NONE:
+                self._session.select_device(index)
+            if press.click:
+                press.click()
 
     # -- keys
 
@@ -348,7 +379,9 @@ class NetworkView(NetworkCanvas):
         elif key in (Qt.Key.Key_Left, Qt.Key.Key_Right):
             self._on_message = False
             step = 1 if key == Qt.Key.Key_Right else -1
-            indices = [*range(len(self.picture.centers) if self.picture else 0)]
+            indices = list(range(len(self.picture.centers) if self.picture else 0))
+            if self.shows_table and self.lane_board:
+                indices = list(self.lane_board.order)
             index = next_in_circle(indices, self._session.selected_device, step)
             if index is not None:
                 self._session.select_device(index)

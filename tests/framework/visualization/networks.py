@@ -1,6 +1,8 @@
 """Networks with all marks. As a program it writes some to a file, for the player's tests."""
 
+import itertools
 import json
+import math
 import random
 import sys
 from pathlib import Path
@@ -14,12 +16,16 @@ from emulators.course.layout import LectureLayout, column, row
 from emulators.scenarios.topology import circle
 from emulators.visualization.block_tree import blocks
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Network, Step
+from emulators.visualization.drawing import text_width
 from emulators.visualization.marks import compared, marks_of
 from emulators.visualization.network.board import Boards
 from emulators.visualization.network.layout import NetworkPicture, positions
-from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.network.layout_canvas import crosses
+from emulators.visualization.network.link_layout import Flight, Way
 from emulators.visualization.network.links import pill_of
 from emulators.visualization.packing import packed
+from emulators.visualization.shapes import Box, Point
+from emulators.visualization.tiles import shifted
 
 HALLS = [(32.2, 27.0), (35.4, 33.0), (42.0, 41.0)]
 """Sizes of the frame in em: in the page and the window at 1280 x 720, and at 1920 x 1080."""
@@ -108,6 +114,47 @@ def picture_of(step, rows=(), flights=(), size=HALLS[1], **options):
     pills = [pill_of(event.text, event.marks, len(step.devices)) for event in rows]
     board = Boards().of(step, rows, len(flights))
     return NetworkPicture(board, size, flights, pills.__getitem__, rows=step.rows, **options)
+
+
+def shapes(picture, **wanted):
+    found = (shape for piece in picture.pieces for shape in shifted(piece.shapes, *piece.at))
+    return [shape for shape in found if all(getattr(shape, key) == wanted[key] for key in wanted)]
+
+
+def texts(picture):
+    return [shape.text for shape in shapes(picture, kind="text")]
+
+
+def box_of(text):
+    width = text_width(text.text, text.bold) * text.size
+    left = text.at[0] - width * {"start": 0, "middle": 0.5, "end": 1}[text.anchor]
+    return Box(left, text.at[1] - text.size / 2, width, text.size).grown(-0.02)
+
+
+def defects_of(picture, size):
+    """Return the texts that are tiny, leave a frame, overlap, or lie on another device's disc."""
+    boxes = [(box_of(shape), shape) for shape in shapes(picture, kind="text") if shape.text]
+    discs = [piece.box for piece in picture.pieces if piece.device >= 0]
+    defects = [f"tiny: {shape.text}" for _, shape in boxes if shape.size < 1]
+    frame = Box(0, 0, *size)
+    defects += [f"clipped: {shape.text}" for box, shape in boxes if not box.is_inside(frame)]
+    for (box, shape), (other_box, other) in itertools.combinations(boxes, 2):
+        if box.overlaps(other_box):
+            defects.append(f"overlap: {shape.text} and {other.text}")
+    for disc, (box, shape) in itertools.product(discs, boxes):
+        if box.overlaps(disc.grown(-0.3)) and math.dist(box.center, disc.center) > 0.1:
+            defects.append(f"on a disc: {shape.text}")
+    return defects
+
+
+def crossed_marks(picture):
+    """Return the names of the marks through which the arrow of a message goes."""
+    curves = shapes(picture, kind="curve", opacity=1, dash="")
+    arrows = [curve for curve in curves if curve.width > 0.25]
+    ways = [Way(*map(Point, arrow.at[::2], arrow.at[1::2])) for arrow in arrows]
+    lines = [(way.at(part / 12), way.at((part + 1) / 12)) for way in ways for part in range(12)]
+    areas = picture.mark_areas()
+    return [name for box, _, name in areas if any(crosses(ln, box.grown(-0.2)) for ln in lines)]
 
 
 def _case(seed, count, arrangement, size):

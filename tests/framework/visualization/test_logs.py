@@ -8,10 +8,10 @@ from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, prepared
 from emulators.visualization.network.board import Boards
 from emulators.visualization.network.font_size import TypeSize
+from emulators.visualization.network.layout_canvas import crosses
 from emulators.visualization.network.link_layout import Flight
-from emulators.visualization.shapes import Box
-from tests.framework.visualization.networks import picture_of, step_of
-from tests.framework.visualization.test_network import event, shapes, texts
+from tests.framework.visualization.networks import box_of, picture_of, shapes, step_of, texts
+from tests.framework.visualization.test_network import event
 
 LOG = [("X", "term 1"), ("Y", "term 3")]
 SERVER = {"role": "leader", "bold": True, "values": {"term": 7}, "cells": {"log": (LOG, 1)}}
@@ -53,7 +53,12 @@ def test_a_crashed_server_keeps_its_term_and_looks_like_no_leader(height):
     picture = picture_of(step, size=(33.0, height))
     assert (texts(picture).count("7"), texts(picture).count("crashed")) == (5, 1)
     assert len(shapes(picture, kind="box", fill="text")) == 4
-    assert [shape.kind for shape in Boards().of(step, (), 0).cards[0].disc][:2] == ["disc", "line"]
+
+
+def test_the_cross_of_a_crash_lies_behind_the_disc_and_its_digit():
+    crashed = replace(STEP.devices[0], flags=("crashed",), condition="crashed")
+    (card,) = Boards().of(replace(STEP, devices=(crashed,)), (), 0).cards
+    assert [shape.kind for shape in card.disc] == ["line", "line", "disc", "text"]
 
 
 def test_short_logs_leave_room_for_whole_messages_and_ask_for_no_more():
@@ -63,10 +68,19 @@ def test_short_logs_leave_room_for_whole_messages_and_ask_for_no_more():
     assert not picture.is_cramped
 
 
-def test_a_message_in_a_corner_has_a_line_to_its_arrow():
-    step = replace(step_of([{"values": {"a": 1}}] * 10, "column"), rows=1, event=0)
-    picture = picture_of(step, [replace(event("receive"), text="W" * 6)], size=(32.2, 22.0))
-    (pill,) = (piece.box for piece in picture.pieces if piece.row == 0)
-    (tie,) = shapes(picture, kind="line", width=0.07)
-    assert pill.y > picture.centers[-1].y
-    assert Box(*tie.at[2:], 0, 0).is_inside(pill)
+@pytest.mark.parametrize("size", [(26.0, 16.0), (26.0, 13.5), (32.2, 22.0)])
+def test_the_line_from_a_message_to_its_text_crosses_no_server(size):
+    rows = [replace(event("lose"), text="RequestVote for term 1"), event("receive")]
+    rows[1] = replace(rows[1], row=1, message=2, source=4, destination=0)
+    step = replace(step_of([SERVER] * 6, "column"), rows=2, event=1)
+    picture = picture_of(step, rows, size=size)
+    ties = [(tie.at[:2], tie.at[2:]) for tie in shapes(picture, kind="line", width=0.07)]
+    discs = [piece.box for piece in picture.pieces if piece.device >= 0]
+    marks = [area for area, _, _ in picture.mark_areas()]
+    assert not any(crosses(tie, box) for tie in ties for box in (*discs, *marks))
+
+
+def test_the_heading_of_a_log_stands_above_its_entries_and_not_above_the_terms():
+    picture = picture_of(STEP, size=(33.0, 13.0))
+    name, term, entry = (box_of(shapes(picture, text=text)[-1]) for text in ("log", "7", "X"))
+    assert term.x + term.width < name.x < entry.x + entry.width

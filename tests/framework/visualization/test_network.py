@@ -15,27 +15,20 @@ from emulators.course.layout import LectureLayout
 from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, prepared
 from emulators.visualization.description import EventRow, Failure, Focus
-from emulators.visualization.drawing import text_width
 from emulators.visualization.marks import compared, marks_of
 from emulators.visualization.network.link_layout import Flight
 from emulators.visualization.shapes import Box, Point
-from emulators.visualization.tiles import shifted, wrapped
-from tests.framework.visualization.networks import ARRANGEMENTS, HALLS, busy, picture_of, step_of
-
-
-def shapes(picture, **wanted):
-    found = (shape for piece in picture.pieces for shape in shifted(piece.shapes, *piece.at))
-    return [shape for shape in found if all(getattr(shape, key) == wanted[key] for key in wanted)]
-
-
-def texts(picture):
-    return [shape.text for shape in shapes(picture, kind="text")]
-
-
-def box_of(text):
-    width = text_width(text.text, text.bold) * text.size
-    left = text.at[0] - width * {"start": 0, "middle": 0.5, "end": 1}[text.anchor]
-    return Box(left, text.at[1] - text.size / 2, width, text.size).grown(-0.02)
+from emulators.visualization.tiles import wrapped
+from tests.framework.visualization.networks import (
+    ARRANGEMENTS,
+    HALLS,
+    box_of,
+    busy,
+    picture_of,
+    shapes,
+    step_of,
+    texts,
+)
 
 
 def assert_tidy(seed, count, arrangement, size):
@@ -183,7 +176,7 @@ def test_a_lost_message_is_crossed_and_the_decisive_one_is_red():
 def test_the_message_at_hand_is_said_in_full_beside_a_table(arrangement):
     step = replace(step_of([VALUES] * 5, arrangement), rows=1, event=0)
     text = "Promise number 2, nothing accepted"
-    assert text in texts(picture_of(step, [replace(event("receive"), text=text)]))
+    assert text in " ".join(texts(picture_of(step, [replace(event("receive"), text=text)])))
 
 
 def test_a_message_is_said_in_the_last_line_if_a_table_fills_the_frame():

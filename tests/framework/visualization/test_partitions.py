@@ -15,12 +15,14 @@ from tests.framework.visualization.diagrams import HALL, PLAYED, drawn, history_
 from tests.framework.visualization.networks import (
     ARRANGEMENTS,
     HALLS,
+    box_of,
     busy,
     parted,
     picture_of,
+    shapes,
     step_of,
+    texts,
 )
-from tests.framework.visualization.test_network import box_of, shapes, texts
 
 SPLIT = (1, 2), (0, 3, 4)
 SIX_CUTS = tuple(((one,), (other,)) for one, other in itertools.product(*SPLIT))
@@ -147,7 +149,7 @@ def test_messages_that_are_lost_at_one_place_share_a_cross():
         for at, ends in enumerate([(0, 3), (4, 1)])
     ]
     step = parted(replace(step_of([LOG] * 5, "column"), rows=2), ((0, 1), (2, 3, 4)))
-    assert len(shapes(picture_of(step, rows, size=(25.0, 27.0)), kind="line", width=0.28)) == 2
+    assert len(shapes(picture_of(step, rows, size=(20.5, 27.0)), kind="line", width=0.28)) == 2
 
 
 def test_the_diagram_says_what_the_person_has_done():
