@@ -42,9 +42,9 @@ def do(request: Command | Options, tell: Tell = lambda news: None) -> Outcome:
         try:
             result = _result_of(request, site, tell)
             if site.live is not None:
-                from emulators.website.interactive_runs import play
+                from emulators.website.interactive_runs import open_live_run
 
-                return play(live_handle(config_for(site.live)), 0, "show", tell)
+                return open_live_run(live_handle(config_for(site.live)), tell)
         except UsageError as error:
             print(f"{PROGRAM_NAME}: {error}", file=sys.stderr)
             asked = isinstance(error, UnknownAlgorithm) and _asked_for(site.options)

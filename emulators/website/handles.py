@@ -9,6 +9,7 @@ from pathlib import Path
 
 import msgspec
 
+from emulators.base.usage_error import UsageError
 from emulators.events.recording import RecordingHeader
 from emulators.events.recording_reader import Recorded
 from emulators.kernel.decisions import Decision
@@ -23,6 +24,8 @@ MOST_SHOWN = 20_000
 """Events in the picture of a run: a browser takes about a second to draw a thousand."""
 _MORE_MOVES = 2_000
 """Moves beyond its recording after which a run without a clock is cut off."""
+_MAX_UNDOS = 50
+"""Each change holds all actions so far, and the handle travels with every request."""
 
 
 class Deed(msgspec.Struct, array_like=True):
@@ -32,10 +35,25 @@ class Deed(msgspec.Struct, array_like=True):
     shown: int
 
 
+class Change(msgspec.Struct):
+    """What a student's action has changed in a run, so that it can be undone and redone.
+
+    It has all deeds `before` and `after`, since an action at an earlier step discards later ones.
+    The action was chosen at `step_before`, and its run opened at `step_after`.
+    """
+
+    description: str
+    before: list[Deed]
+    after: list[Deed]
+    step_before: int
+    step_after: int
+
+
 class Handle(msgspec.Struct):
     """A run as the `header` of its recording has it, with `deeds` in place of its actions.
 
     `decisions` are those that come from no seed. A live run has been done for so many `steps`.
+    The last of the changes that are `done` can be undone, and the last of those `undone` redone.
     """
 
     header: RecordingHeader
@@ -44,6 +62,8 @@ class Handle(msgspec.Struct):
     decisions: list[Decision]
     deeds: list[Deed]
     steps: int | None = None
+    done: list[Change] = []
+    undone: list[Change] = []
 
     def __str__(self) -> str:
         return msgspec.json.encode(self).decode()
@@ -53,6 +73,29 @@ class Handle(msgspec.Struct):
         """Whether the run is live after its last action."""
         turns = [deed.action.kind for deed in self.deeds if deed.action.kind in ("live", "end")]
         return turns[-1:] == ["live"]
+
+    def record(self, change: Change) -> None:
+        """Note a new change. What was undone before it cannot be redone any more."""
+        self.done = [*self.done, change][-_MAX_UNDOS:]
+        self.undone = []
+
+    def undo(self) -> Change:
+        """Take back the last change, and return it. Raises `UsageError` if there is none."""
+        if not self.done:
+            raise UsageError("you have not changed this run yet")
+        change = self.done.pop()
+        self.undone.append(change)
+        self.deeds = change.before
+        return change
+
+    def redo(self) -> Change:
+        """Make the change that was undone last, and return it. Raises `UsageError`."""
+        if not self.undone:
+            raise UsageError("there is nothing to redo")
+        change = self.undone.pop()
+        self.done.append(change)
+        self.deeds = change.after
+        return change
 
     def original(self) -> RunConfig:
         """Return the run as it was recorded."""

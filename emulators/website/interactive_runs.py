@@ -1,13 +1,13 @@
 """Interactive runs on the site: repeats a run, with an action of the student at one step.
 
 A stepper carries out the action, as in the terminal and the window. Besides its actions there are
-``undo``, and ``show``, which only asks for the page that has a step.
+``undo``, ``redo``, and ``show``, which only asks for the page that has a step.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from contextlib import closing
+from collections.abc import Iterator, Sequence
+from contextlib import closing, contextmanager
 
 import msgspec
 
@@ -19,10 +19,11 @@ from emulators.checklists.verdicts import refusal, verdict_from
 from emulators.commands.configuration import prepare_data
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import in_steps
+from emulators.runs.stepping.stepper import Stepper
 from emulators.scenarios.actions import LINK_BASE, Action
 from emulators.stand_ins.output_capture import suppress_output
 from emulators.visualization.description import EventRow
-from emulators.website.handles import Deed, Handle
+from emulators.website.handles import Change, Deed, Handle
 from emulators.website.messages import Act, Judged, Outcome, Tell
 from emulators.website.run_with_actions import ActedRun
 
@@ -66,35 +67,76 @@ def _handle_in(request: Act) -> Handle:
         raise UsageError("this run can only be watched") from None
 
 
+def open_live_run(handle: Handle, tell: Tell) -> Outcome:
+    """Return a new live run, opened after its set-up. Raises `UsageError`."""
+    with Progress("Running"):
+        with _stepper_at(handle, 0) as stepper:
+            stepper.skip_set_up()
+            opening = stepper.position
+        return _outcome(handle, ActedRun(handle, opening, stepper.trace), opening, [], tell)
+
+
 def play(handle: Handle, step: int, line: str, tell: Tell) -> Outcome:
     """Do what a line says at a step; return the run that comes of it. Raises `UsageError`."""
     handle.steps = None
-    if line != "show":
-        handle.deeds = [deed for deed in handle.deeds if deed.shown <= step]
-    config, action, said = handle.config(), None, []
     with Progress("Running"):
-        prepare_data(config)
-        with suppress_output(), closing(in_steps(config, source_lines=False)[1]) as stepper:
-            stepper.go_to(step)
-            if line == "undo":
-                said = [f"You undid “{describe_action(stepper.undo())}”"]
-            elif line != "show":
-                action, said = stepper.do(line), [stepper.action_note]
-                stepper.follow()
-            opening, shown = stepper.position, {deed.action: deed.shown for deed in handle.deeds}
-        handle.deeds = [Deed(done, shown.get(done, done.step)) for done in stepper.branch.actions]
-        run = ActedRun(handle, opening, stepper.trace)
-        if action is not None and run.effects:
-            handle.deeds[-1].shown = opening = max(opening, run.effects[0].step)
-            done, opening = _effect(handle.deeds[-1], run.effects)
-            said.insert(0, done)
-        verdict = verdict_from(run.ending, run.score)
-        said = [with_names(text, run.names) for text in said if text]
-        verdict.text = ". ".join(
-            [*said, "At the end: " * bool(said and run.is_over) + verdict.text]
-        )
-        tell(Judged(verdict))  # the page traces a run that fails, which may take long
-        return Outcome(verdict, Run(run.page(), opening, str(handle)))
+        if line == "undo":
+            change = handle.undo()
+            return _show(handle, change.step_before, [f"You undid “{change.description}”"], tell)
+        if line == "redo":
+            change = handle.redo()
+            return _show(handle, change.step_after, [f"You redid “{change.description}”"], tell)
+        if line == "show":
+            return _show(handle, step, [], tell)
+        return _carry_out(handle, step, line, tell)
+
+
+@contextmanager
+def _stepper_at(handle: Handle, step: int) -> Iterator[Stepper]:
+    config = handle.config()
+    prepare_data(config)
+    with suppress_output(), closing(in_steps(config, source_lines=False)[1]) as stepper:
+        stepper.go_to(step)
+        yield stepper
+
+
+def _show(handle: Handle, step: int, sentences: Sequence[str], tell: Tell) -> Outcome:
+    with _stepper_at(handle, step) as stepper:
+        opening = stepper.position
+    return _outcome(handle, ActedRun(handle, opening, stepper.trace), opening, sentences, tell)
+
+
+def _carry_out(handle: Handle, step: int, line: str, tell: Tell) -> Outcome:
+    """Carry out an action at a step, in the place of all later ones."""
+    before = handle.deeds
+    handle.deeds = [deed for deed in before if deed.shown <= step]
+    with _stepper_at(handle, step) as stepper:
+        action = stepper.do(line)
+        sentences = [stepper.action_note]
+        stepper.follow()
+        opening = stepper.position
+    shown = {deed.action: deed.shown for deed in handle.deeds}
+    handle.deeds = [Deed(done, shown.get(done, done.step)) for done in stepper.branch.actions]
+    run = ActedRun(handle, opening, stepper.trace)
+    if run.effects:
+        handle.deeds[-1].shown = max(opening, run.effects[0].step)
+        effect, opening = _effect(handle.deeds[-1], run.effects)
+        sentences.insert(0, effect)
+    handle.record(Change(describe_action(action), before, handle.deeds, step, opening))
+    return _outcome(handle, run, opening, sentences, tell)
+
+
+def _outcome(
+    handle: Handle, run: ActedRun, opening: int, sentences: Sequence[str], tell: Tell
+) -> Outcome:
+    """Return a run with its verdict, which begins with the `sentences` on what was done."""
+    verdict = verdict_from(run.ending, run.score)
+    introduction = [with_names(text, run.names) for text in sentences if text]
+    if introduction and run.is_over:
+        verdict.text = f"At the end: {verdict.text}"
+    verdict.text = ". ".join([*introduction, verdict.text])
+    tell(Judged(verdict))  # the page traces a run that fails, which may take long
+    return Outcome(verdict, Run(run.page(), opening, str(handle)))
 
 
 def _effect(deed: Deed, rows: Sequence[EventRow]) -> tuple[str, int]:

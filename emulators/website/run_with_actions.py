@@ -34,7 +34,7 @@ from emulators.visualization.description import EventRow
 from emulators.visualization.lookahead import result_so_far
 from emulators.visualization.sentences import names_of
 from emulators.website.continuation import Continuation
-from emulators.website.handles import MOST_SHOWN, Handle
+from emulators.website.handles import MOST_SHOWN, Change, Handle
 from emulators.website.site_page import site_page
 
 AHEAD = 150
@@ -127,7 +127,18 @@ class ActedRun:
             (deed.shown, deed.action.kind, with_names(describe_action(deed.action), self.names))
             for deed in self._handle.deeds
         ]
-        return site_page(self._story, self._why(), deeds, self._skipped > 0, self._has_later)
+        return site_page(
+            self._story,
+            self._why(),
+            deeds,
+            has_earlier=self._skipped > 0,
+            has_later=self._has_later,
+            undo=self._describe_last(self._handle.done),
+            redo=self._describe_last(self._handle.undone),
+        )
+
+    def _describe_last(self, changes: Sequence[Change]) -> str:
+        return with_names(changes[-1].description, self.names) if changes else ""
 
     def _why(self) -> Why | None:
         if (ended := self._ended) is None:

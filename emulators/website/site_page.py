@@ -20,23 +20,29 @@ class Playing(Struct, frozen=True):
 
     `deeds` are the actions so far: the step that shows each, its kind and its words. There is a
     page before this one if the run `has_earlier` steps, and one after it if it `has_later` ones.
+    `undo` and `redo` describe the actions that these buttons are about, if there are any.
     """
 
     menus: tuple[tuple[_Menu, ...], ...]
     deeds: tuple[tuple[int, str, str], ...]
     has_earlier: bool
     has_later: bool
+    undo: str
+    redo: str
 
 
 def site_page(
     story: Story,
     why: Why | None = None,
     deeds: Sequence[tuple[int, str, str]] = (),
+    *,
     has_earlier: bool = False,
     has_later: bool = False,
+    undo: str = "",
+    redo: str = "",
 ) -> str:
     """Return the page of a story with the menus of its devices."""
-    playing = Playing(tuple(_menus(story.steps)), tuple(deeds), has_earlier, has_later)
+    playing = Playing(tuple(_menus(story.steps)), tuple(deeds), has_earlier, has_later, undo, redo)
     return page_of(story, why, playing=playing)
 
 

@@ -155,6 +155,23 @@ def test_undo_takes_back_the_last_action_only():
     assert (story(undone).rows, undone["run"]["step"]) == (story(once).rows, 2)
 
 
+@pytest.mark.slow
+def test_redo_brings_back_what_was_undone():
+    crashed = act(do(f"{PING_PONG} --seed 1"), 1, "crash", 1)
+    undone = act(crashed, 0, "undo")
+    assert (playing(undone).undo, playing(undone).redo) == ("", "crash device 1")
+    redone = act(undone, 0, "redo")
+    assert story(redone).rows == story(crashed).rows
+    assert redone["run"]["step"] == crashed["run"]["step"]
+
+
+@pytest.mark.slow
+def test_undo_restores_the_actions_that_an_earlier_one_has_discarded():
+    late = act(do(f"{PING_PONG} --seed 1"), 3, "crash", 1)
+    early = act(late, 1, "crash", 2)
+    assert story(act(early, 1, "undo")).rows == story(late).rows
+
+
 def test_what_is_impossible_gets_one_sentence_and_no_run():
     run = do(f"{PING_PONG} --seed 1")
     for step, *action, reason in [
@@ -163,6 +180,7 @@ def test_what_is_impossible_gets_one_sentence_and_no_run():
         (1, "cut", 1, 1, "device 1 has no link to itself"),
         (1, "hael", "there is no action 'hael'; did you mean heal?"),
         (1, "undo", "you have not changed this run yet"),
+        (1, "redo", "there is nothing to redo"),
     ]:
         outcome = act(run, step, *action)
         assert outcome["verdict"]["text"] == f"That cannot be done at step {step}: {reason}"
