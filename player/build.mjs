@@ -20,7 +20,8 @@ if (process.argv.includes("--tests")) {
   --device-4: #89939d; --device-5: #d6bc62; --device-6: #6ee3f4; --device-7: #b3866b;`;
   const script = await build({ entryPoints: [`${here}src/main.ts`], bundle: true, minify: true, write: false,
     target: "es2022", format: "iife" });
-  const style = await build({ stdin: { contents: source("style.css").replaceAll("DARK", dark) + source("site.css"), loader: "css" },
+  const sheets = ["style.css", "controls.css", "site.css", "site_pictures.css"].map(source).join("");
+  const style = await build({ stdin: { contents: sheets.replaceAll("DARK", dark), loader: "css" },
     minify: true, write: false, supported: { nesting: false } });
   const digest = createHash("sha256");
   for (const name of readdirSync(`${here}src`).sort()) digest.update(source(name));

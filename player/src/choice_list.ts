@@ -2,7 +2,7 @@
 
 import { type Choice, type Choices, placeWithPick } from "./choices";
 import { NOBODY, type RequestView } from "./description";
-import { button, coloured, find, make } from "./elements";
+import { button, coloured, find, make, setRefusal } from "./elements";
 import { typed } from "./offers";
 import type { Player } from "./player";
 import { nameOf } from "./run";
@@ -29,19 +29,23 @@ export interface Hands {
 /** Return the buttons of a choice. Each says whom it is about, for those who do not see its row. */
 export function offersOf({ name, offers }: Choice, hands: Hands): HTMLElement[] {
   const about = name.map(({ text }) => text).join("");
-  return offers.map(([words, action, request]) => {
-    const offer = button("offer", words, () => hands.act(action));
+  return offers.map(({ words, action, request, refusal = "" }) => {
+    const offer = button("offer", words, () => { if (!refusal) hands.act(action); });
     offer.dataset.kind = action.kind;
     offer.setAttribute("aria-label", `${words}: ${about}`);
+    setRefusal(offer, refusal);
+    if (refusal) offer.append(make("small", "reason", refusal));
     if (!request?.fields.length) return offer;
-    const other = button("offer", "…", () => hands.askForValues(request, offer.getBoundingClientRect()));
-    other.setAttribute("aria-label", `${other.title = `With a different ${request.fields.join(" or ")}`}: ${request.name}, ${about}`);
+    const other = button("offer", "…", () => { if (!refusal) hands.askForValues(request, offer.getBoundingClientRect()); });
+    other.title = `With a different ${request.fields.join(" or ")}`;
+    other.setAttribute("aria-label", `${other.title}: ${request.name}, ${about}`);
+    setRefusal(other, refusal);
     return make("div", "request", offer, other);
   });
 }
 
 /** The list would have it once for each device. */
-const withoutHeal = (choice: Choice): Choice => ({ ...choice, offers: choice.offers.filter(([, { kind }]) => kind !== "heal") });
+const withoutHeal = (choice: Choice): Choice => ({ ...choice, offers: choice.offers.filter(({ action }) => action.kind !== "heal") });
 
 export function titleOf({ name, remark }: Choice): (HTMLElement | string)[] {
   return [...coloured(name), ...remark ? [" ", make("span", "soft", `(${remark})`)] : []];
@@ -90,9 +94,9 @@ export class ChoiceList {
     const box = this.parts.children[part] ?? this.parts;
     const rows = [...box.querySelectorAll("li")];
     const nearest = [...rows.slice(row), ...rows.slice(0, row).reverse()];
-    const wanted = part ? "button" : `[data-kind="${kind || "pick"}"]`;
-    const found = nearest[0]?.querySelector(`[data-kind="${kind}"]`) ?? nearest.map((item) => item.querySelector(wanted)).find(Boolean);
-    ((found ?? box.querySelector(".onward") ?? find("#act")) as HTMLElement).focus();
+    const wanted = part ? "button" : `[data-kind="${kind || "pick"}"]:not(.refused)`;
+    const found = nearest[0]?.querySelector(part ? `[data-kind="${kind}"]` : wanted) ?? nearest.map((item) => item.querySelector(wanted)).find(Boolean);
+    ((found ?? box.querySelector(".onward") ?? find("#more")) as HTMLElement).focus();
   }
 
   show(): void {

@@ -7,8 +7,11 @@ import { areApart } from "./partitions";
 import { nameOf, type Run } from "./run";
 import type { Action } from "./site_messages";
 
+/** Something that can be done. One with a `refusal` cannot be done now, for that reason, but keeps its place among the others. */
+export interface Option { words: string; action: Action; request?: RequestView | null; refusal?: string }
+
 /** A message, a device or a link: its name, a word on how it is, and what can be done to it. */
-export interface Choice { name: Sentence; remark: string; offers: [words: string, action: Action, request?: RequestView | null][] }
+export interface Choice { name: Sentence; remark: string; offers: Option[] }
 
 const plain = (text: string): Part => ({ text, device: NOBODY, is_message: false });
 const named = (view: DeviceView): Part => ({ text: nameOf(view), device: view.index, is_message: false });
@@ -26,7 +29,8 @@ export class Choices {
   of(thing: Thing): Choice {
     if ("device" in thing) return this.ofDevice(thing.device);
     const choice = "link" in thing ? this.ofLink(thing.link) : this.ofMessage(thing.arrow);
-    return this.step.is_end ? { ...choice, offers: [] } : choice;
+    if (!this.step.is_end) return choice;
+    return { ...choice, offers: choice.offers.map((offer) => ({ ...offer, refusal: "the run is over" })) };
   }
 
   /** Return the messages on their way, the devices and the links: all, or those of one device. */
@@ -63,23 +67,31 @@ export class Choices {
     const [from, to] = [source, destination].map((end) => (this.step.devices[end] ? named(this.step.devices[end]) : plain("nobody")));
     const [remark, subjects] = [this.obstacleOf(arrow), [message]];
     const name = [{ text: this.run.story.rows[start]!.text, device: source, is_message: true }, plain(" "), from!, plain(" → "), to!];
-    const offers: Choice["offers"] = [["Deliver next", { kind: "pick", subjects }], ["Lose", { kind: "drop", subjects }]];
     const isHeld = this.run.story.rows.some((row) => row.kind === "delay" && row.message === message && row.step <= this.step.number);
-    offers.push(["Duplicate", { kind: "repeat", subjects }], isHeld ? ["Release", { kind: "release", subjects }] : ["Hold back", { kind: "hold", subjects }]);
-    return { name, remark: remark || (isHeld ? "held back" : ""), offers: offers.slice(remark ? 1 : 0) };
+    const offers: Option[] = [
+      { words: "Deliver next", action: { kind: "pick", subjects }, refusal: remark },
+      { words: "Lose", action: { kind: "drop", subjects } },
+      { words: "Duplicate", action: { kind: "repeat", subjects } },
+      isHeld ? { words: "Release", action: { kind: "release", subjects } } : { words: "Hold back", action: { kind: "hold", subjects } },
+    ];
+    return { name, remark: remark || (isHeld ? "held back" : ""), offers };
   }
 
   private ofDevice(device: number): Choice {
     const view = this.step.devices[device]!;
-    return { name: [named(view)], remark: view.condition, offers: (this.menus[device] ?? []).map(({ title, line, request }) => [title, typed(line), request]) };
+    const offers = (this.menus[device] ?? []).map(({ title, line, request, refusal }) => ({ words: title, action: typed(line), request, refusal }));
+    return { name: [named(view)], remark: view.condition, offers };
   }
 
   /** Only a link that was cut by itself can be mended; those across a partition heal together. */
   private ofLink(subjects: [number, number]): Choice {
     const [first, second] = subjects.map((end) => named(this.step.devices[end]!));
-    const [name, splits, action] = [[first!, plain(" – "), second!], splitsBetween(this.step, subjects), { kind: "cut", subjects } as const];
-    if (splits.some((groups) => groups.flat().length === 2)) return { name, remark: "cut", offers: [["Restore", action]] };
-    return splits.length ? { name, remark: "cut by a partition", offers: [["Heal", { kind: "heal", subjects: [] }]] } : { name, remark: "", offers: [["Cut", action]] };
+    const name = [first!, plain(" – "), second!];
+    const splits = splitsBetween(this.step, subjects);
+    const toggle = { kind: "cut", subjects };
+    if (!splits.length) return { name, remark: "", offers: [{ words: "Cut", action: toggle }] };
+    if (splits.some((groups) => groups.flat().length === 2)) return { name, remark: "cut", offers: [{ words: "Restore", action: toggle }] };
+    return { name, remark: "cut by a partition", offers: [{ words: "Heal", action: { kind: "heal", subjects: [] } }] };
   }
 }
 

@@ -1,8 +1,10 @@
 /** The texts below the pictures: the state of a device, its line of code, and the table of events. */
 
+import { breakable } from "./code_breaks";
 import type { DeviceView, Excerpt, Place, Step } from "./description";
 import { coloured, make } from "./elements";
 import { nameOf, type Run } from "./run";
+import { lastVisibleStep } from "./spoilers";
 
 const LINES_AROUND = 40;
 const EVENTS_AROUND = 60;
@@ -56,7 +58,7 @@ export function showCode(card: HTMLElement, place: Place | null, sources: Excerp
   const indents = source.lines.slice(Math.max(0, lit - seen), lit + seen + 1).map((text) => text.search(/\S/));
   const margin = Math.min(...indents.filter((indent) => indent >= 0)); // which all lines in view have
   const rows = texts.map((text, at) => {
-    const words = make("code", "", ...(text.trimStart() || " ").split(/(?<=[.(])/).flatMap((part) => [part, make("wbr")]));
+    const words = make("code", "", ...breakable(text.trimStart() || " "));
     words.style.marginLeft = `min(${Math.max(0, text.search(/\S/) - margin) / 2}ch, 35%)`; // a narrow card has no room for more
     return make("div", "", make("span", "number", String(source.first + first + at)), words);
   });
@@ -86,7 +88,8 @@ function bringIntoView(box: HTMLElement, first: HTMLElement, last: HTMLElement):
 export function showEvents(box: HTMLElement, run: Run, step: Step): void {
   const { rows, steps, words } = run.story;
   const first = Math.max(0, step.rows - EVENTS_AROUND);
-  const made = rows.slice(first, first + 2 * EVENTS_AROUND).map((event) => {
+  const end = lastVisibleStep(run.story, step.number) === step.number ? step.rows : first + 2 * EVENTS_AROUND;
+  const tableRows = rows.slice(first, end).map((event) => {
     const own = steps[run.placeOf(event.step)]!;
     const link = Object.assign(make("a", "", words[event.row] ?? ""), { href: `#step=${own.number}` });
     const row = make("tr", "", make("td", "", own.is_end ? "end" : String(own.number)),
@@ -95,6 +98,6 @@ export function showEvents(box: HTMLElement, run: Run, step: Step): void {
     if (own === step) row.setAttribute("aria-current", "step");
     return row;
   });
-  box.querySelector("tbody")!.replaceChildren(...made);
+  box.querySelector("tbody")!.replaceChildren(...tableRows);
   box.scrollTop = (box.querySelector<HTMLElement>("[aria-current]")?.offsetTop ?? 0) - box.clientHeight / 2;
 }

@@ -14,6 +14,15 @@ export function button(className: string, text: string, onclick: () => void): HT
   return Object.assign(make("button", className, text), { onclick });
 }
 
+/** Disable a button for a reason, or enable it with an empty one. It stays within reach of the keyboard, so that the reason is too. */
+export function setRefusal(control: HTMLElement, reason: string): void {
+  control.classList.toggle("refused", reason !== "");
+  control.setAttribute("aria-disabled", String(reason !== ""));
+  if (!reason) return control.removeAttribute("aria-description");
+  control.setAttribute("aria-description", reason);
+  control.title = reason;
+}
+
 export function find<T extends Element = HTMLElement>(selector: string): T {
   return document.querySelector<T>(selector)!;
 }

@@ -1,28 +1,45 @@
-/** The words above the pictures: the sentences of a step, its failure and its caption. */
+/** The words above the pictures: the headline of a step, and below it an aside, its failure, its caption and the key moment. */
 
-import type { Caption, Failure, Step } from "./description";
+import type { Caption, Failure, Sentence, Step } from "./description";
 import { coloured, find, make } from "./elements";
 import { nameOf } from "./run";
 
 /** The sizes that a long line tries, before it takes more room. The style sheet has the least. */
 const SCALES = [1, 0.85, 0.78, 0.7, 0.6, 0.5];
 
+const textOf = (sentence: Sentence) => sentence.map(({ text }) => text).join("");
+
 /** Show the sentences of a step; `together`, those of its whole broadcast. A failure has its strip after its own step. */
 export function showHeadline(step: Step, together: boolean): void {
-  const { above, broadcast } = step, failure = step.failure?.step === step.number ? null : step.failure;
-  find("#above").replaceChildren(...coloured(above));
-  find("#before").hidden = !above.length;
-  find("#above").className = step.is_rule ? "soft" : "";
-  find("#sentence").replaceChildren(...coloured(together && broadcast ? broadcast.sentence : step.sentence));
+  const sentence = together && step.broadcast ? step.broadcast.sentence : step.sentence;
+  find("#sentence").replaceChildren(...coloured(sentence));
   find("#sentence").className = step.tone;
   find("#headline").className = step.is_end || step.tone === "bad" ? "end" : "";
   find("#detail").textContent = step.detail;
-  find("#failure").hidden = !failure;
-  find("#failure").replaceChildren(...failure ? [make("b", "bad", headingOf(step, failure)), ...coloured(failure.sentence),
-    ...failure.beyond && !step.detail.includes(failure.beyond) ? [" ", make("small", "soft", failure.beyond)] : []] : []);
+  // The aside has no colours, so that only the headline stands out.
+  find("#above").textContent = textOf(step.above).replace(/:\s*$/, "");
+  showFailure(step);
   showPrinted(step);
-  fit(find("#before"));
   fit(find("#headline"));
+  fit(find("#aside"));
+}
+
+function showFailure(step: Step): void {
+  const strip = find("#failure");
+  const failure = step.failure?.step === step.number ? null : step.failure;
+  strip.hidden = !failure;
+  strip.replaceChildren();
+  if (!failure) return;
+  strip.append(make("b", "bad", headingOf(step, failure)), ...coloured(failure.sentence));
+  if (failure.beyond && !step.detail.includes(failure.beyond)) strip.append(" ", make("small", "soft", failure.beyond));
+}
+
+/** Keep the latest key moment in sight. At its own step it is the headline, which the strip does not repeat. */
+export function showKeyMoment({ key_moment: moment, number }: Step): void {
+  const strip = find("#key-moment");
+  let text = "";
+  if (moment) text = moment.step === number ? "This is a key moment." : `Step ${moment.step}: ${textOf(moment.sentence)}`;
+  if (strip.textContent !== text) strip.textContent = text; // else a screen reader would repeat it at every step
 }
 
 /** Show what was last printed before a failure. The twin of `printed_before_failure` in `emulators/visualization/failure/wording.py`. */
@@ -53,15 +70,21 @@ function fit(line: HTMLElement): void {
   }
 }
 
-/** Show the caption of a step, if it has one; a question has its answer once it `isAnswered`. Without one, say what the keys do. */
-export function showCaption(caption: Caption | undefined, isAnswered: boolean, isLast: boolean): void {
+/** Show the caption of a step in the place of its aside. A question has its answer once it `isAnswered`. */
+export function showCaption(caption: Caption | undefined, isAnswered: boolean): void {
   const strip = find("#caption");
-  strip.className = !caption ? "" : caption.answer && !isAnswered ? "question" : "told";
-  const hint = isLast ? "This is the end; B goes back to the last caption." : "Space goes to the next caption; → and ← move one step.";
-  const words = !caption ? [make("small", "soft", hint)] :
-    !caption.answer ? [caption.text] :
-    isAnswered ? [make("small", "", caption.text), make("b", "", "Answer: "), caption.answer] :
-    [make("b", "", "Guess first: "), caption.text];
-  strip.replaceChildren(make("p", "", ...words));
+  if (!caption) {
+    strip.className = "";
+    strip.replaceChildren(make("p", "soft", find("#above").textContent!));
+  } else if (!caption.answer) {
+    strip.className = "told";
+    strip.replaceChildren(make("p", "", caption.text));
+  } else if (isAnswered) {
+    strip.className = "told";
+    strip.replaceChildren(make("p", "", make("small", "", caption.text), make("b", "", "Answer: "), caption.answer));
+  } else {
+    strip.className = "question";
+    strip.replaceChildren(make("p", "", make("b", "", "Guess first: "), caption.text));
+  }
   fit(strip);
 }

@@ -1,25 +1,28 @@
-/** The lights in one line: those that hold are one. A click opens the list of all. `emulators/visualization/failure/indicators.py` words them. */
+/** The indicator of a run's properties. A click opens the list of all. `emulators/visualization/failure/indicators.py` words it. */
 
 import type { Label, Light, Step } from "./description";
 import { button, find, make } from "./elements";
 import type { Menu } from "./menu";
 import { SIGNS } from "./names";
 
-/** Show the longest of some `ways` that has room. A violated light leads to the step of that. */
-export function showLights({ lights, is_end }: Step, ways: Label[][], menu: Menu, go: (step: number) => void): void {
+/** Show the longest of some `wordings` that has room. In the list, a violated property leads to the step of its violation. */
+export function showLights({ lights, is_end }: Step, wordings: Label[][], menu: Menu, go: (step: number) => void): void {
   const line = find("#lights");
-  const openList = () => menu.open(line.getBoundingClientRect(), ["Properties"],
-    [make("ul", "", ...[...lights].sort((a, b) => rank(a) - rank(b)).map((light) => itemOf(light, is_end, go)))]);
-  const itemOfLabel = ({ text, tone, step }: Label) => {
-    const label = button(tone || "soft", text, step < 0 ? openList : () => go(step));
-    if (step < 0) label.setAttribute("aria-haspopup", "dialog");
-    else label.title = lights.filter((light) => light.holds === false && light.step === step).map((light) => light.text).join("\n");
+  const hadFocus = line.contains(document.activeElement);
+  const openList = () => {
+    const items = [...lights].sort((a, b) => rank(a) - rank(b)).map((light) => itemOf(light, is_end, go));
+    menu.open(line.getBoundingClientRect(), ["Properties"], [make("ul", "", ...items)]);
+  };
+  const itemOfLabel = ({ text, tone }: Label) => {
+    const label = button(tone || "soft", text, openList);
+    label.setAttribute("aria-haspopup", "dialog");
     return make("li", "", label);
   };
-  for (const way of ways) {
-    line.replaceChildren(...way.map(itemOfLabel));
-    if (line.scrollWidth <= line.clientWidth) return;
+  for (const labels of wordings) {
+    line.replaceChildren(...labels.map(itemOfLabel));
+    if (line.scrollWidth <= line.clientWidth) break;
   }
+  if (hadFocus) line.querySelector("button")?.focus();
 }
 
 const rank = ({ holds, outcome }: Light) => (holds === false ? 0 : outcome ? 1 : 2);

@@ -13,7 +13,7 @@ export class Menu {
     // After the click has done its work: closing may paint the picture anew.
     addEventListener("click", ({ target }) => {
       const { closed } = this;
-      if (closed && !(target as Element).closest?.("#menu .form")) setTimeout(() => { if (this.closed === closed) this.close(); });
+      if (closed && !(target as Element).closest?.("#menu :is(.form, [aria-disabled=true])")) setTimeout(() => { if (this.closed === closed) this.close(); });
     }, true);
     addEventListener("blur", () => this.close());
     this.box.onkeydown = (press) => {

@@ -3,10 +3,12 @@
 import type { RequestView } from "./description";
 import type { Action } from "./site_messages";
 
-export interface Offer { title: string; line: string; request: RequestView | null }
-export interface Playing { menus: Offer[][][]; deeds: [step: number, kind: string, words: string][]; has_earlier: boolean; has_later: boolean }
+export interface Offer { title: string; line: string; request: RequestView | null; refusal?: string }
+export interface Playing {
+  menus: Offer[][][]; deeds: [step: number, kind: string, words: string][]; has_earlier: boolean; has_later: boolean; undo: string; redo: string;
+}
 
-export const WATCHING: Playing = { menus: [], deeds: [], has_earlier: false, has_later: false };
+export const WATCHING: Playing = { menus: [], deeds: [], has_earlier: false, has_later: false, undo: "", redo: "" };
 
 /** Return the action of a line, as it is typed in the terminal. */
 export function typed(line: string): Action {

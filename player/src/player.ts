@@ -4,7 +4,8 @@ import { Clock } from "./clock";
 import { type Caption, type DeviceView, type Light, NOBODY, type Step, type Story } from "./description";
 import { showCode, showEvents, showState } from "./details";
 import { find } from "./elements";
-import { showCaption, showHeadline } from "./headline";
+import { Footer } from "./footer";
+import { showCaption, showHeadline, showKeyMoment } from "./headline";
 import { showLights } from "./lights";
 import { Menu } from "./menu";
 import { type Clicks, NetworkView, type Target } from "./network";
@@ -28,6 +29,7 @@ export class Player implements Clicks, WhyClicks {
   protected readonly network: NetworkView;
   protected readonly menu = new Menu();
   readonly why: WhyCard;
+  private readonly footer: Footer;
   readonly hasState: boolean;
   /** The place of the step at hand among those of the story. */
   at = 0;
@@ -55,12 +57,14 @@ export class Player implements Clicks, WhyClicks {
     this.network = new NetworkView(find("#network svg"), this.run, this.clock, this);
     this.spacetime = new SpaceTimeView(find("#spacetime svg"), this.run, (number) => this.goToStep(number));
     this.why = new WhyCard(this.run, this, ofFailure);
+    this.footer = new Footer(this.run);
     find("#show-why").hidden = !ofFailure;
     this.hasState = [...new Set(story.steps.map((step) => step.devices))].some((views) => views.some((view) => view.state.length));
     find("#title").textContent = story.title;
     find("#about").textContent = story.about;
     document.title = `${story.title}: ${story.about}`;
     find("#caption").hidden = !story.captions.length;
+    find("#key-moment").hidden = !story.steps.some((step) => step.key_moment);
     find("#state").hidden = !this.hasState;
     find("#code").hidden = !story.sources.length;
   }
@@ -71,6 +75,15 @@ export class Player implements Clicks, WhyClicks {
 
   get step(): Step {
     return this.story.steps[this.at]!;
+  }
+
+  /** Whether no step comes before the one at hand. */
+  protected get isAtStart(): boolean {
+    return this.at === 0;
+  }
+
+  protected get isPlaying(): boolean {
+    return this.timer !== 0;
   }
 
   /** Whether no step comes after the one at hand. */
@@ -139,14 +152,14 @@ export class Player implements Clicks, WhyClicks {
     this.show();
   }
 
-  play(on = !this.timer): void {
+  play(on = !this.isPlaying): void {
     if (on && this.isAtEnd) this.go(0);
     clearInterval(this.timer);
     const wasMoving = this.time !== null;
     this.time = on && this.rate && this.clock.exists ? this.clock.timeOf(this.step) : null;
     this.timer = !on ? 0 : this.time === null ? window.setInterval(() => this.playStep(), 1000 / this.speed) : this.followTime();
     if (wasMoving || this.time !== null) this.show();
-    this.showPlaying(on);
+    this.showPosition();
   }
 
   private playStep(): void {
@@ -256,22 +269,12 @@ export class Player implements Clicks, WhyClicks {
 
   protected showWords(): void {
     showHeadline(this.worded, this.filter.broadcasts);
-    if (this.story.captions.length) showCaption(this.caption, this.isAnswered, this.at === this.last);
-  }
-
-  protected showPlaying(on: boolean): void {
-    find("#play").textContent = on ? "Pause" : "Play";
-    find("#play").setAttribute("aria-pressed", String(on));
+    showKeyMoment(this.step);
+    if (this.story.captions.length) showCaption(this.caption, this.isAnswered);
   }
 
   protected showPosition(): void {
-    const { number, is_end, is_live } = this.story.steps[this.last]!;
-    const steps = number - Number(is_end);
-    const count = `step ${Math.min(this.step.number, steps)}${is_live && !is_end && !this.story.captions.length ? "" : ` of ${steps}`}`;
-    find("#count").textContent = count;
-    find("#count").style.minWidth = `${7 + 2 * String(steps).length}ch`;
-    find<HTMLInputElement>("#position").value = String(this.at);
-    find("#position").setAttribute("aria-valuetext", `${count}: ${find("#sentence").textContent}`);
-    find("#next").textContent = this.isAsking ? "Answer" : "Next";
+    const { at, isAtStart, isAtEnd, isAsking, isPlaying } = this;
+    this.footer.show({ at, isAtStart, isAtEnd, isAsking, isPlaying });
   }
 }

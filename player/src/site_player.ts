@@ -1,8 +1,8 @@
 /** The player in a frame of the course's web site: it fits into the frame, tells the site its lines, and lets a student ask why and play the network. */
 
+import { ActionButtons } from "./action_buttons";
 import { ChoiceList, type Hands, offersOf, type Spot, titleOf } from "./choice_list";
 import { Choices } from "./choices";
-import { DeedBar } from "./deed_bar";
 import { type DeviceView, NOBODY, type RequestView, type Step, type Story } from "./description";
 import { button, find, make } from "./elements";
 import { partitionForm, requestForm } from "./forms";
@@ -14,6 +14,7 @@ import { partitionOf, type Playing, typed } from "./offers";
 import { Player } from "./player";
 import { aboutMessage, aboutSending, aboutValue, offersAboutMessage, type Question } from "./questions";
 import { nameOf } from "./run";
+import { fitAbout, fitWords, furnish } from "./site_frame";
 import type { Action, FromPlayer, Opening, ToPlayer } from "./site_messages";
 import { EVERY_STEP, type StepFilter } from "./step_filter";
 import { Tour } from "./tour";
@@ -21,9 +22,6 @@ import { isEmpty, type Why, type WhyLine } from "./why";
 
 /** A diagram has room for so many messages, so none of them is folded away. */
 const FEW_MESSAGES = 8;
-
-/** The sizes that the words above the pictures try, before they take more room. The style sheet has the least. */
-const SCALES = [1, 0.9, 0.8, 0.7, 0.6];
 
 /** What a student has opened. It outlasts an action, after which the run is another page. */
 interface View { picture: string; hasList: boolean; hasState: boolean; selected: number; listed: number; spot: Spot | null; filter: StepFilter; speed: number; rate: number }
@@ -33,27 +31,13 @@ interface Onward { direction: 1 | -1; narrowed: Partial<StepFilter>; plays: bool
 
 const tell = (message: FromPlayer) => parent.postMessage(message, "*");
 
-/** Give the page the parts that only the site has. */
-function furnish(): void {
-  const parts = find<HTMLTemplateElement>("template#site").content;
-  document.documentElement.classList.add("site");
-  find("#network").after(parts.querySelector("#views")!, parts.querySelector("#deeds")!, parts.querySelector("#choices")!);
-  find("#views").append(find("#unfold"), find("#show-why"));
-  find("#why-bar").append(parts.querySelector("#ask")!);
-  find("main").append(find("#events"));
-  find("#tools").prepend(find("#change"));
-  find("#back").replaceChildren("◀", make("span", "wide", " Back"));
-  Object.assign(find("#unfold"), { textContent: "State", title: "Show or hide the state of a device (F7)" });
-  for (const selector of ["#code", "#theme"]) find(selector).hidden = true;
-}
-
 export class SitePlayer extends Player implements Hands {
   private readonly view: View & { onward?: Onward } =
     { picture: "network", hasList: false, hasState: false, selected: NOBODY, listed: NOBODY, spot: null, filter: EVERY_STEP, speed: this.speed, rate: this.rate };
   private readonly marks: LineMarks;
-  private readonly tour: Tour = new Tour(this, () => this.showPlaying());
+  private readonly tour: Tour = new Tour(this, () => this.showPosition());
   private readonly list: ChoiceList;
-  private readonly bar: DeedBar;
+  private readonly actionButtons: ActionButtons;
   private readonly inquiry: Inquiry;
   private isBusy = false;
   /** What the site knows: the marks as JSON, and whether the card "Why" is open. */
@@ -64,7 +48,7 @@ export class SitePlayer extends Player implements Hands {
     furnish();
     this.marks = new LineMarks(this.run, opening.ofVerdict);
     this.list = new ChoiceList(this);
-    this.bar = new DeedBar(playing.deeds, (action) => this.act(action), (place) =>
+    this.actionButtons = new ActionButtons(playing, (action) => this.act(action), (place) =>
       this.openForm(place, "Which devices should be cut off from the others?", partitionForm(this.step.devices, (action) => this.act(action))));
     this.inquiry = new Inquiry(this, this.menu, (step, question) => this.send(step, question), (device) => this.showStateOf(device));
     Object.assign(this.view, JSON.parse(opening.view || "{}"));
@@ -73,13 +57,12 @@ export class SitePlayer extends Player implements Hands {
     ({ selected: this.selected, listed: this.list.device, filter: this.filter, speed: this.speed, rate: this.rate } = this.view);
     if (story.arrows.length <= FEW_MESSAGES) this.spacetime.unfoldFailures();
     find("h1").title = document.title;
-    find("#act").hidden = find("#deeds").hidden = !opening.canAct || !this.last;
+    find("#actions").hidden = find("#undo").hidden = !opening.canAct || !this.last;
     find("#show-why").hidden &&= !opening.canAct;
     find("#ask").hidden = !opening.canAct;
     this.sayFailure(!opening.saysFailure);
     document.body.classList.toggle("tabled", story.boards.some((board) => board.tables.length));
     document.body.classList.toggle("scored", story.steps.some((step) => step.score));
-    document.body.classList.toggle("captioned", story.captions.length > 0);
   }
 
   /** Connect what only the site has, and show the first step. */
@@ -128,7 +111,7 @@ export class SitePlayer extends Player implements Hands {
       const from = this.inquiry.settle();
       if (from === null) return;
       this.makeRoom();
-      this.why.add(message.question, message.why, from);
+      this.why.add(message.question, message.why, from, this.step.number);
     }
   }
 
@@ -139,21 +122,41 @@ export class SitePlayer extends Player implements Hands {
 
   /** Take the keys that are not those of a player alone: Space presses a button, and the site chooses light or dark. */
   private press(press: KeyboardEvent): void {
-    const { key, ctrlKey, metaKey, shiftKey } = press;
+    const { ctrlKey, metaKey, altKey, shiftKey } = press;
+    const key = press.key.length === 1 ? press.key.toLowerCase() : press.key;
     const within = (selector: string) => press.target instanceof Element && press.target.closest(selector);
-    if (key === "Enter" && (ctrlKey || metaKey)) {
+    const isCommand = ctrlKey || metaKey;
+    const isTyping = within("input:not([type=range]), select");
+    const canAct = !find("#actions").hidden && !isTyping;
+    if (key === "Enter" && isCommand) {
       press.preventDefault();
       tell({ kind: "enter", shiftKey });
-    } else if (key === "z" && (ctrlKey || metaKey) && !within("input")) find("#undo").click();
-    else if (key === "Escape" && this.view.hasList && within("#choices")) this.toggleList();
-    else if (key === "Escape" && within("#why")) {
+    } else if ((key === "z" || key === "y") && isCommand && canAct) {
+      press.preventDefault();
+      find(key === "y" || shiftKey ? "#redo" : "#undo").click();
+    } else if (key === "x" && !isCommand && !altKey && canAct) {
+      this.toggleList();
+    } else if (key === "Escape" && this.view.hasList && within("#choices")) {
+      this.toggleList();
+    } else if (key === "Escape" && within("#why")) {
       this.toggleWhy();
       find("#show-why").focus();
-    } else if (key.toLowerCase() !== "t" && !(key === " " && within("button, select")) && !(key === "Enter" && within("#menu") && !within("input"))) return;
+    } else {
+      const isLeftToBrowser = key === "t" || (key === " " && within("button, select")) || (key === "Enter" && within("#menu") && !within("input"));
+      if (!isLeftToBrowser) return;
+    }
     press.stopPropagation();
   }
 
   // -- moving
+
+  protected override get isAtStart(): boolean {
+    return super.isAtStart && !this.playing.has_earlier;
+  }
+
+  protected override get isPlaying(): boolean {
+    return super.isPlaying || this.tour.isOn;
+  }
 
   protected override get isAtEnd(): boolean {
     return super.isAtEnd && !this.playing.has_later;
@@ -171,7 +174,7 @@ export class SitePlayer extends Player implements Hands {
     else super.goToBeginning();
   }
 
-  override play(on = !this.timer && !this.tour.isOn): void {
+  override play(on = !this.isPlaying): void {
     if (!this.story.captions.length) return super.play(on);
     if (!on) return this.tour.stop();
     if (this.at === this.last && !this.isAsking) this.go(0);
@@ -184,7 +187,7 @@ export class SitePlayer extends Player implements Hands {
   override askWhy(choose: boolean): void {
     if (!this.opening.canAct) return super.askWhy(choose);
     const { isOpen, answer } = this.why;
-    if (!choose && isOpen && answer?.why.message && answer.home === this.step.number) return this.inquiry.ask(aboutSending(answer.why.message));
+    if (!choose && isOpen && answer?.why.message && [answer.home, answer.why.step].includes(this.step.number)) return this.inquiry.ask(aboutSending(answer.why.message));
     this.play(false);
     this.inquiry.openMenu(find(this.why.isOpen ? "#ask" : "#show-why").getBoundingClientRect());
     this.showBusy();
@@ -245,15 +248,17 @@ export class SitePlayer extends Player implements Hands {
     if ("mark" in thing) return this.inquiry.ask({ about: "mark", device: thing.owner, name: thing.mark });
     if ("message" in thing) return this.inquiry.ask(aboutMessage(this.run, this.step, thing.message));
     const choice = this.choices.of(thing);
-    const items = offersOf(choice, this);
-    if (this.step.is_end && this.last) items.push(button("", "Go back to play the network", () => this.toggleList(true)));
-    if ("arrow" in thing) items.push(...this.inquiry.buttonsOf(offersAboutMessage(thing.arrow.message)));
+    const actions = offersOf(choice, this);
+    if (this.step.is_end && this.last) actions.push(button("", "Go back to play the network", () => this.toggleList(true)));
+    let questions: HTMLElement[] = [];
+    if ("arrow" in thing) questions = this.inquiry.buttonsOf(offersAboutMessage(thing.arrow.message));
     if ("device" in thing) {
       this.selected = thing.device;
-      items.push(...this.inquiry.itemsOf(this.step.devices[thing.device]!));
+      questions = this.inquiry.itemsOf(this.step.devices[thing.device]!);
       this.show();
     }
-    this.menu.open(place, titleOf(choice), items, () => {
+    const columns = [actions, questions].filter((items) => items.length).map((items) => make("div", "", ...items));
+    this.menu.open(place, titleOf(choice), [make("div", "columns", ...columns)], () => {
       if (!this.view.hasState) this.selected = NOBODY;
       this.show();
     });
@@ -293,7 +298,7 @@ export class SitePlayer extends Player implements Hands {
     if (on && this.step.is_end) this.list.leaveEnd();
     else this.show();
     if (on) this.list.focus([0, 0, "pick"]);
-    else find("#act").focus();
+    else find("#more").focus();
   }
 
   // -- showing
@@ -327,7 +332,7 @@ export class SitePlayer extends Player implements Hands {
     find("#choices").hidden = !hasList;
     super.show();
     if (hasList) this.list.show();
-    this.bar.show(this.step);
+    this.actionButtons.show(this.step);
     this.showBusy();
     const { isOpen, answer } = this.why;
     const marks = this.marks.at(this.step, this.selected, isOpen ? answer : undefined);
@@ -337,7 +342,8 @@ export class SitePlayer extends Player implements Hands {
   }
 
   private showBusy(): void {
-    for (const offer of document.querySelectorAll(".offer")) offer.setAttribute("aria-disabled", String(this.isBusy));
+    for (const offer of document.querySelectorAll(".offer"))
+      offer.setAttribute("aria-disabled", String(this.isBusy || offer.classList.contains("refused")));
   }
 
   /** While the site's verdict says the failure, its step says what has led to it. */
@@ -356,47 +362,26 @@ export class SitePlayer extends Player implements Hands {
     find("#failure").hidden ||= !document.body.classList.contains("failing");
     const serial = this.story.rows[this.step.event]?.message;
     if (serial && this.opening.canAct)
-      for (const name of find("#step").querySelectorAll<HTMLElement>("#sentence .message, #above .message")) this.offerMessage(name, serial);
+      for (const name of find("#step").querySelectorAll<HTMLElement>("#sentence .message")) this.offerMessage(name, serial);
     const before = this.story.captions.filter(({ step }) => step <= this.step.number).at(-1);
-    if (!this.caption) find("#caption").replaceChildren(make("p", "soft",
-      ...before ? [before.step ? `At step ${before.step}: ` : "", before.answer || before.text] : ["Next goes to the first caption."]));
-    const words = find("#step");
-    words.classList.remove("long");
-    const fits = SCALES.some((scale) => {
-      words.style.setProperty("--scale", String(scale));
-      return words.scrollHeight <= words.clientHeight;
-    });
-    words.classList.toggle("long", !fits);
-    words.scrollTop = 0;
-    words.tabIndex = words.scrollHeight > words.clientHeight ? 0 : -1;
+    if (!this.caption && before) {
+      const when = before.step ? `At step ${before.step}: ` : "";
+      find("#caption").replaceChildren(make("p", "soft", when, before.answer || before.text));
+    }
+    fitWords();
+  }
+
+  override showLights(): void {
+    super.showLights();
+    fitAbout(this.story.about);
   }
 
   /** Let a click on the name of the step's message ask about it. The words may name other messages, too. */
   private offerMessage(name: HTMLElement, serial: number): void {
     const { text, source } = this.story.rows[this.step.event]!;
-    const parts = name.closest("#above") ? this.worded.above : this.worded.sentence;
-    const part = parts[[...name.parentElement!.children].indexOf(name)];
+    const part = this.worded.sentence[[...name.parentElement!.children].indexOf(name)];
     if (part?.text !== text || part.device !== source) return;
     name.classList.add("arrived");
     Object.assign(name, { title: "Why?", onclick: () => this.inquiry.ask(aboutMessage(this.run, this.step, serial)) });
-  }
-
-  protected override showPosition(): void {
-    super.showPosition();
-    if (!this.isAsking) find("#next").replaceChildren(make("span", "wide", "Next "), "▶");
-    find("#next").setAttribute("aria-label", this.isAsking ? "Answer" : "Next");
-    for (const selector of ["#first", "#back"]) find(selector).setAttribute("aria-disabled", String(!this.at && !this.playing.has_earlier));
-    find("#next").setAttribute("aria-disabled", String(this.isAtEnd && !this.isAsking));
-    find("#count").replaceChildren(make("span", "wide", "step "), find("#count").textContent!.replace("step ", ""));
-    find("#count").style.setProperty("--digits", String(String(this.story.steps.at(-1)!.number).length));
-    this.showPlaying();
-  }
-
-  /** A run that moves by itself says nothing to a screen reader. */
-  protected override showPlaying(): void {
-    const on = this.timer !== 0 || this.tour.isOn;
-    find("#play").textContent = on ? "Pause" : this.isAtEnd && !this.isAsking ? "Replay" : "Play";
-    find("#play").removeAttribute("aria-pressed");
-    find("#step").setAttribute("aria-live", on ? "off" : "polite");
   }
 }

@@ -1,11 +1,13 @@
 /** The card "Why": the steps that have led to a failure or a value, each with its lines and its output. A row leads to its step. */
 
+import { breakable } from "./code_breaks";
 import { button, find, make } from "./elements";
 import type { Run } from "./run";
+import { lastVisibleStep } from "./spoilers";
 import { indentsOf, isEmpty, timelineOf, type Why, type WhyLine, type WhyStep } from "./why";
 
-/** An answer with its question. It is about the step with the number `home`, and was asked at the step `from`. */
-export interface Answer { question: string; why: Why; home: number; from: number }
+/** An answer with its question. It is about the step with the number `home`, at which it was asked. */
+export interface Answer { question: string; why: Why; home: number }
 
 export interface WhyClicks {
   goToStep(number: number): void;
@@ -25,7 +27,7 @@ export class WhyCard {
   /** `ofFailure` is what the page carries. */
   constructor(private readonly run: Run, private readonly clicks: WhyClicks, private readonly ofFailure: Why | null) {
     const { start } = run.story;
-    if (ofFailure) this.answers.push({ question: "Why does the run fail?", why: ofFailure, home: start, from: start });
+    if (ofFailure) this.answers.push({ question: "Why does the run fail?", why: ofFailure, home: start });
     this.isOpen = ofFailure !== null && (!isEmpty(ofFailure) || ofFailure.problem !== "");
   }
 
@@ -37,16 +39,15 @@ export class WhyCard {
     return this.answers.length > Number(this.ofFailure !== null);
   }
 
-  /** Show a further answer, at the step that has made it so. */
-  add(question: string, why: Why, from: number): void {
-    const home = why.step !== null && this.run.has(why.step) ? why.step : from;
-    this.answers.push({ question, why, home, from });
-    this.turnTo(home);
+  /** Show a further answer to a question that was asked at the step `home`. The run stays where it is. */
+  add(question: string, why: Why, home: number, position: number): void {
+    this.answers.push({ question, why, home });
+    this.turnTo(position);
   }
 
   /** Go back to the answer before, and to the step at which the last one was asked. */
   back(): void {
-    if (this.canGoBack) this.turnTo(this.answers.pop()!.from);
+    if (this.canGoBack) this.turnTo(this.answers.pop()!.home);
   }
 
   private turnTo(step: number): void {
@@ -59,11 +60,33 @@ export class WhyCard {
   /** Show or hide the card, with what belongs to the step at hand lit. */
   show(step: number): void {
     if (!this.isWritten) this.write();
-    this.card.hidden = !this.isOpen;
+    const home = this.answer?.home ?? step;
+    const isSpoiler = home > lastVisibleStep(this.run.story, step);
+    this.card.hidden = !this.isOpen || isSpoiler;
+    find("#show-why").style.visibility = isSpoiler ? "hidden" : "";
+    this.offerReturn(home, step);
     find("#show-why").setAttribute("aria-expanded", String(this.isOpen));
     for (const row of this.body.querySelectorAll<HTMLElement>("ol > li > [data-step]"))
       if (row.dataset.step === String(step)) row.setAttribute("aria-current", "step");
       else row.removeAttribute("aria-current");
+  }
+
+  /** Offer the way back to the step of a question, once the reader has left it. */
+  private offerReturn(home: number, step: number): void {
+    const offer = find("#why-return");
+    const hadFocus = document.activeElement === offer;
+    offer.hidden = home === step || !this.canGoBack;
+    offer.textContent = `↩ ${this.run.nameOfStep(home)}`;
+    offer.title = offer.ariaLabel = `Return to ${this.run.nameOfStep(home)}, where you asked`;
+    offer.onclick = () => this.clicks.goToStep(home);
+    if (hadFocus && offer.hidden) this.body.focus({ preventScroll: true });
+  }
+
+  /** Return a button that leads to the step that has made it so, unless a row of the answer leads there. */
+  private linkToCause({ why, home }: Answer): HTMLElement[] {
+    const { step } = why;
+    if (step === null || step === home || !this.run.has(step) || why.steps.some((listed) => listed.step === step)) return [];
+    return [button("ask", `Go to ${this.run.nameOfStep(step)}`, () => this.clicks.goToStep(step))];
   }
 
   private write(): void {
@@ -78,6 +101,7 @@ export class WhyCard {
       ...this.timeline(answer.why),
       ...notes.map((note) => make("p", "", note)),
       ...problem ? [make("p", "open", problem)] : isEmpty(answer.why) ? [make("p", "soft", "No step or line was found for this.")] : [],
+      ...this.linkToCause(answer),
       ...message && !steps.some((step) => step.message === message) ? this.clicks.askAgain(message, "Why was its message sent?") : []);
   }
 
@@ -113,10 +137,9 @@ export class WhyCard {
   }
 
   private lineOf(line: WhyLine, indent: number, namesFile: boolean): HTMLElement {
-    const breakable = line.code.trim().split(/(?<=[.(])/).flatMap((part) => [part, make("wbr")]);
-    const words = make("span", "", make("code", "", ...breakable));
+    const words = make("span", "", make("code", "", ...breakable(line.code.trim())));
     if (namesFile) words.prepend(make("small", "soft", line.file.split("/").pop()!), " ");
-    if (line.values) words.append(" ", make("span", "values", line.values));
+    if (line.values) words.append(" ", make("span", "values", ...breakable(line.values)));
     words.style.marginLeft = `min(${indent / 2}ch, 25%)`;
     const number = make("span", "number", `${line.is_marked ? "▸" : ""}${line.line}`);
     return make("li", line.is_marked ? "marked" : "", this.rowOf(line.step, () => this.clicks.goToLine(line), number, words));

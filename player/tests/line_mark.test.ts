@@ -42,8 +42,8 @@ test("an answer marks all its lines at its own step, and elsewhere those that ra
   const line = (number: number, step: number, values: string, is_marked: boolean): WhyLine =>
     ({ file: "own.py", line: number, function: "run", code: "", values, is_marked, device: 0, step });
   const why = { ...unanswered(""), lines: [line(3, 0, "True", false), line(4, 1, "n = 2", true)] };
-  assert.deepEqual(marks(NOBODY, { question: "", why, home: 2, from: 2 }),
+  assert.deepEqual(marks(NOBODY, { question: "", why, home: 2 }),
     ["3: True", "4: device 0, step 1: n = 2", "4: device 0, step 1: n = 2 | 3: device 0, step 0: True"]);
   const twice = { ...why, lines: [line(3, 0, "True", false), line(3, 1, "False", false)] };
-  assert.deepEqual(marks(NOBODY, { question: "", why: twice, home: 2, from: 2 }), ["3: True", "3: False", "3: device 0, step 1: False"]);
+  assert.deepEqual(marks(NOBODY, { question: "", why: twice, home: 2 }), ["3: True", "3: False", "3: device 0, step 1: False"]);
 });

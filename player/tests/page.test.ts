@@ -38,7 +38,7 @@ test("Space, B, Home and End move through the run", { skip }, async () => {
 
 test("Space is the next step also after a click on a button", { skip }, async () => {
   await press("Home");
-  await page.click("#more");
+  await page.click("#back", { force: true });
   await press("Space");
   assert.equal(await step(), 1);
 });
@@ -66,7 +66,7 @@ test("a filter stops at the messages of one device", { skip }, async () => {
   const own = (await story()).rows.filter((row) => row.kind === "send" && row.destination === 2);
   await page.click("#more");
   await page.selectOption("#device", "2");
-  await press("Home", "Space");
+  await press("Escape", "Home", "Space");
   assert.equal(await step(), own[0]!.step);
 });
 
@@ -116,6 +116,56 @@ test("a captioned run has single steps too, and neither state nor code", { skip 
   await press("Home", "ArrowRight");
   assert.equal(await step(), 1);
   assert.deepEqual([await page.isVisible("#details"), await page.isVisible("#unfold")], [false, false]);
+});
+
+const captionedAt = async (offset: number) => {
+  await open(captioned);
+  const question = (await story()).captions.filter(({ answer }) => answer).at(-1)!;
+  await open(`${captioned}#step=${question.step + offset}`);
+  return question.step + offset;
+};
+const listedSteps = () => page.$$eval("#events tr[data-step]", (rows) => rows.map((row) => Number(row.dataset.step)));
+
+test("before a question is answered, the slider and the table have nothing after the current step", { skip }, async () => {
+  const current = await captionedAt(0);
+  const { captions } = await story();
+  await press("m");
+  assert.equal(Math.max(...await listedSteps()), current);
+  assert.equal(await page.locator("#marks i:visible").count(), captions.filter((caption) => caption.step <= current).length);
+});
+
+test("after the last question, the slider and the table have the rest of the run", { skip }, async () => {
+  const current = await captionedAt(1);
+  await press("m");
+  assert.ok(Math.max(...await listedSteps()) > current);
+  assert.equal(await page.locator("#marks i:visible").count(), (await story()).captions.length);
+});
+
+test("neither the search nor Page Down leads past a question", { skip }, async () => {
+  const current = await captionedAt(-1);
+  const ending = (await story()).steps.at(-1)!.sentence.map(({ text }) => text).join("");
+  await press("/");
+  await page.keyboard.type(ending);
+  await press("Enter");
+  assert.equal(await page.textContent("#not-found"), "Not found up to this step");
+  await press("Escape", "PageDown");
+  assert.equal(await step(), current + 1);
+});
+
+test("a key moment stays in sight after its step", { skip }, async () => {
+  const { number, key_moment } = (await story()).steps.find((told) => told.key_moment && told.key_moment.step < told.number)!;
+  await open(`${captioned}#step=${number}`);
+  assert.equal(await page.innerText("#key-moment"), `Step ${key_moment!.step}: ${key_moment!.sentence.map(({ text }) => text).join("")}`);
+});
+
+test("the footer has four buttons, and keys alone choose from the More menu", { skip }, async () => {
+  await open(captioned);
+  assert.equal(await page.locator("footer button:visible").count(), 4);
+  await page.press("#more", "Enter");
+  await press("ArrowDown", "Space");
+  assert.match(await count(), /^step (\d+) of \1$/);
+  assert.ok(await page.isHidden("#tools"));
+  assert.equal(await page.evaluate(() => document.activeElement!.id), "more");
 });
 
 test("axe finds nothing, light or dark, on a phone or a projector", { skip }, async () => {

@@ -63,7 +63,7 @@ def _seen(step, rows, last):
     failure, step = None if is_headline(step) else step.failure, headed_by_failure(step, rows)
     return {
         "count": f"step {min(step.number, last)} of {last}",
-        "above": words(step.above),
+        "above": words(step.above).rstrip().removesuffix(":"),
         "sentence": words(step.sentence),
         "detail": step.detail,
         "failure": heading_of(step, failure) + words(failure.sentence) if failure else "",

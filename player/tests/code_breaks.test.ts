@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { breakOffsets } from "../src/code_breaks";
+
+function marked(line: string): string {
+  const offsets = breakOffsets(line);
+  return [...line].map((character, index) => (offsets.includes(index) ? `|${character}` : character)).join("");
+}
+
+test("a line wraps between names, and not at the dots of a short one or inside empty brackets", () => {
+  assert.equal(marked("self.medium.send(Vote(self.index, self.account.prepare()))"), "self.medium.send(|Vote(|self.index, self.account.prepare()))");
+});
+
+test("a very long dotted name wraps at its last dot, but never after self", () => {
+  assert.equal(marked("self.medium.wait_for_message().outcome"), "self.medium|.wait_for_message()|.outcome");
+  assert.equal(marked("self.a_very_long_name_of_an_attribute"), "self.a_very_long_name_of_an_attribute");
+});
