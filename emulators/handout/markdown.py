@@ -47,6 +47,24 @@ class Text(NamedTuple):
     code: list[range]
 
 
+def opening_paragraph(source: str) -> str:
+    """Return the words of the paragraph right after a text's title, if there is one there."""
+    tokens = _parser().parse(source.removeprefix("\ufeff"))
+    headers = ("front_matter", "heading_open", "heading_close", "inline")
+    for token, content in pairwise(tokens):
+        if token.type == "paragraph_open":
+            return "".join(map(_words_of, content.children or ())).strip()
+        if token.type not in headers or token.tag not in ("", "h1"):
+            break
+    return ""
+
+
+def _words_of(token: Token) -> str:
+    if token.type in ("softbreak", "hardbreak"):
+        return " "
+    return token.content if token.type in ("text", "code_inline", "math_inline") else ""
+
+
 @lru_cache(maxsize=128)
 def parsed(source: str) -> Text:
     """Return the links and anchors of a text."""

@@ -25,6 +25,7 @@ from emulators.export.run_data import data_of
 from emulators.grading.suites import Case, HiddenCases, cases_in, left_out_of, load_suite
 from emulators.handout import links
 from emulators.handout.front_pages import USUAL_TITLE, algorithms_and_parts, first_algorithm
+from emulators.handout.site_entries import entry_of
 from emulators.handout.site_tasks import SiteTask, tasks_of, whole_text
 from emulators.inspection.imported_files import imports_of
 from emulators.inspection.source import decode_source_leniently, parse_source
@@ -104,10 +105,7 @@ def content_files(
             files[watch] = page(run).encode()
         lecture = _lecture(number, given, watch)
         files[f"lectures/{number}.json"] = msgspec.json.encode(lecture)
-        points = sum(case.points for task in lecture.tasks for case in task.cases if not case.bonus)
-        entries.append(
-            {"number": number, "title": lecture.title, "file": lecture.file, "points": points}
-        )
+        entries.append(entry_of(number, lecture.title, lecture.file, lecture.text, lecture.tasks))
     title = current_course().title or USUAL_TITLE
     return {"title": title, "lectures": entries, "names": _names()}, files
 

@@ -33,6 +33,7 @@ describe("our course", () => {
   visiting("ours");
 
   test("begins with a program that runs", async () => {
+    await page.click("#continue");
     await student.press("#main");
     assert.match(await student.text("#verdict"), /^Finished/);
   });
@@ -78,7 +79,14 @@ describe("a course of one's own", () => {
   visiting("own");
   const solution = (lecture: number) => inProject(`tests/contract/own_course/tests/solutions/exercise${lecture}.py`);
 
+  test("has a front page with its own title and lectures", async () => {
+    assert.equal(await student.text("#front h1"), "Rings and numbers");
+    assert.equal(await page.locator("#lectures li").count(), 3);
+    assert.match(await student.text("#lectures li"), /^42 The largest numberEvery device draws a number/);
+  });
+
   test("has its own title, and an example", async () => {
+    await student.goTo(42);
     assert.equal(await page.title(), "The largest number – Rings and numbers");
     await student.player.locator("#next").click();
   });

@@ -217,7 +217,7 @@ test("without a service worker the next visit has the new edition, and an open p
   await withoutServiceWorker(host);
   const early = await host.visit();
   [host.sites["a/"], host.asked] = [SECOND, []];
-  await early.page.selectOption("#lecture", String(LAST));
+  await early.page.click(`#lectures a[href="#lecture=${LAST}"]`);
   await early.page.getByText(/reload the page/i).first().waitFor();
   await untilOffered(early);
   const late = await host.visit(`a/#lecture=${LAST}`);

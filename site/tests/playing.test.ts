@@ -16,8 +16,8 @@ test("a run that a search has found goes on with its own program, although that 
   await student.page.keyboard.type("no Python ");
   assert.match(await student.type("--lecture 0 --algorithm PingPong"), /invalid syntax/);
 
-  await student.player.locator("#first").click();
-  await student.player.locator("#act").click();
+  await student.chooseInPlayer("#first");
+  await student.chooseInPlayer("#act");
   await student.player.locator('#choices [aria-label="Crash: device 2"]').click();
   await student.page.locator("#verdict", { hasText: "You crashed device 2" }).waitFor({ timeout: 300_000 });
   assert.match(await student.text("#said"), /Deadlock: .* forever.*your action violated an assumption of PingPong/i);

@@ -5,9 +5,9 @@ import { after, before, describe, test } from "node:test";
 import type { Browser, BrowserContext, Locator, Page } from "playwright-core";
 import { barriersIn } from "./accessibility.js";
 import { isFirefox, launch, serve, SITE, type Server } from "./browser.js";
-import { inProject, LAPTOP, solved, Student } from "./student.js";
+import { cutIn } from "./clipping.js";
+import { ENLARGED, inProject, LAPTOP, PHONE, PROJECTOR, solved, Student } from "./student.js";
 
-const PHONE = { width: 390, height: 844 };
 const TEMPLATE = inProject("exercises/exercise1.py");
 /** A device that knows all secrets ends without passing them on. */
 const ENDS_EARLY = TEMPLATE.replace(/todo\(".*/, `while len(self._secrets) < self.number_of_devices:
@@ -48,9 +48,9 @@ const states = () => page.locator("#checklist button").evaluateAll((rows) => row
 const tone = (id: string) => page.getAttribute(id, "data-tone");
 
 /** Return the parts of the screen that are not wholly in sight, or too small to be of use. */
-async function outOfSight(): Promise<string[]> {
+async function outOfSight(task: Record<string, number>): Promise<string[]> {
   const parts: [Locator, number][] = [
-    ...Object.entries({ "#task-text": 60, "#checklist": 100, "#editor": 250, "#main": 30, "#verdict": 15 }).map(
+    ...Object.entries({ ...task, "#editor": 250, "#main": 30, "#verdict": 15 }).map(
       ([id, least]): [Locator, number] => [page.locator(id), least]),
     ...Object.entries({ "#network": 250, "#spacetime": 250, "#next": 24 }).map(([id, least]): [Locator, number] => [student.player.locator(id), least]),
   ];
@@ -85,7 +85,7 @@ describe("without Python", () => {
   visiting(false);
 
   test("task, code, network, diagram and controls are in sight on a laptop", async () => {
-    assert.deepEqual(await outOfSight(), []);
+    assert.deepEqual(await outOfSight({ "#task-text": 60, "#checklist": 100 }), []);
   });
 
   test("options, log and command line are folded away", async () => {
@@ -115,7 +115,8 @@ describe("without Python", () => {
   test("every button that needs Python says why it cannot work", async () => {
     for (const button of ["#main", "#points", "#go", "#explore", "#stress", "#checklist button"]) {
       await page.evaluate(() => document.getElementById("verdict")!.replaceChildren());
-      await page.locator(button).first().click();
+      if (["#explore", "#stress"].includes(button)) await student.chooseToRun(button);
+      else await page.locator(button).first().click();
       assert.match(await student.text("#verdict"), /cannot run here/, button);
     }
     assert.match(await page.innerText("#python"), /Firefox/);
@@ -173,12 +174,21 @@ describe("a student of lecture 1", () => {
     await student.player.locator("#answer ol ul", { hasText: "while len(self._secrets)" }).waitFor();
     await page.locator(".marked-line.faint", { hasText: "while len(self._secrets)" }).waitFor();
     await student.player.locator("#show-why").click();
-    assert.deepEqual(await outOfSight(), []);
+    assert.deepEqual(await outOfSight({ "#checklist": 100 }), []);
+  });
+
+  test("sees no button and no text of a failed check cut, on a projector and at scale 2", async () => {
+    for (const size of [PROJECTOR, ENLARGED, LAPTOP]) {
+      await page.setViewportSize(size);
+      const player = await student.playerFrame();
+      for (const part of [page, player]) await part.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+      assert.deepEqual([...await cutIn(page), ...await cutIn(player)], [], `${size.width} px`);
+    }
   });
 
   test("moves the mark by stepping", async () => {
     const notes = new Set<string>();
-    await student.player.locator("#first").click();
+    await student.chooseInPlayer("#first");
     for (let step = 0; step < 5; step++) {
       await student.player.locator("#next").click();
       await page.waitForFunction((seen) => !seen.includes(document.querySelector(".line-note")?.textContent ?? seen[0] ?? ""), [...notes, ""].slice(-2));
@@ -188,20 +198,20 @@ describe("a student of lecture 1", () => {
   });
 
   test("gets back to the failure by its row, with the keyboard alone", async () => {
-    await page.focus("#lecture");
+    await page.focus("#home");
     await reach("#checklist [data-state=failed]");
     await student.player.locator("#why").waitFor();
   });
 
   test("meets no barrier that axe knows, in light and dark, on laptop and phone", async () => {
-    await page.click("#show-options");
+    await student.chooseToRun("#show-options");
     for (const [colorScheme, size] of [["dark", PHONE], ["light", PHONE], ["dark", LAPTOP], ["light", LAPTOP]] as const) {
       await page.emulateMedia({ colorScheme });
       await page.setViewportSize(size);
       assert.deepEqual(await barriersIn(page), [], `${colorScheme}, ${size.width} px`);
       assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${size.width} px are too few`);
     }
-    await page.click("#show-options");
+    await page.click("#close-options");
   });
 
   test("can stop the search for the faulty line, and is offered it again", async () => {
@@ -231,10 +241,10 @@ describe("a student of lecture 1", () => {
     await student.press("#next-task");
     await page.waitForFunction(() => document.querySelectorAll("#stage iframe").length === 1);
     await waitForMarkInSight("number_of_devices - 1");
-    await student.player.locator("#first").click();
+    await student.chooseInPlayer("#first");
     await student.player.locator("#next").click();
     await waitForMarkInSight("message = self.medium.receive()");
-    await student.player.locator("#first").click(); // the start has no line of its own
+    await student.chooseInPlayer("#first"); // the start has no line of its own
     await page.locator(".marked-line", { hasText: "message = self.medium.receive()" }).waitFor({ state: "detached" });
     await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
     assert.ok(await page.locator(".cm-line", { hasText: "# A first conversation" }).isVisible());
@@ -252,7 +262,7 @@ describe("a student of lecture 1", () => {
     await page.evaluate(() => new MutationObserver(() => {
       if (document.querySelector("#checklist [data-state=passed]") && document.querySelector("#checklist [data-state=testing]")) document.body.dataset.half = "";
     }).observe(document.getElementById("checklist")!, { attributes: true, subtree: true }));
-    await page.focus("#lecture");
+    await page.focus("#home");
     await reach("#main");
     await student.waitForEnd();
     assert.deepEqual(await states(), ["passed", "passed", "passed", "passed"]);
@@ -273,10 +283,10 @@ describe("a student of lecture 1", () => {
   });
 
   test("has the chosen trouble in a search", async () => {
-    await page.click("#show-options");
+    await student.chooseToRun("#show-options");
     await page.selectOption("#algorithm", "Gossip");
     await page.selectOption("#trouble", "lost messages");
-    await page.press("#explore", "Enter"); // for a moment a click would go to the frame, which has just been there
+    await student.chooseToRun("#explore");
     await student.waitForEnd();
     assert.equal(await tone("#verdict"), "bad");
   });
@@ -290,8 +300,9 @@ describe("a student of lecture 1", () => {
 
   test("finds task and progress again at the next visit", async () => {
     const later = await Student.visit(context, `${server.address}course/`, { python: false });
+    assert.match(await later.text("#lectures li:nth-child(2) .status"), /11 of 11 points/);
+    await later.goTo(1);
     assert.match(await later.text("#task-title"), /^2\./);
-    assert.match(await later.text("#lecture option:checked"), /^1 Gossip ✓/);
     await later.page.close();
   });
 

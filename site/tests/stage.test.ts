@@ -7,10 +7,9 @@ import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import type { Browser } from "playwright-core";
 import { isFirefox, launch, serve, SITE, type Server } from "./browser.js";
-import { inProject, LAPTOP, Student } from "./student.js";
+import { inProject, LAPTOP, PHONE, Student } from "./student.js";
 
 const AXE = readFileSync(createRequire(join(process.cwd(), "x.js")).resolve("axe-core/axe.min.js"), "utf8");
-const PHONE = { width: 390, height: 844 };
 const RUN = "--lecture 1 --algorithm Gossip --type async --devices 3 --seed 1";
 /** Gossip in which a device ends without passing on what it has learnt last. */
 const STUCK = `${inProject("exercises/exercise1.py")}
@@ -80,7 +79,7 @@ describe("without Python", () => {
 
   test("nobody can act in the example, or ask why", async () => {
     await part("g.device").click();
-    assert.deepEqual(await Promise.all(["#act", "#menu", "#show-why", ".mark"].map((selector) => part(selector).isVisible())), [false, false, false, false]);
+    assert.deepEqual(await Promise.all(["#undo", "#menu", "#show-why", ".mark"].map((selector) => part(selector).isVisible())), [false, false, false, false]);
   });
 
   test("the example stands still for those who want less motion", { skip: isFirefox && "Playwright cannot ask Firefox for less motion" }, async () => {
@@ -101,37 +100,42 @@ describe("with a program that gets stuck", () => {
   test("a run opens at its failure with why in sight, does not repeat the verdict, and leaves the focus in the editor", async () => {
     await student.page.focus("#editor .cm-content");
     await runTo();
-    assert.deepEqual(await outOfSight("#step", "#failure", "#network", "#why", "#act", "footer"), ["#failure"]);
+    assert.deepEqual(await outOfSight("#step", "#failure", "#network", "#why", "#more", "footer"), ["#failure"]);
     assert.ok(await student.page.evaluate(() => document.activeElement!.matches(".cm-content")));
   });
 
   test("a line of the chain leads to its step, and is marked in the editor", async () => {
     const line = part("#answer ul button", "wait_for_message");
     const step = await line.getAttribute("data-step");
-    await part("#first").click();
+    await student.chooseInPlayer("#first");
     await line.click();
     assert.equal(await part("#position").inputValue(), step);
     await student.page.locator(".marked-line:not(.faint)", { hasText: "wait_for_message" }).waitFor();
     assert.deepEqual(await faultsOfAccess(), []);
   });
 
-  test("keys ask why of a value, follow its message to the sender, and go back", async () => {
+  test("keys ask why of a value and of its message without leaving the step, and a button leads back to it", async () => {
     const [verdict, { keyboard }] = [await student.text("#verdict"), student.page];
     await part("#next").press("End");
     await keyboard.press("Shift+Y");
     await part("#menu button", "device 1").press("Enter");
     await part("#menu button", "Show its state").press("Enter");
+    const position = await part("#position").inputValue();
     await part("#state button", "secrets").press("Enter");
     await part("#why", "self._secrets.update").waitFor();
-    const count = await part("#count").textContent();
     await keyboard.press("y");
     await part("#question", "sent").waitFor();
-    await part("#sentence", "sends").waitFor();
+    assert.equal(await part("#position").inputValue(), position);
+    await part("#answer button.row").press("Enter");
+    assert.notEqual(await part("#position").inputValue(), position);
+    await part("#why-return").press("Enter");
     await keyboard.press("Backspace");
-    assert.deepEqual([await part("#count").textContent(), await student.text("#verdict")], [count, verdict]);
+    await part("#question", "secrets").waitFor();
+    assert.deepEqual([await part("#position").inputValue(), await student.text("#verdict")], [position, verdict]);
   });
 
   test("a click on a mark or on a message asks why", async () => {
+    await part("#position").fill("4");
     await part("g.arrived.pill").click();
     await part("#question", "message").waitFor();
     await part(".mark").click();
@@ -143,7 +147,7 @@ describe("with a program that gets stuck", () => {
     await student.page.keyboard.press("End");
     await note("device 0 waits here forever").and(student.page.locator(".failure")).waitFor();
     assert.match(await student.text(".marked-line"), /wait_for_message/);
-    await part("#first").click();
+    await student.chooseInPlayer("#first");
     await part("#next").click();
     await note(/device \d sends here/).waitFor();
     assert.match(await student.text(".marked-line"), /medium\.send/);
@@ -152,7 +156,7 @@ describe("with a program that gets stuck", () => {
   test("a phone has one picture at a time", async () => {
     await student.page.setViewportSize(PHONE);
     await part("#switch button", "Space-time").click();
-    assert.deepEqual(await outOfSight("#step", "#network", "#spacetime", "#views", "footer"), ["#network"]);
+    assert.deepEqual(await outOfSight("#step", "#network", "#spacetime", "#switch", "footer"), ["#network"]);
     await student.page.setViewportSize(LAPTOP);
   });
 
@@ -167,7 +171,7 @@ describe("with a program that gets stuck", () => {
 
   test("keys pick a message, and the list is still at hand", async () => {
     await runTo(3);
-    await part("#act").press("Enter");
+    await part("#next").press("x");
     await student.page.keyboard.press("Enter");
     await student.page.locator("#verdict", { hasText: "You picked" }).waitFor();
     await settled();
@@ -178,14 +182,14 @@ describe("with a program that gets stuck", () => {
 
   for (const [offer, sign] of [["Cut: device 0 – device 1", "Restore: device 0 – device 1"], ["Crash: device 2", "device 2 (crashed)"]])
     test(`the list shows what has come of “${offer}”`, async () => {
-      await part("#first").click();
+      await student.chooseInPlayer("#first");
       await part(`#choices [aria-label="${offer}"]`).press("Space");
       await part(`#choices [aria-label="${sign}"]`).or(part("#choices li", sign)).waitFor();
       await settled();
     });
 
   test("a partition is typed, and a button heals it", async () => {
-    await part("#first").click();
+    await student.chooseInPlayer("#first");
     await part(".typing input").pressSequentially("partition 0 1 | 2");
     await part(".typing input").press("Enter");
     await student.page.locator("#verdict", { hasText: "You chose “partition 0 1 | 2”" }).waitFor();
@@ -200,7 +204,7 @@ describe("with a program that gets stuck", () => {
     await settled();
   };
 
-  test("a loop around a device is a partition, one click heals it, and Ctrl+Z takes that back", async () => {
+  test("a loop around a device is a partition, the menu heals it, Ctrl+Z takes that back, and Ctrl+Y does it again", async () => {
     await runTo(1);
     const [{ x, y, width, height }, { mouse }] = [(await part("g.device").boundingBox())!, student.page];
     await mouse.move(x + 1.5 * width, y + height / 2);
@@ -208,15 +212,19 @@ describe("with a program that gets stuck", () => {
     for (let turn = 0; turn < 6; turn += 0.5) await mouse.move(x + width * (0.5 + Math.cos(turn)), y + height * (0.5 + 0.8 * Math.sin(turn)));
     await mouse.up();
     await told("You chose “partition 0 | 1 2”");
-    await part("#heal").click();
+    await student.chooseInPlayer("#heal");
     await told("You chose “heal”");
     await part("#next").press("Control+z");
     await told("You undid “heal”");
+    await part("#next").press("Control+y");
+    await told("You redid “heal”");
   });
 
   test("keys choose the sides of a partition", async () => {
     await runTo(1);
-    await part("#partition").press("Enter");
+    await part("#more").press("Enter");
+    assert.deepEqual(await faultsOfAccess(), []);
+    for (const key of ["ArrowDown", "Enter"]) await student.page.keyboard.press(key);
     assert.deepEqual(await faultsOfAccess(), []);
     for (const key of ["ArrowDown", "Space", "Enter"]) await student.page.keyboard.press(key);
     await told("You chose “partition 1 | 0 2”");
@@ -227,7 +235,7 @@ describe("with a program that gets stuck", () => {
     await told("The run is live");
     await part("#next").press("End");
     assert.match(await part("#sentence").textContent() ?? "", /until you act/);
-    await part("#live", "End run").click();
+    await student.chooseInPlayer("#live:text('End run')");
     await told("You ended the live run");
   });
 

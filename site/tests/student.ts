@@ -4,10 +4,14 @@ import { readFileSync } from "node:fs";
 import { mkdtemp, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { BrowserContext, FrameLocator, Page } from "playwright-core";
+import type { BrowserContext, Frame, FrameLocator, Page } from "playwright-core";
 import { PROJECT } from "./browser.js";
 
 export const LAPTOP = { width: 1366, height: 768 };
+export const PROJECTOR = { width: 1280, height: 720 };
+/** A screen of 1920 × 1080 at scale 2. */
+export const ENLARGED = { width: 960, height: 540 };
+export const PHONE = { width: 390, height: 844 };
 const PATIENCE = { timeout: 900_000 };
 
 export const inProject = (path: string): string => readFileSync(join(PROJECT, path), "utf8");
@@ -55,8 +59,27 @@ export class Student {
   }
 
   async goTo(lecture: number): Promise<void> {
-    await this.page.selectOption("#lecture", String(lecture));
-    await this.page.waitForSelector(`body[data-lecture="${lecture}"]`);
+    if (await this.page.isVisible("#home")) await this.page.click("#home");
+    await this.page.click(`#lectures a[href="#lecture=${lecture}"]`);
+    await this.page.waitForSelector(`body[data-lecture="${lecture}"] #workplace`);
+  }
+
+  /** Choose an item of the menu beside Run. */
+  async chooseToRun(item: string): Promise<void> {
+    await this.page.press("#run-menu", "Enter");
+    await this.page.press(item, "Enter");
+  }
+
+  /** Choose an item of the player's More menu. */
+  async chooseInPlayer(item: string): Promise<void> {
+    await this.player.locator("#more").click();
+    await this.player.locator(item).click();
+  }
+
+  /** The frame of the player, once it is the only one. */
+  async playerFrame(): Promise<Frame> {
+    await this.page.waitForFunction(() => document.querySelectorAll("#stage iframe").length === 1 && document.getElementById("player"));
+    return (await (await this.page.$("#player"))!.contentFrame())!;
   }
 
   /** Open a file with a program. */

@@ -379,7 +379,8 @@ describe("the page", () => {
     await frame.click("#editor .cm-content");
     await keys(page, "Control+Home", "#", "q", "q");
     for (const lecture of ["0", "1"]) {
-      await frame.selectOption("#lecture", lecture);
+      await frame.click("#home");
+      await frame.click(`#lectures a[href="#lecture=${lecture}"]`);
       await frame.waitForSelector(`body[data-lecture="${lecture}"]`);
     }
     await choose(frame, "Save as file");

@@ -27,7 +27,10 @@ export interface Lecture {
   algorithms: string[]; parts: string[]; in_rounds: string[]; tasks: Task[]; given: Record<string, string>; watch: string; hidden: string; locate: boolean;
 }
 
-/** A lecture in the list of all. `points` are the most that its cases give, without bonus. */
-export interface Entry { number: number; title: string; file: string; points: number }
+/** As much of a task as its progress depends on. */
+export interface TaskOutline { label: string; title: string; bonus: boolean; cases: Omit<Case, "sentence">[] }
+
+/** A lecture on the front page. `summary` is plain text and may be empty. `points` are the most that its cases give, without bonus. */
+export interface Entry { number: number; title: string; file: string; summary: string; points: number; tasks: TaskOutline[] }
 
 export interface Course { version: string; title: string; lectures: Entry[]; names: Names }

@@ -1,6 +1,7 @@
 /** Markdown of the course as elements, in which commands are buttons and links lead to what the site has. */
 
 import { get, make } from "../elements.js";
+import { currentView } from "../front/address.js";
 import { addressOf } from "../offline/address.js";
 import { addButtons, type ButtonActions } from "./buttons.js";
 import { loadLecture, loadPage } from "./loading.js";
@@ -72,7 +73,7 @@ function goTo(place: HTMLElement): void {
   place.scrollIntoView({ block: "start" });
 }
 
-/** Open a dialog in the place of the picture, until that place is needed. On a phone it lies in front of everything. */
+/** Open a dialog in the place of the picture, until that place is needed. On a phone and on the front page it lies in front of everything. */
 function openDialog(content: HTMLElement): HTMLDialogElement {
   document.querySelector<HTMLDialogElement>("dialog.page[open]")?.close();
   const listening = new AbortController();
@@ -89,11 +90,12 @@ function openDialog(content: HTMLElement): HTMLDialogElement {
   document.addEventListener("keydown", ({ key, defaultPrevented }) => {
     if (key === "Escape" && !defaultPrevented && !document.querySelector("dialog:modal")) close();
   }, { signal });
-  document.addEventListener("run-revealed", close, { signal });
+  for (const event of ["run-revealed", "whole-task-shown"]) document.addEventListener(event, close, { signal });
   get("read").addEventListener("click", close, { signal });
   addEventListener("hashchange", close, { signal });
-  document.querySelector("main")!.append(dialog);
-  if (matchMedia("(min-width: 800px)").matches) dialog.show();
+  const isInLecture = currentView() === "lecture";
+  get(isInLecture ? "workplace" : "front").append(dialog);
+  if (isInLecture && matchMedia("(min-width: 800px)").matches) dialog.show();
   else dialog.showModal();
   return dialog;
 }

@@ -1,11 +1,13 @@
 /** The first script of the page, and part of it: asks early for what is shown first, leaves an edition that is out of date,
  * and says why a page cannot start. */
 
+import { isFrontPage, showView } from "../front/address.js";
 import { hasServiceWorker, ownEdition } from "./address.js";
 import { fetchAhead } from "./files.js";
 import { DETOUR, detour, editionNamed, mendCode, published } from "./server.js";
 
 const visited = new URL(location.href);
+const parameters = new URLSearchParams(visited.hash.slice(1));
 
 function say(...words: (string | Node)[]): void {
   const sentence = document.createElement("p");
@@ -24,11 +26,10 @@ async function goToNewest(): Promise<void> {
   location.replace(detour(visited.href));
 }
 
-/** Ask for the course and its first lecture before the editor and Python fill the line. */
+/** Ask for the course, and for the lecture that the address names, before the editor and Python fill the line. */
 function askEarly(): void {
   const { files } = ownEdition();
-  const numbers = Object.keys(files).flatMap((file) => /^lectures\/(\d+)\.json$/.exec(file)?.[1] ?? []).map(Number);
-  const number = new URLSearchParams(visited.hash.slice(1)).get("lecture") ?? Math.min(...numbers);
+  const number = parameters.get("lecture");
   for (const file of ["course.json", `lectures/${number}.json`, `lectures/${number}.html`])
     if (file in files) fetchAhead(file);
 }
@@ -44,6 +45,7 @@ function failed({ target }: Event): void {
   mendCode();
 }
 
+showView(isFrontPage(parameters) ? "front" : "lecture");
 if (location.protocol === "file:") {
   addEventListener("DOMContentLoaded", () => say("A browser cannot run the course from a folder: put the folder on a web server and open its address."));
 } else {

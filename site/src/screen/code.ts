@@ -8,7 +8,7 @@ import { Work } from "../work/work.js";
 import "./code.css";
 import type { Editor, Viewer } from "./editor.js";
 import { sameLine } from "./same_line.js";
-import { isPhone } from "./views.js";
+import { isPhone } from "./screen_size.js";
 
 /** A marked line. The editor never scrolls to one that `isPassive`. */
 export interface Mark { place: Place; note: string; isFailure: boolean; isFaint?: boolean; isPassive?: boolean }

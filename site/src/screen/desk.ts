@@ -8,7 +8,7 @@ import type { Action, Answer, Command, Job, News, Outcome, Request, Run, Verdict
 import { isSupported, Python } from "../python/python.js";
 import type { Code, Mark } from "./code.js";
 import { Log } from "./log.js";
-import { hintOf, say, sentence, showChain, showTable, showWorking } from "./report.js";
+import { hintOf, say, sentence, showChain, showTable, showWorking, withCode } from "./report.js";
 import { Stage } from "./stage.js";
 import { revealRun, unfold } from "./views.js";
 
@@ -164,7 +164,7 @@ export class Desk {
     const { text, tone, hint, place }: Verdict = verdict ?? { text: "Done.", tone: "open", hint: "", place: null };
     const isFailure = tone === "bad";
     const aside = this.draw(run, place && { place, note: isFailure ? STOPS : "this is the line in question", isFailure }, files, isFailure);
-    say(text, verdict && tone, [tone === "bad" ? hintOf(hint) : sentence(hint), aside], remark);
+    say(text, verdict && tone, [tone === "bad" ? hintOf(hint) : withCode(sentence(hint)), aside], remark);
   }
 
   /** Show a run, if there is one, and mark a line; return words that say what else the picture shows.

@@ -2,6 +2,7 @@
 
 import { StateEffect, StateField, type EditorState } from "@codemirror/state";
 import { Decoration, EditorView, ViewPlugin, WidgetType, type DecorationSet } from "@codemirror/view";
+import { breakOffsets } from "../../../player/src/code_breaks.js";
 import { make } from "../elements.js";
 
 export interface LineMark { line: number; note: string; isFailure: boolean; isFaint?: boolean }
@@ -10,8 +11,9 @@ export interface LineMark { line: number; note: string; isFailure: boolean; isFa
 const DEEPEST = 14;
 const indentOf = (text: string) => Math.min(DEEPEST, text.length - text.trimStart().length);
 
-/** A line does not wrap behind its indentation, but may behind a bracket in a long word. */
-const [LINE_START, BRACKET] = [Decoration.mark({ class: "line-start" }), Decoration.mark({ class: "bracket" })];
+/** A line does not wrap behind its indentation, but may between two names. */
+const LINE_START = Decoration.mark({ class: "line-start" });
+const BEFORE_BREAK = Decoration.mark({ class: "before-break" });
 
 function indents({ state, viewport }: EditorView): DecorationSet {
   const found = [];
@@ -21,8 +23,7 @@ function indents({ state, viewport }: EditorView): DecorationSet {
     found.push(Decoration.line({ attributes: { style: `padding-left: calc(${width}ch + 4px); text-indent: -${width}ch` } }).range(from));
     const start = text.search(/\S/);
     if (start > 0) found.push(LINE_START.range(from, from + start + (text.codePointAt(start)! > 0xffff ? 2 : 1)));
-    for (const word of text.matchAll(/\S{28,}/g))
-      for (const { index } of word[0].matchAll(/[([](?![)\]])/g)) found.push(BRACKET.range(from + word.index + index, from + word.index + index + 1));
+    for (const offset of breakOffsets(text)) found.push(BEFORE_BREAK.range(from + offset - 1, from + offset));
     position = to + 1;
   }
   return Decoration.set(found, true);

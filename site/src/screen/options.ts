@@ -60,7 +60,7 @@ export class Options {
     choice("algorithm").replaceChildren();
     get("fields").replaceChildren(...fields.map(control));
     get("commands").replaceChildren(...buttons.map(({ label, command, purpose }) =>
-      make("button", { title: purpose, onclick: () => this.run(words(command)) }, label)));
+      make("button", { onclick: () => this.run(words(command)) }, label, " ", make("small", {}, purpose))));
     get("number").hidden = fields.some(({ devices }) => devices);
     get("watch").hidden = !lecture.watch;
     this.offer(lecture.source);
@@ -136,6 +136,6 @@ export class Options {
     const own = first && `${first.label.toLowerCase()} ${get("fields").querySelector<Choice>("input, select")!.value}`;
     get("chosen-options").textContent = [own ?? choice("algorithm").value, devices && `${devices} devices`, choice("type").value,
       trouble.value && trouble.selectedOptions[0]!.text, seed && `seed ${seed}`].filter(Boolean).join(", ");
-    get("go").title = `Run ${choice("algorithm").value} once, with the options`;
+    get("go").title = `Run once: ${get("chosen-options").textContent}`;
   }
 }

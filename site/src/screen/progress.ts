@@ -1,6 +1,6 @@
 /** How far a student is in a lecture: the last result of each case, kept in the browser. */
 
-import type { Case, Lecture, Task } from "../course/course.js";
+import type { Task, TaskOutline } from "../course/course.js";
 import type { CaseResult } from "../python/messages.js";
 import { stored } from "../work/storage.js";
 
@@ -29,14 +29,14 @@ function read(lecture: number): Kept {
   }
 }
 
-export const pointsIn = (lecture: number): number => read(lecture).points;
 export const watchProgress = (lecture: number, changed: () => void): void => stored.watch(keyOf(lecture), changed);
 
-export class Progress {
-  readonly cases: Case[];
+/** The progress in a lecture. The front page has only the outlines of its tasks. */
+export class Progress<Own extends TaskOutline = Task> {
+  readonly cases: Own["cases"][number][];
 
-  constructor(readonly lecture: Lecture) {
-    this.cases = lecture.tasks.flatMap((task) => task.cases);
+  constructor(readonly lecture: { number: number; tasks: Own[] }) {
+    this.cases = lecture.tasks.flatMap((task): Own["cases"][number][] => task.cases);
   }
 
   get known(): Record<string, Known | undefined> {
@@ -44,16 +44,16 @@ export class Progress {
   }
 
   /** The task that the student was at last; at first, the first one. */
-  get task(): Task {
+  get task(): Own {
     const { task } = read(this.lecture.number);
     return this.lecture.tasks.find(({ label }) => label === task) ?? this.lecture.tasks[0]!;
   }
 
-  taskOf(name: string): Task | undefined {
+  taskOf(name: string): Own | undefined {
     return this.lecture.tasks.find((task) => task.cases.some((own) => own.name === name));
   }
 
-  isDone(task: Task): boolean {
+  isDone(task: Own): boolean {
     const { done, cases } = read(this.lecture.number);
     return task.cases.length ? task.cases.every(({ name }) => cases[name]?.state === "passed") : done.includes(task.label);
   }

@@ -22,9 +22,15 @@ export function sentence(text: string): string {
   return text && text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()) + (/[.?!…]$/.test(text) ? "" : ".");
 }
 
+/** Return a text in which what stands between backticks is code. All else stays as it is. */
+export function withCode(text: string): string | Node {
+  const parts = text.split(/`([^`\n]+)`/);
+  return text && make("span", {}, ...parts.map((part, index) => (index % 2 ? make("code", {}, part) : part)));
+}
+
 /** Return what to try as a part of the advice. */
 export function hintOf(text: string): string | Node {
-  return text && make("span", { className: "aside" }, `Hint: ${sentence(text)}`);
+  return text && make("span", { className: "aside" }, withCode(`Hint: ${sentence(text)}`));
 }
 
 /** Return the result of a search for a line as a part of the advice. */

@@ -1,22 +1,11 @@
-/** The top of the page: the lectures, the tasks of one with a box for each check, and its points. */
+/** The top of the page: the tasks of a lecture with a box for each check, and its points. */
 
-import { COMMANDS } from "../../../player/src/names.js";
-import type { Course, Task } from "../course/course.js";
+import { COMMANDS, SIGNS } from "../../../player/src/names.js";
+import type { Task } from "../course/course.js";
 import { inline } from "../course/text.js";
 import { get, make } from "../elements.js";
-import { pointsIn, type Progress } from "./progress.js";
+import type { Progress } from "./progress.js";
 import "./task_bar.css";
-
-export function showLectures({ lectures }: Course, chosen: number): void {
-  const list = get<HTMLSelectElement>("lecture");
-  if (!list.length) list.append(...lectures.map(({ number }) => new Option("", String(number))));
-  lectures.forEach(({ number, title, points }, index) => {
-    const earned = pointsIn(number);
-    const text = `${number} ${title}${!earned ? "" : earned >= points ? " ✓" : ` (${earned} of ${points})`}`;
-    if (list.options[index]!.text !== text) list.options[index]!.text = text;
-  });
-  list.value = String(chosen);
-}
 
 /** Show a button for each task. `showTaskBar` fills them. */
 export function listTasks(tasks: Task[], choose: (task: Task) => void): void {
@@ -32,11 +21,12 @@ export function showTaskBar(progress: Progress, current: Task, program: string):
     const title = inline(task.title).textContent ?? "";
     const count = task.cases.length ? `${passed} of ${states.length}` : passed ? "done" : "";
     const button = get("tasks").children[index] as HTMLElement;
-    const name = task === current ? [make("b", {}, `Task ${task.label}`), count && ` · ${count}`] :
-      [`${passed === states.length ? "✓ " : ""}${task.label}`, make("span", { className: "name" }, ` ${title.split(":")[0]}`)];
+    const sign = passed === states.length ? `${SIGNS.good} ` : "";
+    const name = [make("b", {}, sign + task.label), make("span", { className: "name" }, ` ${title.split(":")[0]}`)];
     const boxes = states.map((state) => make("i", { className: state === "passed" || state === "failed" ? state : "" }));
     button.replaceChildren(make("span", { className: "label" }, ...name), make("span", { className: "boxes" }, ...boxes));
     button.title = `Task ${task.label}: ${title}${task.cases.length ? ` (${count} cases pass)` : ""}`;
+    button.setAttribute("aria-description", button.title);
     button.dataset.task = task.label;
     button.setAttribute("aria-current", task === current ? "step" : "false");
   });
@@ -46,5 +36,5 @@ export function showTaskBar(progress: Progress, current: Task, program: string):
   const words = most ? `${earned} of ${most} points${bonus ? ` + ${bonus}` : ""}` : `${bonus} of ${mostBonus} bonus points`;
   get("points").hidden = !progress.cases.length;
   get("points").dataset.tone = isFull && isCurrent && earned + bonus > 0 ? "good" : "";
-  get("points").replaceChildren(make("b", {}, words), make("small", {}, isCurrent ? COMMANDS.grade_all : "Edited: grade all"));
+  get("points").replaceChildren(make("b", {}, words), " ", make("small", {}, isCurrent ? COMMANDS.grade_all : "Edited: grade all"));
 }

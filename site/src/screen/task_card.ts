@@ -6,6 +6,7 @@ import { inline, rendered, type TextActions } from "../course/text.js";
 import { get, make } from "../elements.js";
 import type { Known, Progress } from "./progress.js";
 import "./task_card.css";
+import { fitTask, prefer, showWholeTask } from "./task_fitting.js";
 
 /** What is going on with the cases: those that wait for their turn, the one being tested, and the one whose result is shown. */
 export interface Activity { waiting: Set<string>; testing: string; opened: string; runs(name: string): string }
@@ -13,8 +14,9 @@ export interface Activity { waiting: Set<string>; testing: string; opened: strin
 const SIGN_OF_STATE = { passed: SIGNS.good, failed: SIGNS.bad, "to do": SIGNS.open, blocked: SIGNS.open, "could not run": SIGNS.bad };
 
 export function foldText(isFolded: boolean): void {
-  get("fold").setAttribute("aria-expanded", String(!isFolded));
   get("task-text").hidden = isFolded;
+  if (!isFolded) prefer("text");
+  fitTask();
 }
 
 /** Show the words of a task, and a row for each case. `showChecklist` fills these. */
@@ -22,7 +24,7 @@ export function showTask(task: Task, progress: Progress, actions: TextActions, o
   const level = [task.bonus && !/bonus/i.test(task.title) ? "bonus" : "", task.level].filter(Boolean).join(", ");
   get("task-title").replaceChildren(`${task.label}. `, inline(task.title), " ", make("small", {}, level));
   get("task-text").replaceChildren(rendered(task.text, actions));
-  get("task-text").scrollTop = 0;
+  get("task-body").scrollTop = 0;
   foldText(false);
   showHints(task, progress, actions);
   const tick = make("input", { type: "checkbox", checked: progress.isDone(task), onchange: () => {
@@ -47,9 +49,11 @@ function showHints(task: Task, progress: Progress, actions: TextActions): void {
   get("hint").textContent = shown === hints.length ? "Hide hints" : hints.length > 1 ? `Hint ${shown + 1} of ${hints.length}` : "Hint";
   get("hint").onclick = () => {
     progress.noteHints(task, (shown + 1) % (hints.length + 1));
-    foldText(false);
     showHints(task, progress, actions);
-    text.scrollTop = (text.querySelector<HTMLElement>(".hint:last-child")?.offsetTop ?? 0) - 4;
+    foldText(false);
+    const newest = text.querySelector<HTMLElement>(".hint:last-child");
+    if (newest && !newest.offsetParent) showWholeTask(true);
+    newest?.scrollIntoView({ block: "nearest" });
   };
 }
 
@@ -71,14 +75,11 @@ export function showChecklist(task: Task, progress: Progress, activity: Activity
     row.classList.toggle("old", isOld);
     row.setAttribute("aria-current", String(activity.opened === name));
     row.querySelector(".sign")!.textContent = isTested ? "" : result ? SIGN_OF_STATE[result.state] : SIGNS.open;
-    row.querySelector("small")!.textContent = isTested ? "grading …" : activity.waiting.has(name) ? "waiting" : !result ? "not graded yet" :
-      isOld ? `${result.state} before your edit` : remark(name, result);
+    let words = "not graded yet";
+    if (isTested) words = "grading …";
+    else if (activity.waiting.has(name)) words = "waiting";
+    else if (result) words = isOld ? `${result.state} before your edit` : remark(name, result);
+    row.querySelector("small")!.textContent = words;
   });
-}
-
-/** Scroll the checklist, and nothing else, to the row whose result is shown. */
-export function showOpenedRow(): void {
-  const list = get("checklist");
-  const row = list.querySelector<HTMLElement>("[aria-current=true]");
-  if (row) list.scrollTop = Math.min(row.offsetTop, Math.max(list.scrollTop, row.offsetTop + row.offsetHeight - list.clientHeight));
+  fitTask();
 }

@@ -7,12 +7,14 @@ import { get } from "../elements.js";
 import type { CaseResult, Located, Outcome } from "../python/messages.js";
 import { type Desk, type Files, STOPS } from "./desk.js";
 import { fingerprint, Progress } from "./progress.js";
-import { capitalized, hintOf, locatedOf, offer, say, sentence, showChain, showTable } from "./report.js";
+import { capitalized, hintOf, locatedOf, offer, say, sentence, showChain, showTable, withCode } from "./report.js";
+import { isPhone } from "./screen_size.js";
 import { listTasks, showTaskBar } from "./task_bar.js";
-import { foldText, showChecklist, showOpenedRow, showTask, type Activity } from "./task_card.js";
-import { isPhone, revealRun } from "./views.js";
+import { foldText, showChecklist, showTask, type Activity } from "./task_card.js";
+import { prefer } from "./task_fitting.js";
+import { revealRun } from "./views.js";
 
-export interface TaskEvents { chosen(task: Task): void; progressed(): void }
+export interface TaskEvents { chosen(task: Task): void }
 
 const HANDING_IN = "To hand in your program, choose “Save as file” in the File menu.";
 const LOCATED = "one small change here makes the cases pass";
@@ -44,6 +46,7 @@ export class Tasks {
     this.#progress.choose(task);
     showTask(task, this.#progress, this.actions, (own) => this.#open(own), () => this.refresh());
     get("main").textContent = task.cases.length ? COMMANDS.grade : COMMANDS.run;
+    get("go").hidden = !task.cases.length;
     get("next-task").hidden = true;
     this.refresh();
     this.events.chosen(task);
@@ -70,6 +73,7 @@ export class Tasks {
     const told: string[] = [];
     Object.assign(activity, { waiting: new Set(names), opened: "" });
     showTable(null, () => undefined);
+    prefer("checks");
     if (isPhone()) {
       foldText(true);
       scrollTo(0, 0);
@@ -97,7 +101,6 @@ export class Tasks {
     this.#activity.waiting.delete(name);
     this.#results.set(name, { result, files });
     this.#progress.enter(name, result, this.#programIn(files));
-    this.events.progressed();
   }
 
   #programIn(files: Files): string {
@@ -140,7 +143,7 @@ export class Tasks {
     const next = tasks[tasks.indexOf(this.task) + 1];
     if (next && isWhole && !wrong && task === this.task) offer(`Next: task ${next.label}`, () => {
       this.choose(next);
-      get("task-text").focus();
+      get("task-body").focus();
     });
   }
 
@@ -178,15 +181,15 @@ export class Tasks {
     const rule = inline(own?.sentence ?? "The given code still works.");
     const ofOther = task === this.task ? "" : task ? `Task ${task.label}: ` : "Given code: ";
     this.#activity.opened = name;
+    prefer("checks");
     this.refresh();
-    showOpenedRow();
     showChain(chain);
     const isOld = this.#remarkOnAge(files);
     if (state === "passed") return say(ofOther + rule.textContent, "good", [lookedAt && `Checked: ${lookedAt}.`, happened], isOld);
     const mark = place && { place, note: state === "to do" ? OUTCOMES[state] : STOPS, isFailure: state !== "to do" };
     const found = located?.place ? { place: located.place, note: LOCATED, isFailure: true } : null;
     const aside = this.desk.draw(run ?? otherRun, mark, files, run !== null, found);
-    if (state === "to do") return say(`${ofOther}${capitalized(OUTCOMES[state])}: ${happened}`, "open", [hint, aside], isOld);
+    if (state === "to do") return say(`${ofOther}${capitalized(OUTCOMES[state])}: ${happened}`, "open", [withCode(hint), aside], isOld);
     const remark = [ofOther && `The check: ${rule.textContent}`, isOld].filter(Boolean).join(" ");
     say(ofOther + happened, state === "blocked" ? "open" : "bad", [located ? locatedOf(located) : "", hintOf(hint), aside], remark);
     this.#offerToLocate(name);

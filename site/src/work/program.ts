@@ -30,7 +30,7 @@ function stateOf(value: string | null): State | null {
 }
 
 /** Return what the student has written of a file; null if that is only its template. */
-export function storedProgram({ stored, inherited }: Shelf, file: string): string | null {
+export function storedProgram({ stored, inherited }: Pick<Shelf, "stored" | "inherited">, file: string): string | null {
   const state = stateOf(stored.get(keyOf(file)));
   if (!state) return inherited.get(file);
   return isUntouched(state) ? null : state.text;

@@ -2,11 +2,11 @@
 
 import { loadCourse } from "../course/loading.js";
 import { make } from "../elements.js";
+import { connectMenu } from "../menu.js";
 import { atLines, closeDialogs, showTemplate, showToCopy, showVersions, when } from "./dialogs.js";
 import { download, isNamedAfter, read } from "./files.js";
 import { linkTo, programIn } from "./link.js";
-import { menu } from "./menu.js";
-import { Notices, type Choices } from "./notices.js";
+import { buttons, Notices, type Choices } from "./notices.js";
 import { Program, storedProgram, type Incident, type Shelf } from "./program.js";
 import { inherited, stored } from "./storage.js";
 import { askToPersist, confirmed, isFramed, isGuest, mayBeSandboxed } from "./surroundings.js";
@@ -48,7 +48,9 @@ export class Work {
   #hasAskedToPersist = false;
 
   constructor(place: HTMLElement, private readonly editor: Text, private readonly link: () => URLSearchParams) {
-    const [opener, list] = menu("File", () => (this.#program ? this.#choices(this.#program) : {}));
+    const opener = make("button", { type: "button", id: "file-menu" }, "File", make("span", { ariaHidden: "true" }, " ▾"));
+    const list = make("div", { className: "menu work-menu", popover: "auto", role: "group", ariaLabel: "File" });
+    connectMenu(opener, list, () => list.replaceChildren(...buttons(this.#program ? this.#choices(this.#program) : {})));
     this.#opener = opener;
     this.#notices = new Notices(opener);
     place.append(this.#word, opener, list, this.#chosen);

@@ -1,15 +1,12 @@
 /** A button that opens a list of buttons. Arrow keys move in it, and Escape closes it. */
 
-import { make } from "../elements.js";
-import { buttons, type Choices } from "./notices.js";
+import "./menu.css";
 
 const GAP = 4;
 
-/** Return the button and its list, which is filled each time that it opens. */
-export function menu(label: string, choices: () => Choices): [HTMLButtonElement, HTMLElement] {
-  const list = make("div", { className: "work-menu", popover: "auto", role: "group", ariaLabel: label });
-  const opener = make("button", { type: "button", id: "file-menu", ariaExpanded: "false" }, label, make("span", { ariaHidden: "true" }, " ▾"));
-  const items = () => Array.from(list.querySelectorAll("button"));
+/** Let a button open a list, which is a popover. `fill` may renew its buttons each time. */
+export function connectMenu(opener: HTMLButtonElement, list: HTMLElement, fill: () => void = () => undefined): void {
+  const items = () => Array.from(list.querySelectorAll<HTMLElement>("button:not([hidden])"));
   const isOpen = () => list.matches(":popover-open");
   const close = () => {
     if (!isOpen()) return;
@@ -17,7 +14,7 @@ export function menu(label: string, choices: () => Choices): [HTMLButtonElement,
     list.hidePopover();
   };
   const open = () => {
-    list.replaceChildren(...buttons(choices()));
+    fill();
     list.showPopover();
     const { left, top, bottom } = opener.getBoundingClientRect();
     const fitsBelow = bottom + GAP + list.offsetHeight <= innerHeight;
@@ -26,6 +23,7 @@ export function menu(label: string, choices: () => Choices): [HTMLButtonElement,
     items()[0]?.focus();
   };
 
+  opener.ariaExpanded = "false";
   opener.popoverTargetElement = list; // so that a click on it is not one outside the list
   opener.onclick = (event) => {
     event.preventDefault();
@@ -51,5 +49,4 @@ export function menu(label: string, choices: () => Choices): [HTMLButtonElement,
     event.preventDefault();
   };
   addEventListener("resize", () => isOpen() && list.hidePopover());
-  return [opener, list];
 }

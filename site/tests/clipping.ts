@@ -1,0 +1,38 @@
+/** Finds buttons and texts that a student sees only in part. */
+
+import type { Frame, Page } from "playwright-core";
+
+/** What is meant to scroll: long documents, the editor, and lists that grow with a run. */
+const SCROLLING = ".cm-editor, #text, dialog.page, .whole-task #task-body, #output, #answer, #choices, #events, .lines, svg";
+
+/** Return the beginning of each button and text that the window or a box around it cuts. */
+export function cutIn(page: Page | Frame): Promise<string[]> {
+  return page.evaluate((scrolling) => {
+    const isInside = (inner: DOMRect, outer: DOMRect) =>
+      inner.left >= outer.left - 1 && inner.right <= outer.right + 1 && inner.top >= outer.top - 2 && inner.bottom <= outer.bottom + 2;
+    const isCut = (box: DOMRect, container: Element) => {
+      const frames = [new DOMRect(0, 0, innerWidth, innerHeight)];
+      for (let element: Element | null = container; element; element = element.parentElement) {
+        const { overflow, clipPath, position } = getComputedStyle(element);
+        if (clipPath !== "none") return false; // it is only for screen readers
+        if (overflow !== "visible" && element !== document.body) frames.push(element.getBoundingClientRect());
+        if (position === "fixed") break;
+      }
+      return frames.some((frame) => !isInside(box, frame));
+    };
+    const cut: string[] = [];
+    for (const element of document.body.querySelectorAll("*")) {
+      if (!element.checkVisibility({ visibilityProperty: true }) || element.closest(scrolling)) continue;
+      const texts = [...element.childNodes].filter((node) => node instanceof Text && node.data.trim());
+      const lines = texts.flatMap((text) => {
+        const range = new Range();
+        range.selectNode(text);
+        return [...range.getClientRects()];
+      });
+      const boxes = element.matches("button, input, select") ? [element.getBoundingClientRect(), ...lines] : lines;
+      const spills = element.matches("button") && lines.some((line) => !isInside(line, boxes[0]!));
+      if (spills || boxes.some((box) => isCut(box, element))) cut.push(element.id || element.textContent!.slice(0, 50));
+    }
+    return cut;
+  }, SCROLLING);
+}
