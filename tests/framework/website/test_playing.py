@@ -7,7 +7,7 @@ import pytest
 
 from emulators.website import answer
 from tests.framework.command_line import ROOT
-from tests.framework.website.page import PING_PONG, act, do, said, story
+from tests.framework.website.page import PING_PONG, act, do, playing, said, story
 
 SOLVED = f"--exercises '{ROOT / 'tests/solutions'}'"
 LARGEST = "--lecture 42 --algorithm Largest --seed 1"
