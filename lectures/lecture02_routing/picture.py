@@ -57,6 +57,8 @@ PICTURE = Picture(
         "QuitMessage": "Quit",
     },
     reasons={
+        "*.source not in neighbors": "the sender is not its neighbor",
+        "*.source in neighbors": "",
         "* not in routing_table": "it has no route to device {left}",
         "* in routing_table": "it has a route to device {left}",
     },

@@ -35,7 +35,10 @@ def _label_answer(answer: Any) -> str:
 
 PICTURE = Picture(
     marks=_marks,
-    sentences={"correction": "{device} now corrects its clock by {value}"},
+    sentences={
+        "correction": "{device} now corrects its clock by {value}",
+        "respond:clock": "{device} reads {result} on its clock",
+    },
     hidden_timers=("Chatter.run", "TimeServer.run", "TimeClient._read_clock"),
     key_moments=ClockMoments,
     labels={

@@ -123,7 +123,9 @@ def _label_resend(resend: Any) -> str | None:
 def _label_order(order: Any) -> str | None:
     if set(order) != {"message_id", "order"}:
         return None
-    return f"Order {order.order} for {_format_id(order.message_id)}"
+    # ISIS may break ties with a pair of number and proposer, which textbooks write as 3.1.
+    place = order.order if isinstance(order.order, int) else ".".join(map(str, order.order))
+    return f"Order {place} for {_format_id(order.message_id)}"
 
 
 def _label_vote(vote: Any) -> str:

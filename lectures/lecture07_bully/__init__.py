@@ -43,7 +43,7 @@ def _marks(device: object) -> dict[str, Any]:
 _REASONS: dict[str, str | Callable[[int, Any, Any], str | None]] = {
     "*.vote() < index": "its own number is larger than {left}",
     "*.vote() > index": "its own number is smaller than {left}",
-    "*.vote() >= index": "its own number is not larger than {left}",
+    "*.vote() >= index": "",
     "leader is *": known_leader,
 }
 

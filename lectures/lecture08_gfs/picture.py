@@ -44,9 +44,15 @@ def _client(device: object) -> Marks:
 
 
 def _marks(device: object) -> Marks:
+    # Names are declared, because those of subclasses would give "readable chunkserver 2".
+    index = peek.index(device)
     if peek.has(device, "localchunks"):
-        return _chunk_server(device)
-    return _master(device) if peek.has(device, "metadata") else _client(device)
+        return {"name": f"chunkserver {index}", **_chunk_server(device)}
+    if peek.has(device, "metadata"):
+        return {"name": "master 0" if index == 0 else "", **_master(device)}
+    if peek.has(device, "records_stored"):
+        return {"name": f"client {index}", **_client(device)}
+    return {}
 
 
 def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
@@ -100,13 +106,18 @@ PICTURE = Picture(
         "ReplicateMessage": _label("Replicate {data} as #{serial}"),
         "ReplicatedMessage": _label("Replicated #{serial}"),
         "StoredMessage": _label("Append {data} {result}"),
+        "ForwardedAppendMessage": _label("Append {data} of client {client}"),
+        "CopyMessage": lambda copy: f"Copy up to #{copy.serial}",
+        "MetadataMessage": lambda message: "Metadata",
+        "ReadReqMessage": _label("Read"),
+        "ReadRspMessage": lambda message: f"Chunk of {len(message.content)} bytes",
         "HeartbeatMessage": "Heartbeat",
         "QuitMessage": "Quit",
     },
     reasons={
         "len(clients_done) != number_of_clients()": "only {left} of {right} clients are done",
         "len(clients_done) == number_of_clients()": "all clients are done",
-        "is_done() is False": "it has more records to append",
+        "is_done() is False": "",
         "is_ready(*) is True": "all of the chunk's servers have allocated it",
         "is_ready(*) is False": "not all of the chunk's servers have allocated it yet",
         "pending[*].missing is []": "every replica has the record",

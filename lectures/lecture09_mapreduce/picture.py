@@ -27,6 +27,18 @@ def _mapper(device: object) -> Marks:
 
 
 def _marks(device: object) -> Marks:
+    return {"name": _name(device), **_progress(device)}
+
+
+def _name(device: object) -> str:
+    """Return the name of a device. That of a subclass would give "backup worker 2"."""
+    for kind in ("Client", "Master", "Worker"):
+        if peek.is_a(device, f"MapReduce{kind}"):
+            return f"{kind.lower()} {peek.index(device)}"
+    return ""
+
+
+def _progress(device: object) -> Marks:
     role = getattr(peek.attribute(device, "role"), "name", "")
     if role == "MAPPER":
         return _mapper(device)
@@ -87,8 +99,8 @@ PICTURE = Picture(
     key_moments=MapReduceMoments,
     labels={
         "ClientJobStartMessage": lambda job: f"Job ({_format_count(len(job.filenames), 'book')})",
-        "MapTaskMessage": lambda task: f"Map {_format_count(len(task.filenames), 'book')}",
-        "MappingDoneMessage": "Mapper {mapper} done",
+        "MapTaskMessage+": lambda task: f"Map {_format_count(len(task.filenames), 'book')}",
+        "MappingDoneMessage+": lambda message: f"Mapper {message.mapper} done",
         "ReduceTaskMessage": lambda task: f"Reduce partition {task.my_partition}",
         "ReducerVisitMapperMessage": _label_visit,
         "ReducingDoneMessage": lambda message: "Reducer done",
@@ -96,8 +108,8 @@ PICTURE = Picture(
         "QuitMessage": "Quit",
     },
     reasons={
-        "role is REDUCER": "it is a reducer",
-        "role is MAPPER": "it is a mapper",
+        "role is REDUCER": "",
+        "role is MAPPER": "",
         "M_files_to_process is []": "it has no file left to map",
         "M_finished is False": "",
         "R_finished is False": "",

@@ -76,7 +76,7 @@ PICTURE = Picture(
         "QuitMessage": "Quit",
     },
     reasons={
-        "len(sent) < TRANSACTIONS_PER_CLIENT": "it has sent only {left} of {right} transactions",
+        "len(sent) < TRANSACTIONS_PER_CLIENT": "",
         "len(sent) >= TRANSACTIONS_PER_CLIENT": "it has sent all its transactions",
         "random.random() *": "",
         "rounds % REQUEST_INTERVAL == 0": "it is time to ask its miner again",

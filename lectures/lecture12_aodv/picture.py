@@ -104,7 +104,7 @@ def _label_route(kind: str, message: Any, left_out: Sequence[str] = ()) -> str:
         if name not in ("first", "last", *left_out):
             template = _FIELD_TEXTS.get(name, name + "={!r}")
             texts.append(template.format(message[name]))
-    return ", ".join(texts)
+    return ", ".join(texts).replace(", #", " #")
 
 
 PICTURE = Picture(
@@ -114,7 +114,7 @@ PICTURE = Picture(
     sentences={
         "to *": "{device} now has a route {name} through {value}",
         "back to *": "{device} notes that the way {name} is through {value}",
-        "data received": "{device} receives data addressed to it",
+        "data received": "{device} has its data",
     },
     key_moments=RouteMoments,
     labels={

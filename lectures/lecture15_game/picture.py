@@ -59,7 +59,8 @@ def _marks_of_node(node: object) -> dict[str, Any]:
     if keeper is None and not peek.has(node, "value"):
         return {}
     written = [] if keeper is None else keeper.written()
-    return {"values": {"value": stored_value(node, written, _BOOKKEEPING)}}
+    value = stored_value(node, written, _BOOKKEEPING)
+    return {"name": f"node {peek.index(node)}", "values": {"value": value}}
 
 
 def _keeper(devices: Sequence[object]) -> Score | None:

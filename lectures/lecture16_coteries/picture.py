@@ -51,6 +51,19 @@ def _askers(requests: Iterable[Any]) -> list[int]:
     ]
 
 
+def _label(message: Any) -> str:
+    """Return the kind of a message, its timestamp, and the number that a channel gives it."""
+    text = str(message.class_name)
+    for name in message:
+        if name == "timestamp":
+            text += f" (time {message.timestamp})"
+        elif name == "number":
+            text += f" #{message.number}"
+        else:
+            text += f", {name}={message[name]!r}"
+    return text
+
+
 PICTURE = Picture(
     places=_places,
     partners=_coterie,
@@ -62,11 +75,9 @@ PICTURE = Picture(
         "queue": "{device} queues the request from {devices}",
     },
     key_moments=VoteMoments,
-    labels={
-        "Request": "Request (time {timestamp})",
-        "Inquire": "Inquire (time {timestamp})",
-        "Received": "Received #{number}",
-    },
+    labels=dict.fromkeys(
+        ("Request", "Yes", "Inquire", "Relinquish", "Release", "Received"), _label
+    ),
     reasons={
         "candidate is None": "it has not voted",
         "request < candidate": order_of_requests,

@@ -95,4 +95,12 @@ PICTURE = Picture(
         "Call": lambda call: f"Call ({call.operation})",
         "Answer": lambda answer: f"Answer {answer.result!r}",
     },
+    reasons={
+        "view.number <= view.number": "it already knows that view",
+        "view.number > view.number": "",
+        "message.view != view.number": "the message belongs to another view",
+        "message.view == view.number": "",
+        "message.step != step": "it is waiting for another update",
+        "message.step == step": "",
+    },
 )

@@ -123,7 +123,7 @@ def node():
 def test_a_node_shows_the_written_value_that_it_holds(node, attributes, shown, monkeypatch):
     for name, value in {"value": None, **attributes}.items():
         monkeypatch.setattr(node, name, value, raising=False)
-    assert BUILTIN_COURSE[15].picture.marks(node) == {"values": {"value": shown}}
+    assert BUILTIN_COURSE[15].picture.marks(node)["values"] == {"value": shown}
 
 
 # -- on a web site
