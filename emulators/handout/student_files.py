@@ -42,7 +42,13 @@ _OF_THE_FRAMEWORK = (".py", ".toml", ".css", ".html", ".js", ".txt")
 _WITH_SOLUTIONS = ("monitor", "course/example", "course/files")
 """Folders of the framework that no run needs, and in which a task is solved."""
 _PICTURES = re.compile(r"(?i).*\.(a?png|avif|bmp|gif|ico|jpe?g|svg|tiff?|webp|mp[34]|mov|ogg|webm)")
-_NEVER = ("tests/solutions", "tests/mutants", "docs/lectures/teaching.md", ".git")
+_NEVER = (
+    "tests/solutions",
+    "tests/mutants",
+    "docs/lectures/teaching.md",
+    "docs/lectures/scenes.md",
+    ".git",
+)
 """What stays with the instructor, even if a pattern of `data` or an import asks for it."""
 
 

@@ -27,7 +27,7 @@ class RpcMoments(KeyMoments):
 
     def read(self, device: object) -> int | None:
         """Return the primary of the view that a device knows."""
-        view = peek.attribute(device, "view", tuple) or ()
+        view: Sequence[object] = peek.attribute(device, "view", tuple) or ()
         return peek.whole(view[1]) if len(view) == 3 else None
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:

@@ -27,6 +27,8 @@ class PingRing(PingPong):
         if self.index == 0:
             self.medium.wait_for_message()
 """
+_PAGES = [page for page in LECTURE_PAGES if not page.endswith("scenes.md")]
+"""The commands of the scenes are run by tests/framework/window/test_scenes.py."""
 _QUIT = 130
 """The exit status after `quit`, which these tests type after one step."""
 
@@ -68,7 +70,7 @@ def outputs(page, commands, scratch):
                 yield out + err
 
 
-@pytest.mark.parametrize("page", LECTURE_PAGES)
+@pytest.mark.parametrize("page", _PAGES)
 def test_the_commands_of_a_text_run_and_print_what_it_shows(page, scratch):
     commands = [typed for typed in commands_of(page) if "grade" not in typed[0]]
     assert commands
@@ -79,7 +81,7 @@ def test_the_commands_of_a_text_run_and_print_what_it_shows(page, scratch):
         assert any(is_part_of(shown.text, output) for output in printed), shown.place
 
 
-@pytest.mark.parametrize("page", LECTURE_PAGES)
+@pytest.mark.parametrize("page", _PAGES)
 def test_a_text_names_classes_that_are_graded(page, scratch):
     for arguments, status in commands_of(page):
         if "grade" in arguments:
@@ -101,7 +103,7 @@ def solved(tmp_path_factory):
     return folder
 
 
-@pytest.mark.parametrize("page", [*filter(other_commands, LECTURE_PAGES)])
+@pytest.mark.parametrize("page", [*filter(other_commands, _PAGES)])
 def test_the_other_commands_of_a_text_run_with_the_solutions(page, solved, scratch):
     for arguments in other_commands(page):
         steps = "stepping" in arguments or "--live" in arguments

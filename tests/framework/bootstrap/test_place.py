@@ -49,6 +49,7 @@ def test_new_gives_lectures_exercises_books_and_networks_but_no_answers(installe
     assert {path.name for path in home.iterdir()} >= {"docs", "exercises", "ex9data", "networks"}
     assert not (home / "tests").exists()
     assert not (home / "docs/lectures/teaching.md").exists()
+    assert not (home / "docs/lectures/scenes.md").exists()
     links = {
         (page, link)
         for page in (home / "docs").rglob("*.md")

@@ -1,106 +1,110 @@
-"""Four scenes of a lecture, played with mouse and keys. Each replays from its file."""
+"""The scenes of docs/lectures/scenes.md, played from that page's text with mouse and keys."""
 
 import pytest
-from PyQt6.QtCore import Qt
+from PyQt6.QtCore import QCoreApplication
+from PyQt6.QtGui import QKeySequence
+from PyQt6.QtTest import QTest
+from PyQt6.QtWidgets import QApplication
 
-from emulators.runs.run import RunConfig
-from tests.framework.window.acting import choose, draw, heal, loop_around, splits
-from tests.framework.window.walking import SOLUTIONS, press, settled, started, window
+from docs.tools.scene_page import (
+    Annotation,
+    Choose,
+    Headline,
+    KeyMoment,
+    Press,
+    read_cues,
+    read_scenes,
+)
+from docs.tools.scene_player import SceneError, ScenePlayer, use_window
+from emulators.course.catalog import BUILTIN_COURSE
+from tests.framework.command_line import ROOT
+from tests.framework.window.walking import settled, started
 
-pytestmark = pytest.mark.slow
-
-
-@pytest.fixture
-def live(tmp_path):
-    """Open a live run. After the test it is ended, saved, and opened again."""
-    made = []
-
-    def live(lecture, algorithm, devices, **options):
-        options |= {"seed": 1, "exercises": SOLUTIONS}
-        made.append(window(RunConfig(lecture, algorithm, "stepping", devices, **options)))
-        press(made[0], Qt.Key.Key_V)
-        return made[0]
-
-    yield live
-    shown, path = made[0], tmp_path / "scene.jsonl"
-    press(shown, Qt.Key.Key_Return)
-    shown.session.request("save", str(path))
-    settled(shown.session)
-    again = started(shown.session.config, path)
-    runs = [
-        [(event.kind, event.time, event.text) for event in session.events]
-        for session in (shown.session, again)
-    ]
-    assert (shown.session.close(), again.close()) == (True, True)
-    assert shown.headline.text == "Finished"
-    assert runs[0] == runs[1]
+SCENES = {scene.lecture: scene for scene in read_scenes()}
 
 
-def let_pass(shown, seconds):
-    """Let time pass, as Play does, but at once."""
-    session = shown.session
-    session.request("run_until", f"time {session.snapshot.step.time / 1e6 + seconds:.3f}")
-    settled(session)
+class QtHand:
+    """Sends mouse and key events to the window, or to the menu or dialog in front of it."""
+
+    def click(self, widget, position, button):
+        window = widget.window()
+        QTest.mouseClick(window.windowHandle(), button, pos=widget.mapTo(window, position))
+        QCoreApplication.processEvents()
+
+    def press(self, key):
+        combination = QKeySequence(key.replace("Enter", "Return"))[0]
+        QTest.keyClick(self._focus(), combination.key(), combination.keyboardModifiers())
+
+    def type(self, text):
+        QTest.keyClicks(self._focus(), text)
+
+    def _focus(self):
+        return QApplication.focusWidget() or QApplication.activeWindow()
 
 
-def marks(shown, name):
-    found = (mark for view in shown.session.snapshot.devices for mark in view.marks)
-    return [
-        mark.text or " ".join(cell.text for cell in mark.cells)
-        for mark in found
-        if mark.name == name
-    ]
+@pytest.fixture(autouse=True)
+def as_if_typed(monkeypatch):
+    """Let commands run in the project's folder, and open their window without a display."""
+    monkeypatch.chdir(ROOT)
+    monkeypatch.setattr("emulators.cli.stepping.step.has_window", lambda *_: True)
 
 
-def test_a_stale_leader_takes_a_request_and_loses_it_after_healing(live):
-    shown = live(18, "Replication", 6, synchronous=False)
-    let_pass(shown, 0.7)
-    assert marks(shown, "role").index("leader") == 0
-    (x, above), (_, below) = shown.network.picture.centers[1:3]
-    draw(shown, (x - 4, (above + below) / 2), (x + 10, (above + below) / 2))
-    assert splits(shown) == (((0, 1), (2, 3, 4, 5)),)
-    choose(shown, 0, "Submit X")
-    let_pass(shown, 2)
-    choose(shown, marks(shown, "role").index("leader", 2), "Submit Y")
-    let_pass(shown, 0.3)
-    assert marks(shown, "log") == [*"XXYYY"]
-    heal(shown)
-    let_pass(shown, 1)
-    assert marks(shown, "log") == [*"YYYYY"]
+def events_of(session):
+    return [(event.kind, event.time, event.text) for event in session.events]
 
 
-def test_two_phase_commit_blocks_and_recovers(live):
-    shown = live(19, "TwoPhaseCommit", 4)
-    choose(shown, 0, "Begin the transaction")
-    for _ in range(9):
-        press(shown, Qt.Key.Key_Space)
-    choose(shown, 0, "Crash")
-    press(shown, Qt.Key.Key_Return)
-    assert shown.headline.text.startswith("Blocked")
-    assert marks(shown, "role") == ["uncertain"] * 3
-    choose(shown, 0, "Restart")
-    assert shown.session.snapshot.is_live
-    let_pass(shown, 3)
-    assert marks(shown, "role") == ["aborted"] * 3
+def test_every_lecture_has_a_scene_that_leads_to_a_key_moment():
+    assert list(SCENES) == [lecture.number for lecture in BUILTIN_COURSE.valid_lectures()]
+    for scene in SCENES.values():
+        assert any(isinstance(cue, KeyMoment) for cue in scene.cues), scene.lecture
 
 
-def test_suzuki_kasami_serves_requests_in_the_order_that_is_called_out(live):
-    shown = live(4, "SuzukiKasami", 5)
-    for index in (3, 1, 4, 2):
-        choose(shown, index, "Enter the critical section")
-        let_pass(shown, 2)
-    assert [event.device for event in shown.session.events if event.kind == "enter"] == [3, 1, 4, 2]
+@pytest.mark.slow
+@pytest.mark.parametrize("lecture", SCENES)
+def test_a_scene_shows_what_the_guide_says_and_replays_from_its_file(lecture, tmp_path):
+    path = tmp_path / "scene.jsonl"
+
+    def play(window):
+        player = ScenePlayer(window, QtHand())
+        for cue in SCENES[lecture].cues:
+            player.play(cue)
+        player.play(Press("Enter"))
+        assert window.session.snapshot.ended
+        assert window.session.snapshot.step.failure is None
+
+        window.session.request("save", str(path))
+        settled(window.session)
+        replay = started(window.session.config, path)
+        replayed_events = events_of(replay)
+        assert replay.close()
+        assert replayed_events == events_of(window.session)
+
+    arguments = SCENES[lecture].arguments
+    if lecture == 9:  # its reducers write files, and so do those of tests that run meanwhile
+        arguments += ("--set", f"RESULTS_FOLDER={tmp_path}")
+    use_window(arguments, play)
 
 
-def test_an_add_wins_over_a_remove_on_the_other_side_of_a_partition(live):
-    shown = live(20, "SharedSet", 3)
-    choose(shown, 0, "Add tea")
-    let_pass(shown, 3)
-    draw(shown, *loop_around(shown, 0))
-    choose(shown, 1, "Remove tea")
-    choose(shown, 0, "Add tea")
-    let_pass(shown, 3)
-    assert ["tea" in value for value in marks(shown, "value")] == [True, False, False]
-    heal(shown)
-    let_pass(shown, 3)
-    assert all("tea" in value for value in marks(shown, "value"))
+@pytest.mark.parametrize(
+    "cue",
+    [
+        Headline("Device 0 sends…"),
+        Annotation("pongs", ("2 of 2",)),
+        KeyMoment("Device 0 has all its pongs"),
+        Choose("Submit X", "device 0"),
+        Choose("Crash", "server 0"),
+    ],
+)
+def test_a_scene_fails_where_the_window_differs_from_its_text(cue):
+    with pytest.raises(SceneError):
+        use_window(SCENES[0].arguments, lambda window: ScenePlayer(window, QtHand()).play(cue))
+
+
+def test_cues_are_read_in_the_order_of_the_text():
+    cues = read_cues("1. Press C twice, and choose *Crash* at\n   chunk server 2. **Ask:** Why?")
+    assert cues == [Press("C", 2), Choose("Crash", "chunk server 2")]
+
+
+def test_an_instruction_that_nothing_would_play_is_an_error():
+    with pytest.raises(ValueError, match="no cue covers"):
+        read_cues("Click *Heal* on the red line.")
