@@ -10,14 +10,8 @@ from typing import Any
 from emulators.base.outcomes import BAD, GOOD, SIGNS
 from emulators.export.event_table import UNREAD
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Part, Step
-from emulators.visualization.diagram.grid import (
-    Grid,
-    Viewport,
-    focus_of,
-    grid_of,
-    in_groups,
-    lane_names,
-)
+from emulators.visualization.diagram.columns import column_of
+from emulators.visualization.diagram.grid import Grid, Viewport, focus_of, grid_of, in_groups
 from emulators.visualization.diagram.labels import LINE, wrapped
 from emulators.visualization.diagram.layout import Choices, Diagram
 from emulators.visualization.drawing import Shape
@@ -29,9 +23,10 @@ from emulators.visualization.story import Story
 MOST_DRAWN = 2000
 """Of longer runs, the last events are drawn."""
 _EM = 16
-_LANE, _WIDEST, _NARROWEST = 4.5, 3.4, 0.8
+_LANE = 4.5
+_WIDE_COLUMN, _NARROW_COLUMN = 8.0, 3.2
 _USUAL, _LEAST = 150, 44
-"""The width to which columns get narrower, and the least width of a picture."""
+"""The width from which on columns get narrower, and the least width of a picture."""
 _COLORS = {
     "text": "#1d232b",
     "muted": "#5f6873",
@@ -51,7 +46,7 @@ _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff\ud800-\udfff]")
 
 
 def svg(data: dict[str, Any]) -> str:
-    """Return the diagram: a lane for each device, an arrow for each message, a column an event."""
+    """Return the diagram: a lane for each device, and an arrow for each message."""
     story = story_in(data)
     rows = [event.row for event in story.rows if event.kind not in ("round", "pick")]
     return svg_of(story, rows[-MOST_DRAWN:], shows_success=True)
@@ -73,7 +68,7 @@ def svg_of(story: Story, rows: Sequence[int], shows_success: bool = False) -> st
     end, title = story.steps[-1], f"{story.title}: {story.about}"
     history = EventIndex(len(end.devices))
     history.extend(story.rows)
-    width = max(_LEAST, 6 + max(_NARROWEST * len(rows), min(_USUAL, _WIDEST * len(rows))))
+    width = _width(history, rows)
     parts = [_heading(title, width, "text")]
     if shows_success and end.is_end and end.tone == GOOD:
         verdict = f"{SIGNS[GOOD]} {plain(end.sentence)}: {end.detail}"
@@ -81,19 +76,25 @@ def svg_of(story: Story, rows: Sequence[int], shows_success: bool = False) -> st
     if end.failure and (focus := focus_of(end)):
         viewport = Viewport(min(width, 1.5 * _LEAST), 5 + _LANE * len(focus.lanes))
         parts.append(_heading(f"{SIGNS[BAD]} {plain(end.failure.sentence)}", viewport.width, "bad"))
-        grid = grid_of(history, end, viewport, -1, has_cone=False)
+        grid = grid_of(history, end, viewport)
         parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))
     drawn = set(rows)
     is_unread = any(arrow.fate == FLYING and arrow.start in drawn for arrow in history.arrows)
-    legend = [f"dashed: sent, and {UNREAD}"] * is_unread
-    viewport = Viewport(width, 2 + 2 * is_unread + _LANE * len(end.devices))
+    legend = f"dashed: sent, and {UNREAD}" if is_unread else ""
+    viewport = Viewport(width, (4 if legend else 2) + _LANE * len(end.devices))
     lanes = in_groups(history, range(len(end.devices)), max(rows, default=0))
-    names = lane_names([end.devices[lane] for lane in lanes], width)
-    grid = Grid(viewport, lanes, names, legend)
-    if rows:
-        grid.fit(history, rows)
+    grid = Grid(history, end, viewport, lanes, legend, fitted=rows)
     parts.append((Diagram(history, end, grid, Choices()).shapes, grid.height))
     return _document(title, width, parts)
+
+
+def _width(history: EventIndex, rows: Sequence[int]) -> float:
+    """Return the width for some rows. Further points in a column, and operations, add to it."""
+    positions = {history.columns.positions[row] for row in rows}
+    columns = len(set(map(column_of, positions)))
+    operations = sum(history.rows[row].kind == "invoke" for row in rows)
+    wanted = columns + (len(positions) - columns) / 4 + operations
+    return max(_LEAST, 6 + max(_NARROW_COLUMN * wanted, min(_USUAL, _WIDE_COLUMN * wanted)))
 
 
 def _heading(text: str, width: float, ink: str) -> tuple[list[Shape], float]:

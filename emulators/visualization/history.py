@@ -284,10 +284,12 @@ class EventIndex:
         end = bisect_right(self.spans, last, key=_start)
         return [*self._open[first], *self.spans[begin:end]]
 
-    def arrows_between(self, first: float, last: float) -> list[Arrow]:
-        """Return the arrows that can be seen between two rows."""
-        until = bisect_right(self.arrows, last, key=lambda arrow: arrow.start)
-        return [arrow for arrow in self.arrows[:until] if (arrow.end or arrow.start) >= first]
+    def arrows_in_transit(self, count: int) -> Iterator[Arrow]:
+        """Return the arrows that are in transit after the first `count` rows, the newest first."""
+        if count == len(self):
+            return reversed(self._flying.values())
+        sent = (arrow for arrow in reversed(self.arrows) if arrow.start < count)
+        return (arrow for arrow in sent if arrow.fate == FLYING or (arrow.end or 0) >= count)
 
     def clock(self, kind: str, row: int) -> Any:
         """Return the logical clock of an event, ``lamport`` or ``vector`` (emulators/events)."""

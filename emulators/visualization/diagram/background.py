@@ -1,4 +1,4 @@
-"""The background of the space-time diagram: times, lanes and their names, and the strip below.
+"""The background of the space-time diagram: headings, lanes and their names, and the strip.
 
 player/src/diagram_ground.ts is its twin.
 """
@@ -8,69 +8,79 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from itertools import pairwise
 
+from emulators.visualization.diagram.axis import ScrollingAxis
 from emulators.visualization.diagram.grid import OTHERS, TOP, Grid
 from emulators.visualization.diagram.labels import LINE
+from emulators.visualization.diagram.visible import VisibleEvents, ink_of
 from emulators.visualization.drawing import Shape, text_width
-from emulators.visualization.history import EventIndex, Span
+from emulators.visualization.history import Span
+from emulators.visualization.shapes import Box
 
 _BUCKET = 0.25
-_TICK = 0.5
-"""The least room for a round that has a line of its own."""
+"""The least width over which a dense diagram counts events."""
+_HEADING_GAP = 0.5
 
 
-def ink_of(device: int | None) -> str:
-    """Return the color of a device."""
-    return "muted" if device is None or device < 0 else f"device {device}"
+def highlight(visible: VisibleEvents) -> Iterator[Shape]:
+    """Return the band behind the points of the current column, or behind the decisive event."""
+    grid, events = visible.grid, visible.history.rows
+    if not grid.axis.has(visible.current):
+        return
+    column = visible.column(visible.current)
+    xs = [grid.x(visible.current)]
+    for row in () if grid.is_fitted else visible.rows:
+        is_point = events[row].device is not None and events[row].kind != "lose"
+        if is_point and visible.column(row) == column:
+            xs.append(grid.x(row))
+    margin = max(0.2, min(1.8, 0.2 * grid.axis.column))
+    left = max(grid.left, min(xs) - margin)
+    right = min(grid.width, max(xs) + margin)
+    yield Shape("box", (left, TOP, right - left, grid.bottom - TOP, 0.45), fill="lit")
 
 
-def stretch(grid: Grid, span: Span) -> tuple[float, float]:
-    """Return from where to where a span is seen. What no event has ended yet goes on."""
-    end = grid.end_of(span)
-    right = grid.x(end) if end < grid.count else grid.x(end - 1) + 2
-    if end == grid.count and span.kind in ("ended", "crashed", "partition"):
-        right = grid.width
-    left = max(grid.left, grid.x(span.start))
-    return left, max(left, min(grid.width, right))
+def headings(visible: VisibleEvents) -> Iterator[Shape]:
+    """Return above each column its round, or the time at which it began, as far as there is room.
 
-
-def times(grid: Grid, history: EventIndex) -> Iterator[Shape]:
-    """Return the time axis. A round that has no room for its word has only its number.
-
-    The last time is always written.
+    The heading of the current column is always written.
     """
-    every = 1 if grid.column >= _TICK or grid.is_fitted else math.ceil(7 / grid.column)
-    ticks: list[tuple[float, str]] = []
-    for row in grid.rows[::every]:
-        if not ticks or ticks[-1][1] != history.times[row]:
-            ticks.append((max(grid.left, grid.x(row) - grid.column / 2), history.times[row]))
-    free, (last_x, last) = 0.0, ticks[-1] if ticks else (0.0, "")
-    reserved = min(last_x + 0.25, grid.width - text_width(last) - 0.2)
-    for (x, whole), (after, _) in pairwise([*ticks, (grid.width, "")]):
-        is_tight = x + text_width(whole) + 0.5 > after
-        if is_tight and x == grid.left and not grid.is_fitted and ticks[1:]:
+    grid, history = visible.grid, visible.history
+    if grid.strip and grid.strip_box.y < TOP:
+        return
+    columns = list(grid.axis.columns[:: 1 if grid.is_fitted else math.ceil(2 / grid.axis.column)])
+    current = visible.column(visible.current) if grid.axis.has(visible.current) else None
+    if current is not None:
+        columns.insert(0, current)
+    written: dict[str, tuple[float, float]] = {}
+    for column in columns:
+        text = history.times[history.columns.rows[column][0]]
+        x = grid.axis.x(column)
+        is_current = column == current
+        if grid.is_fitted:
+            x = min(grid.x(row) for row in history.columns.rows[column] if grid.axis.has(row))
+        half = text_width(text, is_current) / 2
+        if text in written or (x < grid.left and not is_current) or 2 * half > grid.width:
             continue
-        text = whole.removeprefix("round ") if is_tight and free else whole
-        start = min(x + 0.25, grid.width - text_width(text) - 0.2)
-        if not free and is_tight:
-            start = max(0.2, min(start, after - text_width(text) - 0.5))
-        if is_written := after == grid.width or free <= start <= reserved - text_width(text) - 0.4:
-            free = start + text_width(text) + 0.6
-            yield Shape("text", (start, TOP / 2), "muted", text=text)
-        if x > grid.left and (is_written or whole.startswith("round")):
-            top = 0.3 if is_written and start > x else TOP
-            yield Shape("line", (x, top, x, grid.bottom), "lane", width=0.07, dash="dashed")
+        x = max(half + 0.1, min(x, grid.width - half - 0.1))
+        is_free = all(
+            x + half + _HEADING_GAP < left or right + _HEADING_GAP < x - half
+            for left, right in written.values()
+        )
+        if is_free:
+            written[text] = x - half, x + half
+            ink = "text" if is_current else "muted"
+            yield Shape("text", (x, TOP / 2), ink, text=text, bold=is_current, anchor="middle")
 
 
-def lanes(grid: Grid, spans: Sequence[Span], selected: int) -> Iterator[Shape]:
-    """Return the lanes, dotted where a device has crashed or ended, and what lasts in them."""
-    height = min(1.2, grid.lane / 2)
+def lanes(visible: VisibleEvents) -> Iterator[Shape]:
+    """Return the lanes, dotted where a device has crashed or ended, and its critical sections."""
+    grid = visible.grid
+    height = min(0.9, grid.spacing / 2)
     for device in grid.lanes:
         y, left = grid.y(device) or 0.0, grid.left
-        ink = ink_of(device) if device == selected != OTHERS else "lane"
-        for span in (span for span in spans if span.device == device):
-            begin, end = stretch(grid, span)
+        ink = ink_of(device) if device == visible.choices.device != OTHERS else "lane"
+        for span in (span for span in visible.spans if span.device == device):
+            begin, end = grid.extent(span)
             if span.kind == "inside":
                 area = begin, y - height / 2, max(0.1, end - begin), height, 0.35
                 yield Shape("box", area, fill="inside", opacity=0.45)
@@ -86,50 +96,56 @@ def lanes(grid: Grid, spans: Sequence[Span], selected: int) -> Iterator[Shape]:
 
 def partition(grid: Grid, span: Span) -> Iterator[Shape]:
     """Return a line between the groups of a partition, and one across each link as it is cut."""
-    left, right = stretch(grid, span)
+    left, right = grid.extent(span)
     for y in grid.borders(span.partition):
         yield Shape("line", (left, y, right, y), "bad", width=0.13, dash="dashed")
-    for one, other in span.partition.cuts if left > grid.left else ():
-        if one in grid.lanes and other in grid.lanes:
+    for one, other in span.partition.cuts:
+        if left > grid.left and one in grid.lanes and other in grid.lanes:
             ends = left, grid.y(one) or 0.0, left, grid.y(other) or 0.0
             yield Shape("line", ends, "bad", width=0.13, dash="dashed")
 
 
-def densities(grid: Grid, history: EventIndex) -> Iterator[Shape]:
-    """Return how many events each part of a lane has, where there is no room for marks."""
-    size = math.ceil(_BUCKET / grid.column)
-    edges = range(grid.rows[0] // size * size, grid.rows[-1] + 1, size)
-    parts = (history.rows[edge : min(grid.count, edge + size)] for edge in edges)
-    counts = [Counter([event.device for event in part]) for part in parts]
-    for count in counts:
+def densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[Shape]:
+    """Return how many events each part of a lane has, where there is no room for all of them."""
+    grid, events = visible.grid, visible.history.rows
+    size = math.ceil(_BUCKET / axis.column)
+    end = axis.columns[-1] + 1
+    xs, counts = [], []
+    for start in range(axis.columns[0] // size * size, end, size):
+        stop = min(end, start + size)
+        # Counting the rows from one column's first to another's is much faster than collecting
+        # them, and differs only by the few that have joined an older column.
+        first = visible.history.columns.rows[start][0]
+        last = visible.history.columns.rows[stop][0] if stop < axis.total else axis.count
+        count = Counter([event.device for event in events[first:last]])
         count[OTHERS] = count.total() - count[None] - sum(count[lane] for lane in grid.lanes)
-    most = max(1, *(count[lane] for count in counts for lane in grid.lanes))
-    xs = [max(grid.left, grid.x(edge + (size - 1) / 2)) for edge in edges]
+        for position in (start, stop - 0.4) if size == 1 else ((start + stop) / 2,):
+            xs.append(max(grid.left, min(grid.width, axis.x(position))))
+            counts.append(count)
+    highest = max(1, *(count[lane] for count in counts for lane in grid.lanes))
+    reach = min(1.2, 0.36 * grid.spacing)
     for device in grid.lanes:
         y = grid.y(device) or 0.0
-        half = [0.36 * grid.lane * count[device] / most for count in counts]
-        points = [*zip(xs, half, strict=True)]
-        outline = [number for x, high in points for number in (x, y - high)]
-        outline += [number for x, high in points[::-1] for number in (x, y + high)]
-        yield Shape("polygon", tuple(outline), fill=ink_of(device))
+        points = [(x, reach * count[device] / highest) for x, count in zip(xs, counts, strict=True)]
+        outline = [number for x, half in points for number in (x, y - half)]
+        outline += [number for x, half in reversed(points) for number in (x, y + half)]
+        yield Shape("polygon", tuple(outline), fill=ink_of(device), opacity=0.4)
 
 
-def margins(grid: Grid, selected: int) -> Iterator[Shape]:
-    """Return the names of the lanes, as many as have room, and the strip."""
-    every = math.ceil(1 / grid.lane)
-    for device, name in [*zip(grid.lanes, grid.names, strict=True)][::every]:
+def names(grid: Grid, selected: int) -> Iterator[Shape]:
+    """Return the names of the lanes, as many as have room."""
+    for index in range(0, len(grid.names), math.ceil(LINE / grid.spacing)):
+        device = grid.lanes[index]
         y = grid.y(device) or 0.0
         if device == selected != OTHERS:
             yield Shape("box", (0.2, y - 0.75, grid.left - 0.6, 1.5, 0.3), "text")
-        at = grid.left - 0.7, y
-        yield Shape("text", at, ink_of(device), "", name, device != OTHERS, "end", grid.name_size)
-    if grid.strip:
-        yield from strip(grid.strip, grid.bottom + 0.25, grid.width)
+        at, ink, is_bold = (grid.left - 0.7, y), ink_of(device), device != OTHERS
+        yield Shape("text", at, ink, "", grid.names[index], is_bold, "end", grid.name_size)
 
 
-def strip(lines: Sequence[str], top: float, width: float) -> Iterator[Shape]:
+def strip(lines: Sequence[str], box: Box) -> Iterator[Shape]:
     """Return some lines of text on a gray ground."""
-    area = 0.4, top, width - 0.8, LINE * len(lines) + 0.4, 0.35
-    yield Shape("box", area, fill="line", opacity=0.55)
+    if lines:
+        yield Shape("box", (*box, 0.35), fill="line", opacity=0.55)
     for number, line in enumerate(lines):
-        yield Shape("text", (1.0, top + 0.2 + LINE * (number + 0.5)), "text", text=line)
+        yield Shape("text", (box.x + 0.6, box.y + 0.2 + LINE * (number + 0.5)), "text", text=line)

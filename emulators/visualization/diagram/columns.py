@@ -282,7 +282,7 @@ class Columns:
         if event.kind in _INTERVENTIONS or latest.kind == "crash":
             return False
         if latest.kind not in _SENDS:
-            return True
+            return not (event.kind in _OPENINGS and latest.kind in _OPENINGS)
         if event.kind not in _SENDS or event.type != latest.type:
             return False
         earlier = self._sends[event.source, event.destination]

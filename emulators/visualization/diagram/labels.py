@@ -1,12 +1,14 @@
-"""Labels of the space-time diagram: each finds a place where it covers no other, or is left out.
+"""Labels of the space-time diagram: each finds a free place, or is left out.
 
-player/src/diagram_labels.ts is its twin.
+A label never covers another one, an arrowhead or the mark of an event. It may cover lines, at a
+cost: covering one fresh arrow costs about 1. player/src/diagram_labels.ts is its twin.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import lru_cache
 from itertools import product
 from typing import NamedTuple
 
@@ -15,17 +17,21 @@ from emulators.visualization.shapes import Box, Point
 
 LINE = 1.2
 """Height of a line of text."""
-WIDEST, _NARROW = 20.0, 8.0
-_WRAPPED, _CUT, _NEEDLESSLY_CUT = 0.9, 2.0, 12.0
-"""A further line of a label, or cutting all of it, is as bad as covering so many arrows."""
-NO_OWNER = -2
-"""The owner of a label that covers nothing for free."""
+WIDEST = 20.0
+_NARROWEST = 8.0
+_COMFORTABLE = 11.0
+_PER_EXTRA_EM, _PER_EXTRA_LINE = 0.12, 0.7
+_CUT, _NEEDLESSLY_CUT = 2.0, 12.0
+"""The costs of leaving out all of a text, and of leaving out any of one that could be whole."""
+_PADDING = 0.2
+_CLEARANCE = 0.06
 _EQUAL = 0.001
-_SHARES = 0.5, 0.35, 0.65, 0.2, 0.8, 0.1, 0.9
-"""Parts of its way at which an arrow may have its label."""
+"""Costs that differ by less are equal, so that rounding does not decide between two places."""
+_FAR = 1.3
+"""From this distance on, a line leads from a label to what it is about."""
 
 Places = Callable[[float, float], Iterable[tuple[Point, float]]]
-"""The middles at which a label of some width and height could stand, each with its cost."""
+"""The centers at which a label of some width and height could stand, each with its cost."""
 
 
 class Style(NamedTuple):
@@ -38,149 +44,235 @@ class Style(NamedTuple):
     is_one_line: bool = False
 
 
+class Label(NamedTuple):
+    """A text that wants one of some `places`, unless that costs `max_cost` or more.
+
+    One that has an `anchor` goes anywhere rather than nowhere, with a line that leads back there.
+    It may lie `inside` a box that is taken, and covers the arrow of its `message` at little cost.
+    """
+
+    text: str
+    style: Style
+    places: Places
+    max_cost: float = math.inf
+    anchor: Point | None = None
+    inside: Box | None = None
+    message: int = -1
+
+
 class Obstacle(NamedTuple):
-    """A line or a point that costs something to cover, except for the label of its `owner`."""
+    """A line from left to right that costs something to cover, such as the arrow of a `message`."""
 
     tail: Point
     tip: Point
     cost: float
-    owner: int = -1
+    message: int = 0
+
+
+class _Choice(NamedTuple):
+    box: Box
+    lines: Sequence[str]
+    cost: float
+    covers_lines: bool = False
 
 
 class Labels:
-    """The labels within an area: their `shapes`, the boxes that are `taken`, and `obstacles`."""
+    """The labels within an area: their `shapes`, the boxes that are `taken`, and `obstacles`.
+
+    `leaders` are the lines to distant labels, which belong behind all labels.
+    """
 
     def __init__(self, area: Box) -> None:
         self.shapes: list[Shape] = []
+        self.leaders: list[Shape] = []
         self.taken: list[Box] = []
         self.obstacles: list[Obstacle] = []
-        self._area = area
+        self.area = area
 
-    def add(
-        self, text: str, style: Style, places: Places, most: float = math.inf, owner: int = NO_OWNER
-    ) -> Box | None:
-        """Write a text at its cheapest place, if that costs less than `most`; return its box."""
-        best = None
-        forms = _forms(text, self._area.width - 1, style.bold)
-        for lines, extra in forms[:1] if style.is_one_line else forms:
-            if extra >= most:
-                continue
-            width = max(text_width(line, style.bold) for line in lines) + 0.6
-            height = LINE * len(lines) + 0.15
-            boxes = [self._within(at, width, height, cost) for at, cost in places(width, height)]
-            for box, cost in self._costs(boxes, owner, most - extra):
-                best, most = (box, lines), cost + extra
-        if best is None:
+    def add(self, label: Label) -> Box | None:
+        """Write a label at its cheapest place, and return its box; None if it has no place."""
+        choice = self._cheapest(label, label.places, label.max_cost)
+        if label.anchor is not None and (choice is None or choice.cost >= _NEEDLESSLY_CUT):
+            max_cost = math.inf if choice is None else choice.cost
+            if distant := self._cheapest(label, self._anywhere(label.anchor), max_cost):
+                choice = distant
+                self._lead(distant.box, label.anchor, label.style.outline or label.style.ink)
+        if choice is None:
             return None
-        box, lines = best
+        box, style = choice.box, label.style
         self.taken.append(box)
-        self.shapes.append(Shape("box", (*box, 0.3), style.outline, style.fill, width=0.08))
-        for number, line in enumerate(lines):
-            at = box.x + box.width / 2, box.y + 0.075 + LINE * (number + 0.5)
+        is_plain = style.fill == "surface" and not style.outline
+        if style.fill and (choice.covers_lines or not is_plain):
+            opacity = 0.9 if is_plain else 1.0
+            ground = *box, 0.3
+            self.shapes.append(Shape("box", ground, style.outline, style.fill, opacity=opacity))
+        for number, line in enumerate(choice.lines):
+            at = box.x + box.width / 2, box.y + LINE * (number + 0.5) + 0.05
             self.shapes.append(Shape("text", at, style.ink, "", line, style.bold, "middle"))
         return box
 
-    def _within(self, middle: Point, width: float, height: float, cost: float) -> tuple[Box, float]:
-        """Return a box that is moved into the area, and its cost with that of the move."""
-        area = self._area
-        x = max(area.x, min(middle.x - width / 2, area.x + area.width - width))
-        y = max(area.y, min(middle.y - height / 2, area.y + area.height - height))
-        moved = math.hypot(x + width / 2 - middle.x, y + height / 2 - middle.y)
-        return Box(x, y, width, height), cost + 2 * moved
+    def _lead(self, box: Box, anchor: Point, ink: str) -> None:
+        x = max(box.x, min(anchor.x, box.x + box.width))
+        y = max(box.y, min(anchor.y, box.y + box.height))
+        if math.dist(anchor, (x, y)) > _FAR:
+            end = anchor.towards(Point(x, y), 0.4)
+            self.leaders.append(Shape("line", (x, y, *end), ink, width=0.08, dash="dotted"))
 
-    def _costs(
-        self, boxes: list[tuple[Box, float]], owner: int, most: float
-    ) -> Iterable[tuple[Box, float]]:
-        """Return the free boxes that cost less than all before them."""
-        left = min((box.x for box, _ in boxes), default=0) - 0.2
-        right = max((box.x + box.width for box, _ in boxes), default=0) + 0.2
-        taken = [box for box in self.taken if box.x < right and box.x + box.width > left]
-        near = [line for line in self.obstacles if line.tail.x < right and line.tip.x > left]
-        for box, cost in boxes:
-            grown = Box(box.x - 0.15, box.y - 0.05, box.width + 0.3, box.height + 0.1)
-            if cost >= most or any(map(grown.overlaps, taken)):
+    def _cheapest(self, label: Label, places: Places, max_cost: float) -> _Choice | None:
+        best = None
+        forms = _forms(label.text, self.area.width - 2 * _PADDING, label.style.bold)
+        for lines, form_cost in forms[:1] if label.style.is_one_line else forms:
+            width = max(text_width(line, label.style.bold) for line in lines) + 2 * _PADDING
+            height = LINE * len(lines) + 0.1
+            if form_cost >= max_cost or height > self.area.height:
                 continue
-            covered = (line for line in near if line.owner != owner and _crosses(grown, line))
-            if (total := cost + sum(line.cost for line in covered)) < most - _EQUAL:
-                most = total
-                yield box, total
+            candidates = []
+            for center, place_cost in places(width, height):
+                box = Box.around(center, width, height).moved_into(self.area)
+                cost = form_cost + place_cost + 0.3 * math.dist(center, box.center)
+                if cost < max_cost:
+                    candidates.append(_Choice(box, lines, cost))
+            if choice := self._best_of(candidates, label, max_cost):
+                best, max_cost = choice, choice.cost
+        return best
+
+    def _best_of(self, candidates: list[_Choice], label: Label, max_cost: float) -> _Choice | None:
+        """Return the free candidate that costs least with what it covers.
+
+        This is the hot path of a frame, so it first narrows the search to what is near.
+        """
+        if not candidates:
+            return None
+        boxes = [candidate.box for candidate in candidates]
+        left = min(box.x for box in boxes) - _CLEARANCE
+        right = max(box.x + box.width for box in boxes) + _CLEARANCE
+        top = min(box.y for box in boxes) - _CLEARANCE
+        bottom = max(box.y + box.height for box in boxes) + _CLEARANCE
+        taken = [
+            box
+            for box in self.taken
+            if box.x < right and box.x + box.width > left
+            if box.y < bottom and box.y + box.height > top and box is not label.inside
+        ]
+        near = None
+        best = None
+        for box, lines, cost, _ in candidates:
+            if cost >= max_cost - _EQUAL or any(map(box.grown(_CLEARANCE).overlaps, taken)):
+                continue
+            if label.inside is not None:
+                if box.is_inside(label.inside):
+                    return _Choice(box, lines, cost)
+                continue
+            if near is None:
+                near = _crossing(self.obstacles, left, top, right, bottom)
+            covered = _crossing(near, box.x, box.y, box.x + box.width, box.y + box.height)
+            total = cost + sum(
+                0.5 if line.message == label.message else line.cost for line in covered
+            )
+            if total < max_cost - _EQUAL:
+                best, max_cost = _Choice(box, lines, total, bool(covered)), total
+        return best
+
+    def _anywhere(self, anchor: Point) -> Places:
+        area = self.area
+
+        def places(width: float, height: float) -> Iterator[tuple[Point, float]]:
+            for across, down in product(range(-4, 5), range(-12, 13)):
+                center = Point(anchor.x + across * (width / 4 + 0.4), anchor.y + 0.7 * down)
+                if area.y <= center.y <= area.y + area.height:
+                    yield center, 0.5 * math.dist(center, anchor)
+
+        return places
 
 
-def _forms(text: str, room: float, bold: bool) -> list[tuple[list[str], float]]:
-    """Return the lines in which a text can be written, each way with its cost."""
+def _crossing(
+    lines: Iterable[Obstacle], left: float, top: float, right: float, bottom: float
+) -> list[Obstacle]:
+    """Return the lines that touch a rectangle."""
+    crossing = []
+    for line in lines:
+        (x, y), (end_x, end_y), _, _ = line
+        if x > right or end_x < left:
+            continue
+        if end_x > x:
+            slope = (end_y - y) / (end_x - x)
+            if end_x > right:
+                end_y = y + slope * (right - x)
+            if x < left:
+                y += slope * (left - x)
+        if (y <= bottom or end_y <= bottom) and (y >= top or end_y >= top):
+            crossing.append(line)
+    return crossing
+
+
+@lru_cache(maxsize=512)
+def _forms(text: str, max_width: float, bold: bool) -> list[tuple[list[str], float]]:
+    """Return the ways to break a text into lines, each with its cost."""
     text = " ".join(text.split())
     total = text_width(text, bold)
-    sizes = (WIDEST, 1), (total / 2 + 2, 2), (total / 3 + 2.5, 3), (_NARROW, 1)
-    ways = [wrapped(text, min(width, WIDEST, room), count, bold) for width, count in sizes]
+    sizes = (WIDEST, 1), (total / 2 + 2, 2), (total / 3 + 2.5, 3), (_NARROWEST, 1)
+    ways = [wrapped(text, min(width, WIDEST, max_width), count, bold) for width, count in sizes]
     can_be_whole = any(" ".join(lines) == text for lines in ways)
     forms = []
-    for place, lines in enumerate(ways):
-        if lines and lines not in ways[:place]:
-            said = " ".join(lines)
-            cut = _CUT * max(0.0, 1 - len(said) / len(text))
-            cut += _NEEDLESSLY_CUT * (can_be_whole and said != text)
-            forms.append((lines, _WRAPPED * (len(lines) - 1) + cut))
+    for index, lines in enumerate(ways):
+        if not lines or lines in ways[:index]:
+            continue
+        width = max(text_width(line, bold) for line in lines)
+        cost = _PER_EXTRA_LINE * (len(lines) - 1) + _PER_EXTRA_EM * max(0.0, width - _COMFORTABLE)
+        written = " ".join(lines)
+        if written != text:
+            cost += _CUT * max(0.0, 1 - len(written) / len(text))
+            cost += _NEEDLESSLY_CUT if can_be_whole else 0.0
+        if width <= max_width:
+            forms.append((lines, cost))
     return forms
 
 
-def _crosses(box: Box, line: Obstacle) -> bool:
-    """Return whether a line, which goes to the right, touches a box."""
-    (x, y), (end_x, end_y) = line.tail, line.tip
-    left, right = max(x, box.x), min(end_x, box.x + box.width)
-    if left > right:
-        return False
-    if end_x > x:
-        slope = (end_y - y) / (end_x - x)
-        y, end_y = y + slope * (left - x), y + slope * (right - x)
-    return min(y, end_y) <= box.y + box.height and max(y, end_y) >= box.y
-
-
-def along(tail: Point, tip: Point, lane: float) -> Places:
-    """Return the places on an arrow that is long enough, and beside it; first between lanes."""
+def along(tail: Point, tip: Point, cost: float = 0.0) -> Places:
+    """Return the places beside an arrow, and on it if it is long enough to stay recognizable."""
     dx, dy = tip.x - tail.x, tip.y - tail.y
     length = math.hypot(dx, dy) or 1.0
-    gaps = math.floor(abs(dy) / lane + 0.6)
-    middles = sorted(range(gaps), key=lambda gap: abs(2 * gap + 1 - gaps))
-    shares = [*((gap + 0.5) / gaps for gap in middles), *_SHARES][:5] if gaps > 1 else _SHARES
 
-    def places(width: float, height: float) -> Iterable[tuple[Point, float]]:
-        if abs(dy) > height + 3 or dx > width + 4:
-            for share in (share for share in shares if 0.15 < share < 0.85):
-                yield Point(tail.x + share * dx, tail.y + share * dy), 0.0
-        away = ((abs(dy) * width + abs(dx) * height) / length / 2 + 0.3) / length
-        right, down = away * dy, -away * dx
-        if abs(dy) > dx:
-            right, down = width / 2 + 0.3 + height / 2 * dx / abs(dy), 0
-        for share, side in product(shares, (1, -1)):
-            yield Point(tail.x + share * dx + side * right, tail.y + share * dy + side * down), 0.5
+    def places(width: float, height: float) -> Iterator[tuple[Point, float]]:
+        if abs(dy) > dx / 2:
+            right, down = width / 2 + 0.3 + height / 2 * dx / abs(dy), 0.0
+        else:
+            right, down = 0.0, -(height / 2 + 0.2 + min(width, dx) / 2 * abs(dy) / length)
+        sides = (1, -1, 0) if abs(dy) > height + 3 or dx > width + 4 else (1, -1)
+        for share, side in product((0.5, 0.35, 0.65, 0.2, 0.8), sides):
+            center = Point(tail.x + share * dx + side * right, tail.y + share * dy + side * down)
+            yield center, cost + abs(share - 0.5)
 
     return places
 
 
-def around(box: Box, *gaps: float) -> Places:
-    """Return the places above and below a box, at some distances."""
+def around(box: Box, *gaps: float, cost: float = 0.0) -> Places:
+    """Return the places above and below a box, at some distances. The first ones are preferred."""
 
-    def places(width: float, height: float) -> Iterable[tuple[Point, float]]:
+    def places(width: float, height: float) -> Iterator[tuple[Point, float]]:
+        shift = max(0.0, width / 2 - 0.3)
         for number, gap in enumerate(gaps):
-            for y in (box.y - gap - height / 2, box.y + box.height + gap + height / 2):
-                for side in (0, -1, 1):
-                    x = box.x + box.width / 2 + side * max(0.0, width / 2 - 0.5)
-                    yield Point(x, y), 0.7 * number
+            above = box.y - gap - height / 2
+            below = box.y + box.height + gap + height / 2
+            for side, y in product((0, 1, -1), (above, below)):
+                yield Point(box.center.x + side * shift, y), cost + 0.6 * number + abs(side) / 4
 
     return places
 
 
-def on_line(left: float, right: float, y: float) -> Places:
-    """Return the places on a level line and before it, and then above and below those."""
+def either(*choices: Places) -> Places:
+    """Return the places of several kinds together."""
+    return lambda width, height: [place for places in choices for place in places(width, height)]
 
-    def places(width: float, height: float) -> Iterable[tuple[Point, float]]:
-        first, last = left + width / 2 + 1, right - width / 2 - 1
-        xs = [first + share * (last - first) for share in (0, 0.25, 0.5, 0.75, 1)] * (first < last)
-        away = height / 2 + 0.35
-        for x in (*xs, left - width / 2 - 0.3):
-            yield Point(x, y), 0.0 if x > left else 0.5
-        for x, shift in product(xs or [first - 1, last + 1], (-away, away)):
-            yield Point(x, y + shift), 1.0
+
+def within(left: float, right: float, y: float, shares: Sequence[float]) -> Places:
+    """Return the places at some shares of a level stretch, if a label fits into it."""
+
+    def places(width: float, height: float) -> Iterator[tuple[Point, float]]:
+        slack = right - left - width
+        if slack >= 0:
+            for share in shares:
+                yield Point(left + width / 2 + share * slack, y), 0.0
 
     return places
 

@@ -66,7 +66,7 @@ def test_a_run_that_is_too_long_for_a_format_gets_a_warning(export, ending, said
 def test_a_picture_of_many_devices_is_made_smaller_or_refused(
     tmp_path, monkeypatch, devices, status, said
 ):
-    monkeypatch.setattr("emulators.window.app.MAX_PICTURE_PIXELS", MAX_PICTURE_PIXELS // 100)
+    monkeypatch.setattr("emulators.window.app.MAX_PICTURE_PIXELS", MAX_PICTURE_PIXELS // 300)
     command(*PING, "--devices", devices, "--quiet", "--record", tmp_path / "run")
     done = command("export", tmp_path / "run", "--to", tmp_path / "run.png")
     assert (done.status, said in done.err) == (status, True), done.err

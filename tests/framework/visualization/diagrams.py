@@ -7,6 +7,8 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
+from emulators.course.catalog import current_course
+from emulators.export.captioned_run import captioned_run
 from emulators.visualization.causes import relation_to
 from emulators.visualization.description import DeviceView, EventRow, Failure, Focus, Step
 from emulators.visualization.diagram.grid import Viewport, grid_of
@@ -54,8 +56,14 @@ def drawn(told, number=-1, viewport=HALL, device=-1, causes=False):
     step = told.steps[number]
     history = history_of(replace(told, rows=told.rows[: step.rows]))
     relation = relation_to(history, step.event) if causes else None
-    grid = grid_of(history, step, viewport, device, relation is not None)
+    grid = grid_of(history, step, viewport, device)
     return Diagram(history, step, grid, Choices(device, relation=relation))
+
+
+def aligned(viewport, devices):
+    """Return a viewport whose lanes continue the rows of a table."""
+    spacing = min(5.0, (viewport.height - 2.4) / devices)
+    return viewport._replace(lane_ys={at: 1.9 + (at + 0.5) * spacing for at in range(devices)})
 
 
 def talk(devices, count):
@@ -109,15 +117,20 @@ PLAYED = replace(_SPLIT, rows=tuple(replace(row, by_person=not row.message) for 
 def cases(told):
     """Return some ways to look at a story, each with the shapes that are seen."""
     for number in range(len(told.steps) - 1, 0, -13):
-        late = HALL._replace(first=max(0, number - 19.5), is_unfolded=True)
-        looks = (HALL, -1, False), (PHONE, 2, False), (late, 3, True)
-        for viewport, device, causes in (*looks, (late._replace(column=0.1, first=0), -1, False)):
+        scrolled = HALL._replace(first=number / 20, is_unfolded=True)
+        for viewport, device, causes in (
+            (HALL, -1, False),
+            (PHONE, 2, False),
+            (scrolled, 3, True),
+            (aligned(HALL, len(told.steps[-1].devices)), -1, False),
+            (scrolled._replace(zoom=0.03, first=0), -1, False),
+        ):
             shapes = drawn(told, number, viewport, device, causes).shapes
             yield number, viewport._asdict(), device, causes, shapes
 
 
 if __name__ == "__main__":
-    found = [
-        (told, [*cases(told)]) for told in (TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED)
-    ]
+    lectures = [captioned_run(current_course()[number]) for number in range(21)]
+    stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, *lectures
+    found = [(told, list(cases(told))) for told in stories]
     Path(sys.argv[1]).write_text(json.dumps(msgspec.to_builtins(found)), encoding="utf-8")

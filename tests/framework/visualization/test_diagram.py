@@ -5,6 +5,8 @@ import itertools
 import pytest
 
 from emulators.visualization.description import Focus
+from emulators.visualization.diagram.grid import grid_of
+from emulators.visualization.diagram.layout import Choices, Diagram
 from emulators.visualization.drawing import text_width
 from tests.framework.visualization.diagrams import (
     CONFLICT,
@@ -13,13 +15,16 @@ from tests.framework.visualization.diagrams import (
     HALL,
     LIE,
     PHONE,
+    PLAYED,
     REGISTER,
     TALK,
+    aligned,
     drawn,
     failing,
     history_of,
     relation_to,
     story,
+    talk,
 )
 
 
@@ -66,12 +71,17 @@ def test_an_operation_that_was_given_up_has_room_for_its_text():
     assert "not finished" in texts(diagram)
 
 
-def test_the_time_of_the_last_event_is_always_written():
+def test_the_round_of_the_current_event_is_always_written():
     for number in range(20, 40):
-        assert history_of(TALK).times[number].removeprefix("round ") in {
-            text.removeprefix("round ")
-            for text in texts(drawn(TALK, number, HALL._replace(column=0.5)))
-        }
+        diagram = drawn(TALK, number, HALL._replace(zoom=0.2))
+        assert history_of(TALK).times[number] in texts(diagram)
+
+
+@pytest.mark.parametrize("width", [30, 37.5, 53])
+def test_five_rounds_are_in_view_even_beside_long_names(width):
+    told = story(6, *talk(6, 40), name="proposer")
+    grid = drawn(told, viewport=HALL._replace(width=width)).grid
+    assert sum(grid.left < grid.axis.x(column) < width for column in grid.axis.columns) >= 5
 
 
 def test_operations_are_bars_that_tell_their_results():
@@ -104,23 +114,57 @@ def test_the_arrows_of_a_broadcast_share_one_label():
     assert texts(drawn(told)).count("Hi") == 1
 
 
-@pytest.mark.parametrize("viewport", [HALL, PHONE])
-@pytest.mark.parametrize("told", [TALK, CROWD, CONFLICT, REGISTER])
-def test_labels_are_within_the_diagram_and_cover_no_other(told, viewport):
-    first = max(0, len(told.rows) - 12)
-    diagram = drawn(told, -1, viewport._replace(first=first))
-    boxes = [shape.at[:4] for shape in diagram.labels.shapes if shape.kind == "box"]
-    assert boxes
-    for x, y, width, height in boxes:
-        assert diagram.grid.left <= x <= viewport.width - width
-        assert 0 <= y <= diagram.grid.bottom - height + 0.01
-    for (x, y, width, height), (left, top, wide, high) in itertools.combinations(boxes, 2):
-        assert x + width <= left or left + wide <= x or y + height <= top or top + high <= y
+def test_a_broadcast_is_one_point_at_which_each_send_can_be_chosen():
+    diagram = drawn(story(4, *(("send", to, 0, to, "Hi") for to in (1, 2, 3))))
+    (point,) = set(diagram.spots.values())
+    assert diagram.rows_at(point) == [0, 1, 2]
 
 
-def test_an_arrow_from_before_the_left_edge_begins_at_a_mark_on_the_lane_of_its_sender():
-    told = story(4, ("send", 1, 0, 3, "Hi"), *[("pick", 1)] * 9, ("receive", 1))
-    diagram = drawn(told, viewport=HALL._replace(first=5))
-    assert diagram.lines[0].tail == (diagram.grid.left, diagram.grid.y(0))
-    assert "sent earlier" in texts(diagram)
-    assert "sent earlier" not in texts(drawn(told))
+def test_the_ends_of_an_arrow_mean_its_send_and_its_receipt():
+    diagram = drawn(story(2, ("send", 1, 0, 1, "Hi"), ("receive", 1)))
+    (line,) = diagram.lines
+    assert [diagram.row_at(line.tail.part_way(line.tip, share)) for share in (0.3, 0.7)] == [0, 1]
+
+
+def relay(hops):
+    """Return the events in which devices 0 and 1 pass a message back and forth."""
+    for hop in range(hops):
+        yield from (("send", hop + 2, hop % 2, 1 - hop % 2, "ball"), ("receive", hop + 2))
+
+
+def test_the_current_message_stands_out_and_older_ones_fade():
+    opacities = [line.opacity for line in drawn(story(2, *relay(4))).lines]
+    assert opacities == sorted(set(opacities))
+    assert opacities[-1] == 1
+
+
+def test_an_arrow_from_before_the_left_edge_keeps_its_direction():
+    told = story(4, ("send", 1, 0, 3, "Hi"), *relay(9), ("crash", 2), ("receive", 1))
+    diagram = drawn(told)
+    line, grid = diagram.lines[0], diagram.grid
+    assert line.tail.x == grid.left
+    assert grid.y(0) < line.tail.y < grid.y(3)
+
+
+def test_a_message_that_has_been_in_transit_for_long_stays_in_view():
+    diagram = drawn(story(4, ("send", 1, 0, 3, "Hi"), *relay(9)))
+    assert diagram.in_transit_at(diagram.lines[0].tip) == [1]
+
+
+def test_aligned_lanes_begin_at_the_left_edge_and_have_no_names():
+    viewport = aligned(HALL, 25)
+    grid = drawn(CROWD, viewport=viewport).grid
+    assert (grid.left, grid.names) == (0, [])
+    assert {device: grid.y(device) for device in grid.lanes} == viewport.lane_ys
+
+
+@pytest.mark.parametrize("told", [TALK, PLAYED, CROWD])
+def test_later_events_change_nothing_in_the_picture_of_a_step(told):
+    history = history_of(told)
+    for step in told.steps[::3]:
+        knowing = Diagram(history, step, grid_of(history, step, HALL), Choices())
+        assert knowing.shapes == drawn(told, step.number).shapes
+
+
+def test_a_selection_moves_no_event():
+    assert drawn(TALK, 30, causes=True).spots == drawn(TALK, 30).spots

@@ -119,12 +119,14 @@ def test_a_partition_that_has_healed_is_named_only_while_its_line_is_seen():
     told = story(
         3,
         ("partition", None, "0 | 1 2"),
-        *[("pick", 0)] * 9,
+        ("send", 1, 1, 2, "Hi"),
+        ("receive", 1),
         ("heal", None, "0 | 1 2"),
-        ("pick", 0),
+        ("send", 2, 2, 1, "Ho"),
+        ("receive", 2),
     )
     said = [
-        {shape.text for shape in drawn(told, -1, HALL._replace(first=at)).shapes} for at in (0, 10)
+        {shape.text for shape in drawn(told, -1, HALL._replace(first=at)).shapes} for at in (0, 3)
     ]
     assert ["partition 0 | 1 2" in texts for texts in said] == [True, False]
 

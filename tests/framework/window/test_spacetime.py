@@ -1,6 +1,5 @@
 """The space-time diagram in the window: how it moves, and what can be done in it."""
 
-import itertools
 from dataclasses import replace
 
 import msgspec
@@ -13,16 +12,15 @@ from PyQt6.QtWidgets import QApplication
 from emulators.events.causality import concurrent, happened_before, lamport_clocks, vector_clocks
 from emulators.runs.run import prepared
 from emulators.scenarios.network import Network
+from tests.framework.visualization.diagram_defects import defects
 from tests.framework.visualization.diagrams import CONFLICT, relation_to
 from tests.framework.window.pictures import compare, set_font
-from tests.framework.window.walking import sending, settled
+from tests.framework.window.walking import TALK, sending, settled
 
 Key = Qt.Key
 LEFT = Qt.MouseButton.LeftButton
-MANY = sending(
-    *((n % 5, (3 * n + 1) % 5, f"{n}" * (1 + n % 9)) for n in range(60)), looks="leader 2"
-)
-"""Five devices, of which each sends twelve messages before any is received."""
+MANY = TALK.replace("range(5)", "range(14)")
+"""Each device sends a message to the next one in each of fourteen rounds."""
 
 
 @pytest.fixture
@@ -131,7 +129,7 @@ def test_wherever_one_goes_the_diagram_is_the_same_as_when_one_came_by(at):
         go(shown, place)
         history, rows = shown.session.history, range(len(shown.session.events))
         clocks = [history.clock("vector", row) for row in rows]
-        now = repr((history.rows, history.arrows, clocks, history.spans, history.times))
+        now = repr((history.rows, history.arrows, clocks, history.spans, painted(shown).shapes))
         assert seen.setdefault(place, now) == now
         assert len(rows) - 5 <= max(relations(shown))
     assert shown.spacetime.follow
@@ -143,19 +141,19 @@ def test_all_arrows_in_sight_are_there(at):
     view = shown.spacetime
     for left in (0, 300, 900):
         view.horizontalScrollBar().setValue(left)
-        seen = view.grid()
-        first, last = seen.row(seen.left), seen.row(seen.width)
+        grid = view.grid()
         found = {line.arrow.message for line in painted(shown).lines}
         for arrow in shown.session.history.arrows:
             end = arrow.start if arrow.end is None else arrow.end
-            assert arrow.message in found or arrow.start > last or end < first
+            is_outside = grid.x(arrow.start) >= grid.width or grid.x(end) <= grid.left
+            assert arrow.message in found or is_outside
 
 
 @pytest.mark.slow
 def test_a_click_selects_an_event_or_a_device_and_nothing_deselects(at):
     shown = at(60)
     session, view = shown.session, shown.spacetime
-    row = [*painted(shown).spots][-4]
+    row = painted(shown).row_at(list(painted(shown).spots.values())[-4])
     QTest.mouseClick(view.viewport(), LEFT, pos=place_of(shown, row))
     assert session.selected_row == row
     beside = QPoint(view.viewport().width() - 2, 2)
@@ -173,8 +171,57 @@ def test_selecting_elsewhere_brings_an_event_into_sight(at):
     shown.session.select(row.row)
     assert row.row in relations(shown)
     assert 90 in painted(shown).grid.lanes
-    assert not shown.spacetime.follow
     assert row.text in shown.spacetime.accessibleDescription()
+
+
+@pytest.mark.slow
+def test_selecting_an_old_event_scrolls_back_to_it(at):
+    shown = at(110)
+    shown.session.select(2)
+    assert 2 in painted(shown).spots
+    assert not shown.spacetime.follow
+
+
+@pytest.mark.slow
+def test_repeated_clicks_select_each_event_of_a_point(at):
+    shown = at(3, sending((0, 1, ""), (0, 2, ""), (0, 3, "")), 4)
+    place, selected = place_of(shown, 1), []
+    for _ in range(4):
+        QTest.mouseClick(shown.spacetime.viewport(), LEFT, pos=place)
+        painted(shown)
+        selected.append(shown.session.selected_row)
+    assert selected == [1, 2, 3, 1]
+
+
+@pytest.mark.slow
+def test_a_click_on_the_head_of_a_message_in_transit_opens_its_menu(at):
+    shown = at(2, sending((0, 1, "a"), (0, 2, "b")), 3)
+    line = painted(shown).lines[0]
+    QTest.mouseClick(shown.spacetime.viewport(), LEFT, pos=pixel(shown, *line.tip))
+    menu = QApplication.activePopupWidget()
+    menu.close()
+    assert menu.actions()
+    assert shown.session.selected_message == line.arrow.message
+
+
+@pytest.mark.slow
+def test_shift_and_return_go_to_the_selected_event(at):
+    shown = at(20)
+    shown.session.select(3)
+    QTest.keyClick(shown.spacetime, Key.Key_Return, Qt.KeyboardModifier.ShiftModifier)
+    settled(shown.session)
+    assert shown.session.snapshot.step.event == 3
+
+
+@pytest.mark.slow
+def test_the_focus_of_the_keyboard_is_visible(at):
+    shown = at(5)
+    shown.activateWindow()
+    QApplication.processEvents()
+    shown.spacetime.clearFocus()
+    before = shown.spacetime.grab().toImage()
+    shown.spacetime.setFocus(Qt.FocusReason.TabFocusReason)
+    assert shown.spacetime.grab().toImage() != before
 
 
 @pytest.mark.slow
@@ -188,20 +235,20 @@ def test_the_keyboard_goes_from_event_to_event(at):
 @pytest.mark.slow
 def test_zooming_keeps_what_is_under_the_mouse(at):
     view = at(110).spacetime
-    view.horizontalScrollBar().setValue(700)
-    before, place = view.grid().row(400 / view.em), QPointF(400, 100)
+    view.horizontalScrollBar().setValue(300)
+    before, place = view.grid().axis.position(400 / view.em), QPointF(400, 100)
     for turned in (120, 240, -120, -240):
         event = QWheelEvent(
             place, view.mapToGlobal(place), QPoint(), QPoint(0, turned), Qt.MouseButton.NoButton,
             Qt.KeyboardModifier.ControlModifier, Qt.ScrollPhase.NoScrollPhase, False,
         )  # fmt: skip
         QApplication.sendEvent(view.viewport(), event)
-        assert view.grid().row(400 / view.em) == pytest.approx(before, abs=0.2)
+        assert view.grid().axis.position(400 / view.em) == pytest.approx(before, abs=0.05)
 
 
 @pytest.mark.slow
 def test_zooming_out_shows_everything_and_too_many_arrows_as_densities(at):
-    shown = at(2400, sending(*((n % 5, (n + 1) % 5, "") for n in range(1200))), 5)
+    shown = at(2400, TALK.replace("range(5)", "range(250)"), 5, max_rounds=300)
     press(shown.spacetime, Key.Key_0)
     assert painted(shown).is_dense
     assert shown.spacetime.horizontalScrollBar().maximum() <= 1
@@ -230,6 +277,7 @@ def test_dragging_pans_and_who_looks_elsewhere_is_left_alone(at):
 def test_a_double_click_goes_to_the_event(at):
     shown = at(80)
     row = next(row for row in painted(shown).spots if shown.session.events[row].kind == "receive")
+    shown.session.select(row)
     QTest.mouseDClick(shown.spacetime.viewport(), LEFT, pos=place_of(shown, row))
     settled(shown.session)
     assert shown.session.events[-1].row == row
@@ -243,11 +291,9 @@ def test_hovering_and_clocks_tell_more_of_an_event(at):
     assert "x" * 200 in tip
     assert "Lamport clock 1" in tip
     assert view.tip_at(QPointF(700, 2)) == ""
-    view.zoom(3)
-    view.horizontalScrollBar().setValue(0)
     for kind, clocks in (("none", []), ("lamport", ["1", "2"]), ("vector", ["1·0", "1·1"])):
         view.show_clocks(kind)
-        assert [text for text in labels(shown) if "Hello" not in text] == clocks
+        assert [text for text in labels(shown) if text[0].isdigit()][::-1] == clocks
     with pytest.raises(ValueError, match="there are no 'physical' clocks"):
         view.show_clocks("physical")
 
@@ -256,16 +302,16 @@ def test_hovering_and_clocks_tell_more_of_an_event(at):
 def test_clocks_cover_neither_each_other_nor_what_messages_say(at):
     shown = at(100)
     shown.spacetime.show_clocks("vector")
-    boxes = painted(shown).labels.taken
-    assert len(boxes) > 5
-    assert not any(box.overlaps(other) for box, other in itertools.combinations(boxes, 2))
+    picture = painted(shown)
+    assert sum("·" in text for text in labels(shown)) > 5
+    assert defects(picture.shapes, picture.grid.width, picture.grid.height) == []
 
 
 @pytest.mark.slow
 def test_a_larger_window_shows_more_events(at):
     shown = at(100)
     before = len(painted(shown).spots)
-    shown.resize(1920, 1080)
+    shown.resize(2560, 1080)
     assert len(painted(shown).spots) > before
 
 

@@ -1,0 +1,279 @@
+"""Arrows of the space-time diagram: where each message runs, and how much it stands out.
+
+player/src/diagram_arrows.ts is its twin.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from itertools import islice
+from typing import NamedTuple
+
+from emulators.visualization.causes import CONCURRENT, FUTURE, PAST, SELECTED
+from emulators.visualization.diagram.labels import Labels, Obstacle
+from emulators.visualization.diagram.visible import VisibleEvents, ink_of
+from emulators.visualization.drawing import Shape
+from emulators.visualization.history import FLYING, LOST, RECEIVED, Arrow
+from emulators.visualization.history import NOBODY as UNDELIVERABLE
+from emulators.visualization.shapes import Box, Point
+
+ORDINARY, GUILTY, CURRENT, DECISIVE = range(4)
+"""The weights of arrows. A guilty one has a part in a failure; the decisive one completes it."""
+_WIDTHS = 0.1, 0.17, 0.26, 0.3
+_OPACITIES = 0.7, 0.5, 0.38, 0.28
+"""By age: the number of columns from the end of an arrow to the current one."""
+_IN_TRANSIT_OPACITY = 0.45
+_CONCURRENT_OPACITY = 0.13
+_MAX_OVERDUE = 24
+"""How many messages in transit are drawn although they were sent before the first column."""
+_MANY = 60
+"""Among more arrows, the ordinary ones are hairlines without dashes: calmer, and quick to paint."""
+_HAIRLINE = 0.05
+_ARC = 0.5
+_CROSS = 0.28
+
+
+class Line(NamedTuple):
+    """An arrow as it is drawn, with its fate so far. One that stays on its lane has a `rise`.
+
+    The part before the left edge is cut off, and so is that beyond the right one.
+    """
+
+    arrow: Arrow
+    fate: str
+    tail: Point
+    tip: Point
+    rise: float
+    relation: str
+    weight: int
+    opacity: float
+    has_tail: bool
+    has_tip: bool
+
+    @property
+    def middle(self) -> Point:
+        """The point halfway along."""
+        return Point((self.tail.x + self.tip.x) / 2, (self.tail.y + self.tip.y) / 2 - self.rise)
+
+
+def lines_of(visible: VisibleEvents) -> list[Line]:
+    """Return the arrows that begin or end in view, and those still in transit, oldest first."""
+    history, axis = visible.history, visible.grid.axis
+    arrows = {}
+    for row in visible.rows:
+        if arrow := history.arrow_of(row):
+            arrows[arrow.start] = arrow
+    if visible.rows and not (visible.grid.is_fitted or axis.is_dense):
+        in_transit = history.arrows_in_transit(axis.count)
+        overdue = (arrow for arrow in in_transit if visible.grid.x(arrow.start) < axis.left)
+        for arrow in islice(overdue, _MAX_OVERDUE):
+            arrows[arrow.start] = arrow
+    weights = _weights(visible)
+    lines = (_line(visible, arrows[start], weights) for start in sorted(arrows))
+    return [line for line in lines if line is not None]
+
+
+def _weights(visible: VisibleEvents) -> dict[int, int]:
+    """Return the weight of each message that stands out, by its number."""
+    focus, choices = visible.focus, visible.choices
+    at_hand = () if visible.grid.is_fitted else visible.step.rows_at_hand(choices.together)
+    weights = {}
+    for weight, rows in ((GUILTY, focus.guilty), (CURRENT, at_hand), (DECISIVE, [focus.decisive])):
+        for row in rows:
+            if 0 <= row < visible.grid.axis.count:
+                weights[visible.history.rows[row].message] = weight
+    weights[choices.message] = max(CURRENT, weights.get(choices.message, ORDINARY))
+    return weights
+
+
+def _line(visible: VisibleEvents, arrow: Arrow, weights: dict[int, int]) -> Line | None:
+    grid = visible.grid
+    weight = weights.get(arrow.message, ORDINARY)
+    is_level = grid.y(arrow.source) == grid.y(arrow.destination)
+    if is_level and arrow.source != arrow.destination and weight == ORDINARY:
+        return None  # Both ends are in the folded lane of a crowd.
+    end = arrow.end if arrow.end is not None and arrow.end < grid.axis.count else None
+    fate = FLYING if end is None and arrow.fate != UNDELIVERABLE else arrow.fate
+    if is_level and fate == FLYING and weight == ORDINARY and _is_in_broadcast(visible, arrow):
+        return None
+    ends = _ends(visible, arrow, fate, arrow.start if end is None else end)
+    if ends is None:
+        return None
+    tail, tip = ends
+    if tip.x <= grid.left or tail.x >= grid.width:
+        return None
+    if fate == RECEIVED and grid.y(arrow.destination) is None:
+        fate = FLYING  # Its receiver is folded away with the rest of a failure.
+
+    relation = _relation(visible, arrow, fate)
+    opacity = _opacity(visible, arrow.start if end is None else end, fate, relation, weight)
+    rise = 0.0
+    if is_level and fate == RECEIVED:
+        rise = min(_ARC if weight == ORDINARY else 2 * _ARC, 0.3 * grid.spacing)
+    has_tail, has_tip = tail.x >= grid.left, tip.x <= grid.width
+    cut_tail = tail if has_tail else point_at(tail, tip, grid.left)
+    cut_tip = tip if has_tip else point_at(tail, tip, grid.width)
+    return Line(arrow, fate, cut_tail, cut_tip, rise, relation, weight, opacity, has_tail, has_tip)
+
+
+def _is_in_broadcast(visible: VisibleEvents, arrow: Arrow) -> bool:
+    if arrow.group != arrow.start:
+        return True
+    has_next = arrow.start + 1 < visible.grid.axis.count
+    following = visible.history.arrow_of(arrow.start + 1) if has_next else None
+    return following is not None and following is not arrow and following.group == arrow.group
+
+
+def _ends(visible: VisibleEvents, arrow: Arrow, fate: str, end: int) -> tuple[Point, Point] | None:
+    """Return the tail and the tip of an arrow.
+
+    A message in transit heads for the next column, and stops short of its receiver's lane. That is
+    the same whether it will be received there, later, or never.
+    """
+    grid = visible.grid
+    short = min(1.1, 0.3 * grid.spacing)
+    tail = visible.spot(arrow.start, arrow.source, arrow.destination)
+    goal = visible.spot(end, arrow.destination, arrow.source)
+    if fate == RECEIVED and goal is not None:
+        return tail or Point(goal.x - 1.5, goal.y - 1.5 * short), goal
+    if tail is None:
+        return None
+    next_x = grid.axis.x(max(visible.column(arrow.start) + 1, math.ceil(grid.axis.first)))
+    stub_x = max(tail.x, grid.left) + min(2.0, 0.5 * grid.axis.column)
+    if goal is None:
+        return tail, Point(stub_x, tail.y + short)
+    if grid.y(arrow.source) == grid.y(arrow.destination):
+        return tail, Point(goal.x if fate == LOST else stub_x, tail.y - 0.6 * short)
+    y = goal.y - math.copysign(min(short, abs(goal.y - tail.y) / 2), goal.y - tail.y)
+    if fate == LOST:
+        border = _border_in_the_way(visible, arrow, tail.y, goal.y)
+        return tail, Point(goal.x, y if border is None else border)
+    return tail, Point(tail.x + (next_x - tail.x) * (y - tail.y) / (goal.y - tail.y), y)
+
+
+def _border_in_the_way(
+    visible: VisibleEvents, arrow: Arrow, start: float, goal: float
+) -> float | None:
+    """Return the height of the first line of a partition that has stopped a lost message."""
+    grid = visible.grid
+    for span in visible.partitions:
+        sides = span.partition.sides
+        if not span.start <= (arrow.end or 0) < grid.axis.end_of(span):
+            continue
+        if sides.get(arrow.source) in (None, sides.get(arrow.destination)):
+            continue
+        if arrow.destination in sides:
+            borders = grid.borders(span.partition)
+            between = (y for y in borders if min(start, goal) < y < max(start, goal))
+            return min(between, key=lambda y: abs(y - start), default=None)
+    return None
+
+
+def _relation(visible: VisibleEvents, arrow: Arrow, fate: str) -> str:
+    """Return what a message is to the selected event; only a received one is a cause."""
+    if visible.choices.relation is None:
+        return ""
+    if visible.relation(arrow.origin) in (SELECTED, FUTURE):
+        return FUTURE
+    is_cause = fate == RECEIVED and visible.relation(arrow.end or 0) in (SELECTED, PAST)
+    return PAST if is_cause else CONCURRENT
+
+
+def _opacity(visible: VisibleEvents, last_row: int, fate: str, relation: str, weight: int) -> float:
+    if relation == CONCURRENT:
+        return _CONCURRENT_OPACITY
+    if relation or weight != ORDINARY:
+        return 1.0
+    if visible.grid.is_fitted:
+        return _OPACITIES[0]
+    if fate == FLYING:
+        return _IN_TRANSIT_OPACITY
+    newest = visible.grid.axis.columns[-1]
+    if visible.current >= 0:
+        newest = min(newest, visible.column(visible.current))
+    age = max(0, newest - visible.column(last_row))
+    return _OPACITIES[min(age, len(_OPACITIES) - 1)]
+
+
+def draw_arrows(visible: VisibleEvents, lines: Sequence[Line], labels: Labels) -> list[Shape]:
+    """Return the shapes of arrows, the weighty ones in front, and keep labels off their heads.
+
+    Of arrows that coincide only one is drawn, because together they would look darker.
+    """
+    distinct = {
+        (line.tail, line.tip, line.fate, line.relation, line.weight): line for line in lines
+    }
+    is_crowded = len(distinct) > _MANY and not visible.grid.is_fitted
+    shapes = []
+    for line in sorted(distinct.values(), key=lambda line: line.weight):
+        is_hairline = is_crowded and line.weight == ORDINARY and line.relation not in (PAST, FUTURE)
+        shapes += _draw_arrow(visible, line, labels, is_hairline)
+    return shapes
+
+
+def _draw_arrow(
+    visible: VisibleEvents, line: Line, labels: Labels, is_hairline: bool
+) -> list[Shape]:
+    tail, tip, opacity = line.tail, line.tip, line.opacity
+    is_undelivered = line.fate in (LOST, UNDELIVERABLE)
+    ink = "bad" if is_undelivered or line.weight == DECISIVE else ink_of(line.arrow.source)
+    is_related = line.relation in (PAST, FUTURE)
+    width = _WIDTHS[max(line.weight, GUILTY if is_related else ORDINARY)]
+    dash = "dashed" if line.fate == FLYING else ""
+    if is_hairline:
+        width, dash = _HAIRLINE, ""
+        opacity = min(opacity, _OPACITIES[-1]) if line.fate == FLYING else opacity
+    control = Point(line.middle.x, line.middle.y - line.rise) if line.rise else tail
+
+    end, heads = tip, []
+    if line.has_tip and is_undelivered:
+        heads = cross(tip, _CROSS, ink, opacity)
+        labels.taken.append(Box.around(tip, 2 * _CROSS, 2 * _CROSS))
+    elif line.has_tip:
+        gap = 0.0 if line.fate == FLYING else visible.radius
+        point = tip.towards(control, gap + 0.3 if line.weight == DECISIVE else gap)
+        end = point.towards(control, 1.4 * visible.radius + 1.8 * width)
+        heads = [_head(point, end, ink, opacity, is_hollow=line.fate == FLYING)]
+        labels.taken.append(_box_of(heads[0].at))
+    if line.fate == FLYING and line.has_tip and line.arrow.message == visible.choices.message:
+        center = tip.part_way(end, 0.6)
+        heads.append(Shape("disc", (*center, 0.75), "text", width=0.13))
+        labels.taken.append(Box.around(center, 1.6, 1.6))
+
+    cost = 3.0 if line.weight != ORDINARY else opacity
+    if line.rise:
+        labels.obstacles += [
+            Obstacle(tail, line.middle, cost / 2),
+            Obstacle(line.middle, tip, cost / 2),
+        ]
+        return [Shape("curve", (*tail, *control, *end), ink, width=width, opacity=opacity), *heads]
+    labels.obstacles.append(Obstacle(tail, tip, cost, line.arrow.message))
+    if end.x <= tail.x:
+        return heads
+    return [Shape("line", (*tail, *end), ink, width=width, dash=dash, opacity=opacity), *heads]
+
+
+def _head(point: Point, base: Point, ink: str, opacity: float, is_hollow: bool) -> Shape:
+    across_x, across_y = 0.4 * (point.y - base.y), 0.4 * (base.x - point.x)
+    corners = *point, base.x + across_x, base.y + across_y, base.x - across_x, base.y - across_y
+    if is_hollow:
+        return Shape("polygon", corners, ink, "surface", opacity=opacity)
+    return Shape("polygon", corners, fill=ink, opacity=opacity)
+
+
+def _box_of(corners: tuple[float, ...]) -> Box:
+    xs, ys = corners[::2], corners[1::2]
+    return Box(min(xs), min(ys), max(xs) - min(xs), max(ys) - min(ys))
+
+
+def cross(center: Point, size: float, ink: str, opacity: float = 1.0) -> list[Shape]:
+    """Return the two strokes of a cross."""
+    x, y = center
+    strokes = ((x - size, y - rise, x + size, y + rise) for rise in (size, -size))
+    return [Shape("line", ends, ink, width=0.17, opacity=opacity) for ends in strokes]
+
+
+def point_at(left: Point, right: Point, x: float) -> Point:
+    """Return the point at some x of the line through two others."""
+    return Point(x, left.y + (right.y - left.y) * (x - left.x) / (right.x - left.x))

@@ -1,0 +1,90 @@
+"""No text of the space-time diagram is clipped or covers anything, in any step of the lectures."""
+
+import pytest
+
+from emulators.course.catalog import current_course
+from emulators.export.captioned_run import captioned_run
+from emulators.visualization.description import is_step_row
+from emulators.visualization.diagram.grid import Viewport, grid_of
+from emulators.visualization.diagram.layout import Choices, Diagram
+from emulators.visualization.history import EventIndex
+from emulators.visualization.shapes import Box
+from tests.framework.visualization.diagram_defects import defects
+from tests.framework.visualization.diagrams import (
+    CONFLICT,
+    CROWD,
+    HALL,
+    PHONE,
+    PLAYED,
+    REGISTER,
+    TALK,
+    aligned,
+    drawn,
+)
+
+NARROW = Viewport(600 / 16, 400 / 16)
+WIDE = Viewport(850 / 16, 480 / 16)
+"""The least and the most that a window of 1280 x 720 gives the diagram."""
+LECTURES = range(21)
+
+
+def diagrams_of(lecture, viewport, is_aligned):
+    """Yield each step of a captioned run with its history and its diagram."""
+    story = captioned_run(current_course()[lecture])
+    devices = len(story.steps[-1].devices)
+    history = EventIndex(devices)
+    if is_aligned:
+        viewport = aligned(viewport, devices)
+    for step in story.steps:
+        history.extend(story.rows[len(history) : step.rows])
+        yield step, history, Diagram(history, step, grid_of(history, step, viewport), Choices())
+
+
+def assert_legible_and_clickable(lecture, viewport, is_aligned):
+    for step, history, diagram in diagrams_of(lecture, viewport, is_aligned):
+        assert defects(diagram.shapes, viewport.width, viewport.height) == [], step.number
+        for row in diagram.grid.axis.rows:
+            if is_step_row(history.rows[row]):
+                assert row in diagram.rows_at(diagram.spots[row]), step.number
+        if step.event >= 0 and history.rows[step.event].message:
+            assert step.event in diagram.spots, step.number
+            is_pill = (shape.ink == "on_color" for shape in diagram.labels.shapes)
+            assert any(is_pill), f"the message of step {step.number} has no label"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_aligned", [False, True])
+@pytest.mark.parametrize("lecture", LECTURES)
+def test_every_step_of_a_captioned_run_is_legible_and_clickable(lecture, is_aligned):
+    assert_legible_and_clickable(lecture, NARROW, is_aligned)
+
+
+@pytest.mark.slow
+@pytest.mark.sampled_in_ci(every=5)
+@pytest.mark.parametrize("is_aligned", [False, True])
+@pytest.mark.parametrize("lecture", LECTURES)
+def test_every_step_is_legible_and_clickable_in_a_wide_diagram(lecture, is_aligned):
+    assert_legible_and_clickable(lecture, WIDE, is_aligned)
+
+
+@pytest.mark.parametrize("viewport", [HALL, PHONE])
+@pytest.mark.parametrize("story", [TALK, CROWD, CONFLICT, REGISTER, PLAYED])
+@pytest.mark.parametrize("causes", [False, True])
+def test_crowds_failures_and_actions_are_legible(story, viewport, causes):
+    shapes = drawn(story, -1 if story is not TALK else -3, viewport, causes=causes).shapes
+    assert defects(shapes, viewport.width, viewport.height) == []
+
+
+@pytest.mark.parametrize(
+    ("method", "broken", "defect"),
+    [
+        ("overlaps", lambda box, other: False, "covers a mark"),
+        ("overlaps", lambda box, other: False, "covers '"),
+        ("moved_into", lambda box, area: box._replace(x=box.x + 5), "is clipped"),
+    ],
+)
+def test_the_search_for_defects_notices_a_broken_placement(monkeypatch, method, broken, defect):
+    monkeypatch.setattr(Box, method, broken)
+    shapes = [diagram.shapes for _, _, diagram in diagrams_of(5, NARROW, is_aligned=False)]
+    monkeypatch.undo()
+    assert any(defect in text for drawing in shapes for text in defects(drawing, *NARROW[:2]))
