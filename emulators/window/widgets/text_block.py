@@ -122,7 +122,8 @@ class TextRow(QLabel):
 
     def text(self) -> str:
         """Return the text that is shown."""
-        return "".join(span.text for span in self.block.spans) if self.block else ""
+        spans = self.block.spans if self.block else ()
+        return "".join(span.text.strip(_PADDING) for span in spans)
 
     def place(self, block: TextBlock | None, top: float, highlight: str = "") -> float:
         """Show a block from `top` on, on a colored ground if given, and return where it ends."""

@@ -63,7 +63,7 @@ class Theme:
 
 
 # The colors of devices differ in lightness too, so that color-blind people can tell them apart.
-_LIGHT = ("#05498e", "#894d08", "#067658", "#b3417f", "#4d515a", "#493b01", "#06394f", "#683438")
+_LIGHT = ("#05498e", "#894d08", "#067658", "#b3417f", "#780c88", "#0072d0", "#707800", "#701238")
 _DARK = ("#3598cf", "#dd8a19", "#3cc79c", "#f59bc8", "#89939d", "#d6bc62", "#6ee3f4", "#b3866b")
 _THEMES = {
     made.name: made

@@ -1,0 +1,200 @@
+"""The lecture view: few controls, one headline, menus that stay put, and no answers given away."""
+
+import pytest
+from msgspec.structs import replace
+from PyQt6.QtCore import Qt
+from PyQt6.QtTest import QTest
+from PyQt6.QtWidgets import QMenu, QPushButton
+
+from emulators.course.catalog import current_course
+from emulators.export.captioned_run import captioned_run
+from emulators.runs.run import RunConfig
+from emulators.scenarios.actions import Action
+from emulators.visualization.description import KeyMoment, Part
+from emulators.window.views.bookmark_menu import BookmarkMenu
+from emulators.window.views.open_questions import HIDDEN
+from tests.framework.window.walking import SOLUTIONS, TALK, go_to, press, settled, window
+
+Key, CONTROL = Qt.Key, Qt.KeyboardModifier.ControlModifier
+LIVE = (Action(0, "live"),)
+
+
+def request(shown, *words):
+    shown.session.request(*words)
+    settled(shown.session)
+
+
+def press_with_control(shown, key):
+    QTest.keyClick(shown, key, CONTROL)
+    settled(shown.session)
+
+
+def buttons(shown):
+    return {
+        button.text() for button in shown.footer.findChildren(QPushButton) if button.isVisible()
+    }
+
+
+def items(menu):
+    """Return the actions in a menu and its submenus that come from the table of actions."""
+    found = []
+    for action in menu.actions():
+        if action.menu():
+            found += items(action.menu())
+        elif action.objectName() and action.isVisible():
+            found.append(action.objectName())
+    return found
+
+
+@pytest.fixture
+def token_run(app):
+    config = RunConfig(4, "SuzukiKasami", "stepping", 3, 1, exercises=SOLUTIONS, actions=LIVE)
+    shown = window(config)
+    yield shown
+    assert shown.session.close()
+
+
+def test_a_live_run_opens_with_five_buttons_and_f4_switches_to_the_full_view(opened):
+    shown = opened(actions=LIVE)
+    assert buttons(shown) == {"◀ Back", "Next ▶", "Play", "Undo", "More ▾"}
+    press(shown, Key.Key_F4)
+    assert not shown.area.is_lecture_view
+    assert "Why?" in buttons(shown)
+
+
+def test_any_other_run_of_a_program_opens_in_the_full_view(opened):
+    assert not opened().actions_table["lecture"].isChecked()
+
+
+def test_a_captioned_run_opens_in_the_lecture_view_without_undo(app):
+    shown = window(captioned_run(current_course()[0]))
+    assert shown.area.is_lecture_view
+    assert buttons(shown) == {"◀ Back", "Next ▶", "Play", "More ▾"}
+
+
+def test_the_key_moment_stays_below_later_headlines_and_moves_nothing(opened):
+    shown = opened(actions=LIVE)
+    go_to(shown, 2)
+    step, height = shown.session.snapshot.step, shown.headline.height()
+    sentence = (Part("The total is 400"),)
+    shown.headline.show_step(replace(step, sentence=sentence, key_moment=KeyMoment(sentence, 2)))
+    assert not shown.headline.key_moment.isVisible()  # it is the headline
+    shown.headline.show_step(replace(step, key_moment=KeyMoment(sentence, 1)))
+    assert shown.headline.key_moment.text() == "Step 1: The total is 400"
+    assert shown.headline.height() == height
+
+
+def test_every_action_is_in_one_short_menu_and_more_has_the_same_menus(opened):
+    shown = opened()
+    offered = [entry.id for entry, action in shown.actions_table if action.isVisible()]
+    assert sorted(items(shown.menuBar())) == sorted(offered)
+    assert items(shown.footer.more_menu) == items(shown.menuBar())
+    for menu in shown.menus.values():
+        assert sum(not action.isSeparator() for action in menu.actions()) <= 10, menu.title()
+
+
+@pytest.mark.slow
+def test_no_menu_item_moves_when_the_run_changes(opened):
+    def layout():
+        for menu in shown.menuBar().findChildren(QMenu):
+            menu.aboutToShow.emit()
+        return [[(item, item.isVisible()) for item in top.actions()] for top in shown.menus.values()]
+
+    shown = opened()
+    before = layout()
+    go_to(shown, 3)
+    request(shown, "act", "crash", 1)
+    press(shown, Key.Key_E, Key.Key_V, Key.Key_Return)
+    assert layout() == before
+
+
+def test_undo_and_redo_are_named_after_what_they_do(opened):
+    shown = opened()
+    undo, redo = shown.actions_table["undo"], shown.actions_table["redo"]
+    request(shown, "act", "crash", 1)
+    assert (undo.text(), redo.isEnabled()) == ("Undo crash device 1", False)
+    press_with_control(shown, Key.Key_Z)
+    assert (undo.isEnabled(), redo.text()) == (False, "Redo crash device 1")
+    press_with_control(shown, Key.Key_Y)
+    assert shown.session.device(1).flags == ("crashed",)
+
+
+def test_a_disabled_action_gives_its_reason_in_its_tooltip_and_for_its_key(opened):
+    shown = opened()
+    crash = shown.actions_table["crash"]
+    assert (crash.isEnabled(), "Select a device first" in crash.toolTip()) == (False, True)
+    press_with_control(shown, Key.Key_K)
+    assert shown.banner.text.startswith("Select a device first")
+
+
+def test_a_key_is_not_refused_for_a_state_that_the_run_is_about_to_leave(opened):
+    shown = opened()
+    shown.session.request("act", "crash", 1)
+    press_with_control(shown, Key.Key_Z)
+    assert shown.session.redo_text == "Redo crash device 1"
+
+
+@pytest.mark.slow
+def test_only_show_the_code_reveals_a_reference_solution(token_run):
+    press(token_run, Key.Key_F7, Key.Key_F4)
+    assert not token_run.session.shows_code
+    press_with_control(token_run, Key.Key_U)
+    assert (token_run.session.shows_code, token_run.inspector.isVisible()) == (True, True)
+
+
+@pytest.mark.slow
+def test_the_slider_names_the_device_of_a_request_and_a_correct_run_ends_in_green(token_run):
+    request(token_run, "act_as_typed", "request 2 enter")
+    (label,) = token_run.footer.slider.labels()
+    assert label.text == "● device 2: enter the critical section"
+    press(token_run, Key.Key_Return)
+    assert token_run.header.indicator.label.tone == token_run.session.snapshot.step.tone == "good"
+
+
+# -- questions
+
+
+@pytest.fixture
+def quiz(opened):
+    """A run with a question at step 3, and after it a crash, a caption and a failure."""
+    shown = opened(TALK.replace('print("device", self.index, "is done")', "1 / 0"))
+    for step, *caption in ((3, "Who fails?", "Device 1."), (8, "Device 1 is gone.", "")):
+        go_to(shown, step)
+        request(shown, "keep_bookmark", shown.session.snapshot.bookmarks.here, *caption)
+    go_to(shown, 9)
+    request(shown, "act", "crash", 1)
+    request(shown, "finish")
+    yield shown
+    shown.files.may_close = lambda: True
+
+
+def what_lies_ahead(shown):
+    """Return all that the slider, the menu of bookmarks, History and the indicator say."""
+    menu, slider = shown.findChild(BookmarkMenu), shown.footer.slider
+    menu.fill()
+    texts = [label.text for label in slider.labels()]
+    texts += [action.text() for action in menu.actions()]
+    texts += [shown.header.indicator.text(), shown.failure.text]
+    kinds = shown.panels.events.kind
+    texts += map(kinds.itemText, range(kinds.count()))
+    branches = shown.panels.history.tree.findItems("", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive)
+    return " ".join([*texts, *(branch.text(0) for branch in branches)])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("position", [1, 3], ids=["before the question", "at the question"])
+def test_nothing_gives_away_the_answer(quiz, position):
+    go_to(quiz, position)
+    text = what_lies_ahead(quiz)
+    assert [word for word in ("gone", "crash", "run fails") if word in text] == []
+    assert f"Step 8: {HIDDEN}" in text
+    assert quiz.footer.slider.failure is None
+
+
+@pytest.mark.slow
+def test_later_marks_are_hidden_until_the_answer_is_shown(quiz):
+    go_to(quiz, 3)
+    assert list(quiz.footer.slider.marks()) == [3]
+    press(quiz, Key.Key_PageDown)
+    assert {8, 9} <= set(quiz.footer.slider.marks())
+    assert all(word in what_lies_ahead(quiz) for word in ("gone", "crash", "run fails"))

@@ -1,0 +1,120 @@
+"""No text around the pictures is cut off or covered, at any step of the captioned runs."""
+
+from itertools import combinations
+
+import pytest
+from PyQt6.QtCore import QCoreApplication, QPoint, QRect, QSize
+from PyQt6.QtWidgets import QLabel, QPushButton
+
+from emulators.course.catalog import current_course
+from emulators.export.captioned_run import captioned_run
+from emulators.window.widgets.basic import TextTabs
+from emulators.window.widgets.text_block import TextRow
+from emulators.window.widgets.theme import LEAST_TYPE, MARGIN
+from tests.framework.window.walking import go_to, settled, window
+
+HALL = QSize(1280, 720)
+SCALED = QSize(960, 540)
+"""What a screen of 1920 × 1080 pixels leaves at scale 2."""
+
+
+def resize(shown, size):
+    shown.showNormal()
+    shown.resize(size)
+    for _ in range(5):  # each layout tells the one around it
+        QCoreApplication.processEvents()
+    assert shown.size() == size
+
+
+def area_of(widget):
+    return QRect(widget.mapTo(widget.window(), QPoint()), widget.size())
+
+
+def check_text(widget):
+    """Check that a label or a button has room for its text, in type that can be read."""
+    if isinstance(widget, TextRow):
+        assert widget.block.width <= widget.width() - 2 * MARGIN + 1, widget.text()
+        assert widget.block.height <= widget.height() + 1, widget.text()
+        assert min(span.size for span in widget.block.spans) >= LEAST_TYPE, widget.text()
+    else:
+        assert widget.rect().contains(QRect(QPoint(), widget.sizeHint())), widget.text()
+        assert widget.fontInfo().pixelSize() >= LEAST_TYPE, widget.text()
+    assert widget.parentWidget().rect().contains(widget.geometry()), widget.text()
+    assert widget.window().rect().contains(area_of(widget)), widget.text()
+
+
+def check_slider(slider):
+    end = 0
+    for label in slider.labels():
+        assert label.left >= end - 0.01, label
+        assert slider.fontMetrics().horizontalAdvance(label.text) <= label.width, label
+        end = label.left + label.width
+    assert end <= slider.width() + 0.01
+
+
+def check_frame(shown):
+    parts = (shown.header, shown.headline, shown.footer)
+    widgets = [widget for part in parts for widget in part.findChildren((QLabel, QPushButton))]
+    texts = [widget for widget in widgets if widget.isVisible() and widget.text()]
+    for widget in texts:
+        check_text(widget)
+    for first, second in combinations([*texts, shown.footer.slider, shown.area], 2):
+        assert not area_of(first).intersects(area_of(second)), (first, second)
+    check_slider(shown.footer.slider)
+
+
+def each_moment(shown):
+    """Go through every step, caption and answer of a story."""
+    go_to(shown, shown.session.story.steps[0].number)
+    yield
+    while shown.actions_table["single"].isEnabled():
+        shown.actions_table["single"].trigger()
+        settled(shown.session)
+        yield
+
+
+@pytest.mark.slow
+@pytest.mark.sampled_in_ci(every=11)
+@pytest.mark.parametrize("is_full_screen", [False, True], ids=["window", "full screen"])
+@pytest.mark.parametrize("lecture", range(21))
+def test_a_captioned_run_is_legible_and_its_pictures_stay_in_place(app, lecture, is_full_screen):
+    shown = window(captioned_run(current_course()[lecture]))
+    shown.network.animate(False)
+    shown.actions_table["present"].setChecked(is_full_screen)
+    shown.setUpdatesEnabled(False)  # it is the layout that is checked, and painting takes longest
+    for size in (HALL, SCALED):
+        resize(shown, size)
+        places = set()
+        for _ in each_moment(shown):
+            check_frame(shown)
+            places.add(shown.area.geometry().getRect())
+        assert len(places) == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("is_full_screen", [False, True], ids=["window", "full screen"])
+def test_the_full_view_fits_at_scale_2_with_whole_words_on_its_tabs(opened, is_full_screen):
+    shown = opened(checks=("termination",))
+    go_to(shown, 5)
+    shown.actions_table["present"].setChecked(is_full_screen)
+    shown.show_side(True)
+    shown.show_panel("History")
+    resize(shown, SCALED)
+    check_frame(shown)
+    for bar in (tabs.tabBar() for tabs in shown.findChildren(TextTabs) if tabs.isVisible()):
+        for index in range(bar.count()):
+            needed = bar.fontMetrics().horizontalAdvance(bar.shown_text(index))
+            assert bar.tabRect(index).left() + needed < bar.parentWidget().width()
+            assert needed < bar.tabRect(index).width()
+
+
+@pytest.mark.slow
+def test_a_notice_leaves_the_history_free_and_its_picture_is_whole(opened):
+    shown = opened()
+    shown.show_panel("History")
+    resize(shown, HALL)
+    shown.session.noted.emit("A long remark. " * 20)
+    history = shown.panels.history
+    assert not area_of(shown.banner).intersects(area_of(shown.lists))
+    assert history.rect().contains(history.miniature.geometry())
+    assert history.miniature.rect().contains(history.miniature.pixmap().rect())
