@@ -40,7 +40,7 @@ _COLORS = {
     "lit": "#fff0b8",
     "": "none",
 }
-_DEVICES = ("#05498e", "#894d08", "#067658", "#b3417f", "#4d515a", "#493b01", "#06394f", "#683438")
+_DEVICES = ("#05498e", "#894d08", "#067658", "#b3417f", "#780c88", "#0072d0", "#707800", "#701238")
 _FONT = "'DejaVu Sans', Verdana, system-ui, sans-serif"
 _CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\ufffe\uffff\ud800-\udfff]")
 

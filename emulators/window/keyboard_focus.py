@@ -11,8 +11,6 @@ from PyQt6.QtWidgets import QApplication, QLayout, QLineEdit, QTabBar, QWidget
 
 from emulators.window.widgets.basic import FOCUS_MARK_WIDTH, FlatButton, paint_focus_mark
 
-_BY_KEYBOARD = Qt.WidgetAttribute.WA_KeyboardFocusChange
-"""Qt sets this on a window when Tab or a shortcut moves the focus."""
 _MOVES = (QEvent.Type.Move, QEvent.Type.Resize)
 
 
@@ -72,6 +70,7 @@ class KeyboardFocus(QObject):
         self._window = window
         self._regions = regions
         self._home = home
+        self._is_marked = False
         self._speaker: QWidget | None = None
         self._speaker_name = ""
         self._spoken_name = ""
@@ -101,16 +100,20 @@ class KeyboardFocus(QObject):
                 for control in order
                 if not isinstance(control, FlatButton) or control in first_buttons
             ]
-        self._window.setAttribute(_BY_KEYBOARD)
         reason = Qt.FocusReason.TabFocusReason if forwards else Qt.FocusReason.BacktabFocusReason
         order[0].setFocus(reason)
-        self._mark(order[0])
+        self.show_mark()
+
+    def show_mark(self) -> None:
+        """Mark the focus from now on, until the mouse moves it or it goes home."""
+        self._is_marked = True
+        self._update_mark()
 
     def go_home(self) -> None:
         """Give the focus back to where it rests, without a mark."""
-        self._window.setAttribute(_BY_KEYBOARD, False)
+        self._is_marked = False
         self._home.setFocus()
-        self.ring.surround(None)
+        self._update_mark()
 
     def announce(self, text: str) -> None:
         """Let a screen reader say a text.
@@ -147,13 +150,13 @@ class KeyboardFocus(QObject):
             self._home.setFocus()
             return
         if QApplication.mouseButtons() != Qt.MouseButton.NoButton:
-            self._window.setAttribute(_BY_KEYBOARD, False)
-        self._mark(new)
+            self._is_marked = False
+        self._update_mark()
 
-    def _mark(self, focus: QWidget) -> None:
+    def _update_mark(self) -> None:
+        focus = self._window.focusWidget()
         has_own_mark = isinstance(focus, FlatButton)
-        is_marked = self._window.testAttribute(_BY_KEYBOARD) and not has_own_mark
-        self.ring.surround(focus if is_marked else None)
+        self.ring.surround(focus if self._is_marked and not has_own_mark else None)
 
     def _takes_focus(self, widget: QWidget) -> bool:
         if isinstance(widget, QTabBar) and widget.count() < 2:

@@ -255,6 +255,7 @@ class MainWindow(QMainWindow):
         self.panels.setCurrentWidget(self.panels.transit)
         self._switch_lists(True)
         self.panels.transit.take_focus()
+        self.keyboard.show_mark()
 
     def _close_queue(self) -> bool:
         """Undo `show_queue`, and return whether its list was still shown."""

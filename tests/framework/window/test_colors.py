@@ -2,7 +2,7 @@
 
 import math
 import re
-from itertools import combinations
+from itertools import combinations, product
 from pathlib import Path
 
 import pytest
@@ -35,3 +35,19 @@ def test_a_device_has_the_same_color_in_the_window_and_in_the_page():
     found = re.findall(r"--device-(\d): ?(#\w+)", PAGE.read_text(encoding="utf-8"))
     in_window = {pair for name in NAMES for pair in enumerate(theme(name).devices)}
     assert {(int(index), color) for index, color in found} == in_window
+
+
+def luminance(color):
+    parts = (part / 255 for part in bytes.fromhex(color[1:]))
+    red, green, blue = (
+        part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in parts
+    )
+    return 0.2126 * red + 0.7152 * green + 0.0722 * blue
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_the_name_of_every_device_has_the_contrast_that_wcag_asks_of_text(name):
+    colors = theme(name)
+    for device, ground in product(colors.devices, (colors.window, colors.surface)):
+        darker, lighter = sorted((luminance(device), luminance(ground)))
+        assert (lighter + 0.05) / (darker + 0.05) >= 4.5, (device, ground)
