@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from docs.tools.markdown import document, prose, table
 from emulators.cli.stepping.step_commands import COMMANDS, KEYS
-from emulators.window.actions import ACTIONS
+from emulators.window.action_table import ACTIONS
 
 _WITHIN_PANES = """\
 On macOS, use Cmd instead of Ctrl. The arrow keys select a device, a message or an event, and
 Shift+Return opens the selected row of a list. In a diagram, press `+` or `-` to zoom, and Home or
-End to scroll. Escape cancels or closes whatever is in progress."""
+End to scroll. Escape cancels or closes whatever is in progress.
+
+On a button that has the keyboard focus, Space and Return press the button and Tab moves on. In a
+text field, all keys have their usual meaning. Shift+Tab moves the focus backward everywhere."""
 _TYPING = """\
 In the terminal, press `:` first; Tab completes a command. In the window, press Ctrl+T to type
 an action. [How stepping works](stepping.md) explains rules, questions and conditions."""

@@ -701,7 +701,8 @@ MOVED = {
     "window.views.footer": "window.views.timeline",
     "window.views.headline": "window.views.header",
     "window.views.network_view": "window.views.network_canvas",
-    "window.widgets": "window.widgets.basic",
+    "window.widgets": "window.widgets.basic window.widgets.item_views",
+    "window.widgets.basic": "window.widgets.item_views",
     "workers.cluster": "workers.pool",
 }
 """For each module that still exists but has lost names, the modules that have them now."""

@@ -1,7 +1,7 @@
 """The table of all that a user can ask of the window, with its keys and texts.
 
-`menus` arranges these actions, `refusals` says when one cannot be used, and the reference page of
-keys is generated from this table.
+`menus` arranges these actions, `action_states` says when one cannot be used, and the reference
+page of keys is generated from this table.
 """
 
 from __future__ import annotations

@@ -29,8 +29,9 @@ from emulators.window.model.session import Session
 from emulators.window.model.snapshot import BranchView, Snapshot
 from emulators.window.views.network_canvas import paint_pieces
 from emulators.window.views.open_questions import HIDDEN, has_pending_question
-from emulators.window.widgets.basic import FlatButton, TallRows, describe_widget
-from emulators.window.widgets.theme import Theme
+from emulators.window.widgets.basic import FlatButton, describe_widget
+from emulators.window.widgets.item_views import TallRows
+from emulators.window.widgets.theme import MARGIN, Theme
 
 _MINIATURE = QSize(260, 170)
 _ACROSS = 26
@@ -134,7 +135,7 @@ class HistoryView(QWidget):
             font = QFont()
             font.setBold(here)
             item.setFont(0, font)
-        self.tree.resizeColumnToContents(0)
+        self.tree.setColumnWidth(0, self.tree.sizeHintForColumn(0) + 2 * MARGIN)
 
     def _on_click(self, item: QTreeWidgetItem, column: int) -> None:
         if len(self.tree.selectedItems()) == 1:

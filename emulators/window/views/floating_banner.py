@@ -17,7 +17,7 @@ _MOVES = (QEvent.Type.Resize, QEvent.Type.Move, QEvent.Type.Show, QEvent.Type.Hi
 class FloatingBanner(Banner):
     """Covers the hint if its text fits there, and otherwise a corner of the pictures.
 
-    It never covers a list or a button.
+    It leaves the lists and the buttons free.
     """
 
     ground_margins = QMargins()
@@ -48,7 +48,9 @@ class FloatingBanner(Banner):
         if self._hint.isVisible() and self.heightForWidth(hint.width()) <= hint.height():
             self.setGeometry(hint)
         else:
-            area = self._area_of(self._pictures)
+            # An enlarged answer hides the pictures, and has their place.
+            below = self._pictures if self._pictures.isVisible() else self._pictures.parentWidget()
+            area = self._area_of(below or self._pictures)
             width = round(_WIDTH_SHARE * area.width())
             height = min(self.heightForWidth(width), area.height())
             corner = area.bottomRight() - QPoint(_INSET, _INSET)

@@ -198,7 +198,7 @@ def _hint_wordings(session: Session, snapshot: Snapshot, is_lecture_view: bool) 
         return step_filter, "Some steps are skipped"
     if is_story:
         if later_captions(snapshot):
-            return "Space goes to the next caption, and . to the next step", "Space: next caption"
+            return "Space goes to the next caption", "Space: next caption"
         return ("B goes back to the last caption",) if snapshot.captions else ()
     act = "Click a device to act" if is_lecture_view else "Right-click a device to act"
     if snapshot.is_waiting:

@@ -11,7 +11,7 @@ from PyQt6.QtCore import QEvent, QPoint, QSize, Qt
 from PyQt6.QtGui import QKeyEvent, QPainter, QPaintEvent
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QTextBrowser, QWidget
 
-from emulators.base.outcomes import BAD, NEUTRAL, SIGNS
+from emulators.base.outcomes import BAD, GOOD, NEUTRAL, OPEN, SIGNS
 from emulators.visualization.description import Light
 from emulators.visualization.failure.indicators import Label, indicator_wordings, tone_of
 from emulators.window.model.session import Session
@@ -29,6 +29,7 @@ _GAP = 24
 """Pixels between the parts of the line."""
 _INDICATOR_PADDING = 6
 _LISTING_WIDTH = 60 * LEAST_TYPE
+_LISTED_TONES = (BAD, OPEN, GOOD, NEUTRAL)
 _SO_FAR = "✓ means not violated so far. Some properties can only be checked at the end."
 
 
@@ -196,10 +197,10 @@ class Header(QWidget):
 def _listing_html(lights: Sequence[Light], has_ended: bool, theme: Theme) -> str:
     """Return a table with the name of each property and what is known of it, violations first."""
     rows = []
-    for light in sorted(lights, key=lambda light: (light.holds is not False, not light.outcome)):
+    for light in sorted(lights, key=lambda light: _LISTED_TONES.index(tone_of(light, has_ended))):
         tone = tone_of(light, has_ended)
         name = escape(f"{SIGNS[tone]} {light.title}")
-        style = f"color:{theme.of_tone(tone)}; white-space:nowrap"
+        style = f"color:{theme.of_tone(tone)}; white-space:nowrap; padding-right:16px"
         rows.append(f"<tr><td style='{style}'>{name}<td>{escape(light.text)}")
     note = "" if has_ended else f"<p><b>{_SO_FAR}</b></p>"
     return f"{note}<table cellspacing='0' cellpadding='4'>{''.join(rows)}</table>"

@@ -17,13 +17,8 @@ from emulators.window.views.condition_field import ConditionField
 from emulators.window.views.device_menu import device_menu
 from emulators.window.views.message_menu import message_menu
 from emulators.window.views.tables import DeviceTable, EventView, TransitTable, offer_why
-from emulators.window.widgets.basic import (
-    FlatButton,
-    OutputText,
-    TableView,
-    TextTabs,
-    describe_widget,
-)
+from emulators.window.widgets.basic import FlatButton, OutputText, TextTabs, describe_widget
+from emulators.window.widgets.item_views import TableView
 
 _OF_PROGRAMS = ("History", "Output", "Breakpoints")
 """Panels that a story has nothing for."""

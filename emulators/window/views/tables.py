@@ -26,7 +26,8 @@ from emulators.visualization.sentences import words_of
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.views.open_questions import has_pending_question
-from emulators.window.widgets.basic import LineEdit, TableView, describe_widget
+from emulators.window.widgets.basic import LineEdit, describe_widget
+from emulators.window.widgets.item_views import TableView
 from emulators.window.widgets.theme import Theme
 
 _Role = Qt.ItemDataRole

@@ -35,7 +35,7 @@ _LONGEST = 50
 _MOST_LABELLED = 30
 _FIRST_FAULTS = 5
 """So many faults and repairs are named before any bookmark gets its words."""
-_REACH = 3
+_REACH = 7
 """Heights of a line by which a label may stand aside."""
 
 

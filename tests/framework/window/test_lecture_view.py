@@ -98,7 +98,9 @@ def test_no_menu_item_moves_when_the_run_changes(opened):
     def layout():
         for menu in shown.menuBar().findChildren(QMenu):
             menu.aboutToShow.emit()
-        return [[(item, item.isVisible()) for item in top.actions()] for top in shown.menus.values()]
+        return [
+            [(item, item.isVisible()) for item in top.actions()] for top in shown.menus.values()
+        ]
 
     shown = opened()
     before = layout()
@@ -177,7 +179,9 @@ def what_lies_ahead(shown):
     texts += [shown.header.indicator.text(), shown.failure.text]
     kinds = shown.panels.events.kind
     texts += map(kinds.itemText, range(kinds.count()))
-    branches = shown.panels.history.tree.findItems("", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive)
+    branches = shown.panels.history.tree.findItems(
+        "", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive
+    )
     return " ".join([*texts, *(branch.text(0) for branch in branches)])
 
 
