@@ -33,7 +33,8 @@ class ActionStates(QObject):
 
     def update(self) -> None:
         """Give every action the state that fits the present step."""
-        session, actions = self._session, self._actions
+        session = self._session
+        actions = self._actions
         actions.mirror("broadcasts", session.step_filter.broadcasts)
         actions.mirror("code", session.shows_code)
         snapshot = session.snapshot

@@ -54,7 +54,8 @@ class Actions(QObject):
 
     def set_refusal(self, name: str, reason: str) -> None:
         """Disable an action for a reason. An empty reason enables it."""
-        entry, action = self._entries[name], self._actions[name]
+        entry = self._entries[name]
+        action = self._actions[name]
         if reason == self._refusals[name] or not action.isVisible():
             return
         self._refusals[name] = reason

@@ -126,7 +126,8 @@ class KeyboardFocus(QObject):
             return
         if focus is not self._speaker or focus.accessibleName() != self._spoken_name:
             self._restore_name()
-            self._speaker, self._speaker_name = focus, focus.accessibleName()
+            self._speaker = focus
+            self._speaker_name = focus.accessibleName()
         self._spoken_name = f"{text}. {self._speaker_name}"
         focus.setAccessibleName(self._spoken_name)
 

@@ -98,7 +98,9 @@ class MainWindow(QMainWindow):
             why=self.why,
             panels=self.panels,
         )
-        self.side, self.lists, self.pictures = self.area.side, self.area.lists, self.area.pictures
+        self.side = self.area.side
+        self.lists = self.area.lists
+        self.pictures = self.area.pictures
         self.legend = QLabel()
         self.legend.setAccessibleDescription("What the annotations beside the devices mean")
         self.legend.setWordWrap(True)
@@ -326,7 +328,8 @@ class MainWindow(QMainWindow):
         self._name_window()
 
     def _name_window(self) -> None:
-        config, story = self.session.config, self.session.story
+        config = self.session.config
+        story = self.session.story
         if config is not None:
             run = f"{config.heading.replace(', ', ': ', 1)}, {config.devices} devices"
             self.setWindowTitle(f"{run} · {self.files.name}" if self.files.name else run)
@@ -343,7 +346,8 @@ class MainWindow(QMainWindow):
     def _announce_step(self) -> None:
         """Let a screen reader say the step, unless Play goes on faster than anybody can speak."""
         if not self.session.is_hurried:
-            step, notice = self.headline.spoken_text, self.banner.text
+            step = self.headline.spoken_text
+            notice = self.banner.text
             self.keyboard.announce(f"{notice}. {step}" if notice else step)
 
     def _on_editor_toggled(self, on: bool) -> None:
@@ -353,7 +357,8 @@ class MainWindow(QMainWindow):
 
     def _fit_fonts(self) -> None:
         """Choose type that the last row can read. A larger window mostly shows more."""
-        font, center = QApplication.font(), self.centralWidget()
+        font = QApplication.font()
+        center = self.centralWidget()
         growth = min(_MAX_FONT_GROWTH, max(1, min(self.width() / _WIDTH, self.height() / _HEIGHT)))
         pixels = round(LEAST_TYPE * growth * self.session.theme.font_scale)
         font.setPointSizeF(max(font.pointSizeF(), pixels * _POINTS_PER_INCH / self.logicalDpiY()))

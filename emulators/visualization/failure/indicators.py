@@ -78,7 +78,8 @@ def lines_of(lights: Sequence[Light], has_ended: bool) -> list[list[Label]]:
 
 
 def _describe_violations(violated: Sequence[Light]) -> list[str]:
-    title, others = violated[0].title, len(violated) - 1
+    title = violated[0].title
+    others = len(violated) - 1
     text = title if title == DEADLOCK else describe_violated(title)
     if others:
         text += f", and {others} more"

@@ -80,7 +80,8 @@ class PropertyListing(QTextBrowser):
 
     def pop_up(self, html: str, below: QWidget) -> None:
         """Show a table below the right end of a widget, and within the window of that."""
-        window, document = below.window(), self.document()
+        window = below.window()
+        document = self.document()
         assert window is not None
         assert document is not None
         self.setFont(sized(below.font(), LEAST_TYPE))
@@ -147,7 +148,8 @@ class Header(QWidget):
 
     def refresh(self) -> None:
         """Show the run and its verdict so far. The indicator gets its room first."""
-        snapshot, theme = self._session.snapshot, self._session.theme
+        snapshot = self._session.snapshot
+        theme = self._session.theme
         if snapshot is None:
             return
         wordings = self._wordings(snapshot)
@@ -187,7 +189,8 @@ class Header(QWidget):
 
     def _on_click(self) -> None:
         """Go to the step of a violation. From there, or without one, list the properties."""
-        snapshot, step = self._session.snapshot, self.indicator.label.step
+        snapshot = self._session.snapshot
+        step = self.indicator.label.step
         if snapshot is not None and step not in (-1, snapshot.position):
             self._session.request("go_to", step)
         else:

@@ -81,8 +81,10 @@ class Headline(QWidget):
         self._usual_height = 0.0
         steps = session.story.steps if session.story else ()
         self._key_moments = {step.key_moment for step in steps if step.key_moment}
-        self.lead, self.note = TextRow(self), TextRow(self)
-        self.key_moment, self.output = TextRow(self), TextRow(self)
+        self.lead = TextRow(self)
+        self.note = TextRow(self)
+        self.key_moment = TextRow(self)
+        self.output = TextRow(self)
         self.setAccessibleName("Current step")
         self.key_moment.setAccessibleDescription("The last key moment")
         session.moved.connect(self._on_moved)
@@ -166,7 +168,8 @@ class Headline(QWidget):
         return self._style_caption(snapshot.caption, snapshot.is_answered)
 
     def _style_caption(self, caption: Caption, is_answered: bool) -> Styled:
-        theme, leads = self._session.theme, self._session.is_presented
+        theme = self._session.theme
+        leads = self._session.is_presented
         return partial(headline_text.caption_spans, caption, is_answered, theme, leads)
 
     # -- fitting them in
@@ -213,7 +216,9 @@ class Headline(QWidget):
 
     def _height_for_all_steps(self) -> float:
         """Return a height that has room for every caption and key moment that is known."""
-        snapshot, sizes, font = self._session.snapshot, self._sizes, self.font()
+        snapshot = self._session.snapshot
+        sizes = self._sizes
+        font = self.font()
         captions = snapshot.captions if snapshot else ()
         state = (captions, self.width(), sizes, font, self._session.is_presented)
         if state != self._measured_for:
@@ -234,7 +239,8 @@ class Headline(QWidget):
 
     def _fit_lead_and_note(self, height: float) -> tuple[TextBlock, TextBlock | None]:
         """Divide a height between the large sentence and the small line."""
-        step, caption = self._step, self._styled_caption()
+        step = self._step
+        caption = self._styled_caption()
         styled_lead: Styled = self._styled_sentence
         note_must_stay = step.is_end or is_headline(step)
         if self._editor_height:
@@ -255,33 +261,45 @@ class Headline(QWidget):
         return lead, note
 
     def _lay_out(self) -> None:
-        step, theme = self._step, self._session.theme
-        height = self._height_for_all_steps()
-        is_key_step = step.key_moment is not None and step.key_moment.step == step.number
+        step = self._step
+        usual_height = self._height_for_all_steps()
+        room = usual_height - self._editor_height
         key_moment = None
-        if step.key_moment is not None and not is_key_step and not self._editor_height:
+        if step.key_moment is not None and not self._is_key_step and not self._editor_height:
             key_moment = self._fit_key_moment(step.key_moment)
-        room = height - self._editor_height
-        if key_moment is not None:
             room -= key_moment.height + 2 * _PADDING
-        lead, note = self._fit_lead_and_note(room)
-
-        # An ordinary sentence stands at the same height, whether or not it has a note.
-        lead_height = max(lead.height, line_height(self.font(), self._sizes.lead))
-        note_height = note.height if note else line_height(self.font(), self._sizes.note)
-        top = max(0.0, (room - lead_height - note_height) / 2)
-        lead_height = max(lead.height, min(lead_height, room - (note.height if note else 0)))
-        highlight = blend(theme.window, theme.lit, 0.7)
-        is_lead_lit = is_key_step and not (self.caption and self._session.is_presented)
-        lead_top = top + (lead_height - lead.height) / 2
-        self.lead.place(lead, lead_top, highlight if is_lead_lit else "")
-        bottom = self.note.place(note, top + lead_height)
-        bottom = self.key_moment.place(key_moment, max(bottom, room) + _PADDING, highlight)
-        printed = headline_text.output_spans(step, theme, LEAST_TYPE)
+        printed = headline_text.output_spans(step, self._session.theme, LEAST_TYPE)
         output = TextBlock(printed, self.font(), self._width) if printed else None
-        bottom = self.output.place(output, bottom)
-        self.setFixedHeight(ceil(max(height, bottom + self._editor_height - _PADDING) + _PADDING))
 
-        notes = "; ".join(plain(note) for note in headline_text.notes_of(step))
+        bottom = self._place_lead_and_note(room)
+        bottom = self.key_moment.place(key_moment, max(bottom, room) + _PADDING, self._highlight)
+        bottom = self.output.place(output, bottom)
+        self.setFixedHeight(ceil(max(usual_height + _PADDING, bottom + self._editor_height)))
+
         self.setAccessibleDescription(self.spoken_text)
-        self.setToolTip(as_tooltip(notes))
+        self.setToolTip(as_tooltip("\n".join(map(plain, headline_text.notes_of(step)))))
+
+    def _place_lead_and_note(self, room: float) -> float:
+        """Center the large sentence and the small line in a height, and return where they end."""
+        lead, note = self._fit_lead_and_note(room)
+        # An ordinary sentence stands at the same place, whatever its size and with or without note.
+        lead_slot = max(lead.height, line_height(self.font(), self._sizes.lead))
+        note_slot = note.height if note else line_height(self.font(), self._sizes.note)
+        top = max(0.0, (room - lead_slot - note_slot) / 2)
+        if note is not None:
+            lead_slot = max(lead.height, min(lead_slot, room - note.height))
+        caption_leads = self._session.is_presented and bool(self.caption)
+        highlight = self._highlight if self._is_key_step and not caption_leads else ""
+        self.lead.place(lead, top + (lead_slot - lead.height) / 2, highlight)
+        return self.note.place(note, top + lead_slot)
+
+    @property
+    def _is_key_step(self) -> bool:
+        """Whether the sentence of the step is itself the key moment."""
+        moment = self._step.key_moment
+        return moment is not None and moment.step == self._step.number
+
+    @property
+    def _highlight(self) -> str:
+        theme = self._session.theme
+        return blend(theme.window, theme.lit, 0.7)

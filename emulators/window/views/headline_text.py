@@ -49,12 +49,10 @@ def caption_spans(
     caption: Caption, is_answered: bool, theme: Theme, bold: bool, size: float
 ) -> list[Span]:
     """Return a caption, a question or its answer."""
-    if not caption.answer:
-        title, text = "", caption.text
-    elif is_answered:
-        title, text = "Answer: ", caption.answer
-    else:
-        title, text = "Guess first: ", caption.text
+    title = ""
+    if caption.answer:
+        title = "Answer: " if is_answered else "Guess first: "
+    text = caption.answer if caption.answer and is_answered else caption.text
     return [
         Span(f"{STAR} {title}", size, theme.inside, bold=True),
         Span(text, size, theme.text, bold),

@@ -63,7 +63,8 @@ class FilterMenu(QMenu):
 
     def fill(self) -> None:
         """List the devices and the message types of the run."""
-        session, chosen = self._session, self._session.step_filter
+        session = self._session
+        chosen = self._session.step_filter
         self._every_step.setChecked(chosen == StepFilter())
         count = 0 if session.snapshot is None else len(session.snapshot.devices)
         indices = {*range(min(count, _MAX_LISTED_DEVICES)), session.selected_device, chosen.device}

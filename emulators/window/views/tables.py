@@ -138,7 +138,9 @@ class EventTable(TextTable):
         event = self.session.events[item]
         words = words_of(event, self.session.names)
         is_unsaid = event.by_person and not event.begins_step  # "You ask …" says it
-        return str(event.row), f"{seconds(event.time):.6g}", words + " (by you)" * is_unsaid
+        if is_unsaid:
+            words += " (by you)"
+        return str(event.row), f"{seconds(event.time):.6g}", words
 
     def message_of(self, item: int) -> int:
         """Return the number of the message of an event, or 0."""
