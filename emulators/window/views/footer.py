@@ -201,6 +201,7 @@ def _hint_wordings(session: Session, snapshot: Snapshot, is_lecture_view: bool) 
             return "Space goes to the next caption", "Space: next caption"
         return ("B goes back to the last caption",) if snapshot.captions else ()
     act = "Click a device to act" if is_lecture_view else "Right-click a device to act"
+    ask = "a value" if is_lecture_view else "click a value"
     if snapshot.is_waiting:
         return f"The run waits for you. {act}", act
-    return f"{act}, or click a value to ask why", act
+    return f"{act}, or {ask} to ask why", act
