@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from emulators.api.lectures import Event, KeyMoments, Turn, peek
@@ -33,6 +33,7 @@ class MutexMoments(KeyMoments):
     """Finds the key moments of all algorithms of the lecture, each known by its given class."""
 
     def __init__(self) -> None:
+        self._describers: dict[type, Callable[[Turn], Moments]] = {}  # by class of device
         self._askers: list[int] = []  # that wait for the token, in the order of their requests
         self._token_queue: list[int] = []  # as the token was last sent
         self._has_heard_larger: set[int] = set()  # in a bully election
@@ -44,19 +45,21 @@ class MutexMoments(KeyMoments):
 
     def describe(self, turn: Turn) -> Moments:
         """Yield the key moments of the algorithm that the device runs."""
-        device = turn.device
+        device_class = type(turn.device)
+        if device_class not in self._describers:
+            self._describers[device_class] = self._choose_describer(turn.device)
+        return self._describers[device_class](turn)
+
+    def _choose_describer(self, device: object) -> Callable[[Turn], Moments]:
         if peek.is_a(device, "SuzukiKasami"):
-            yield from self._describe_token(turn)
-        elif peek.is_a(device, "Coordinator"):
-            yield from _describe_grant(turn)
-        elif peek.is_a(device, "ChangRoberts"):
-            yield from _describe_ring_election(turn)
-        elif peek.is_a(device, "Bully"):
-            yield from self._describe_bully_election(turn)
-        else:
-            for entry in turn.of_kind("enter"):
-                if sentence := _explain_entry(turn):
-                    yield entry, sentence
+            return self._describe_token
+        if peek.is_a(device, "Coordinator"):
+            return _describe_grant
+        if peek.is_a(device, "ChangRoberts"):
+            return _describe_ring_election
+        if peek.is_a(device, "Bully"):
+            return self._describe_bully_election
+        return _describe_entry
 
     def _describe_token(self, turn: Turn) -> Moments:
         for send in turn.sent():
@@ -117,6 +120,12 @@ def _describe_grant(turn: Turn) -> Moments:
             yield grant, f"device {receiver} gets the grant: no other request is waiting"
         elif queue and queue[0] == receiver:
             yield grant, f"device {receiver} gets the grant: its request arrived first"
+
+
+def _describe_entry(turn: Turn) -> Moments:
+    for entry in turn.of_kind("enter"):
+        if sentence := _explain_entry(turn):
+            yield entry, sentence
 
 
 def _explain_entry(turn: Turn) -> str:

@@ -206,7 +206,7 @@ PICTURE = Picture(
         "Vote": lambda vote: f"{'Leader' if vote.decided else 'Candidate'} {vote.vote}",
     },
     reasons={
-        "state is HELD": "it is in the critical section",
+        "state is HELD": "it holds the lock",
         "state is WANTED": "it has asked to enter itself",
         "state is RELEASED": "it has not asked to enter",
         "mine < theirs": order_of_requests,

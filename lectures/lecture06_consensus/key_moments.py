@@ -83,6 +83,7 @@ class ConsensusMoments(KeyMoments):
         """Say when a majority has accepted a value for the first time."""
         device_count = len(turn.devices)
         answers = {_number(answer): answer for answer in turn.sent("AcceptMessage")}
+        requests = {_number(request): request for request in turn.received("RequestAcceptMessage")}
         for number, answer in answers.items():
             value = str(answer.envelope.field("value"))
             acceptors = self._acceptors[number, value]
@@ -90,7 +91,8 @@ class ConsensusMoments(KeyMoments):
             if 2 * len(acceptors) > device_count and value not in self._chosen_values:
                 self._chosen_values.add(value)
                 reason = f"{len(acceptors)} of {device_count} devices have accepted it"
-                yield answer, f"value {value} is chosen: {reason} under #{number}"
+                sentence = f"value {value} is chosen: {reason} under #{number}"
+                yield requests.get(number, answer), sentence
 
 
 def _describe_rejections(turn: Turn) -> Moments:

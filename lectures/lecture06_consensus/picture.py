@@ -37,22 +37,26 @@ def _paxos(device: object) -> Marks:
         number, value = _number(acceptor, "accepted_id"), peek.attribute(acceptor, "accepted_value")
         values["accepted"] = None if number is None or value is None else f"{value} ({number})"
     values |= _shown(peek.attribute(device, "application"), decided="decision")
-    values |= _shown(proposer, prefers="preference")
-    attempt, promises = (
-        _number(proposer, "proposed_id"),
-        peek.attribute(proposer, "promises", peek.COLLECTIONS),
-    )
-    if attempt is None or promises is None or values.get("decided") is not None:
+    if values.get("decided") is not None:
         return {"values": values}
+    return {"values": values, **_proposer(proposer, peek.number_of_devices(device))}
+
+
+def _proposer(proposer: object, device_count: int) -> Marks:
+    """Return the value that a proposer prefers as its role, and the promises for its attempt."""
+    preference = peek.attribute(proposer, "preference")
+    attempt = _number(proposer, "proposed_id")
+    promises = peek.attribute(proposer, "promises", peek.COLLECTIONS)
     has_proposed = peek.attribute(proposer, "has_proposed", bool)
-    return {
-        "role": f"tries {attempt}"
-        if has_proposed or peek.number_of_devices(device) <= _MOST_IN_A_TABLE
-        else "",
-        "bold": has_proposed,
-        "values": values,
-        "pips": {"promises": (len(promises), peek.number_of_devices(device))},
-    }
+    if device_count > _MOST_IN_A_TABLE and not has_proposed:
+        role = ""  # in a crowd, only those that have come far stand out
+    elif attempt is None:
+        role = "" if preference is None else f"prefers {preference}"
+    else:
+        role = f"tries {attempt}" if preference is None else f"tries {preference} ({attempt})"
+    if attempt is None or promises is None:
+        return {"role": role}
+    return {"role": role, "bold": has_proposed, "pips": {"promises": (len(promises), device_count)}}
 
 
 def _generals(device: object) -> Marks:
@@ -134,7 +138,6 @@ PICTURE = Picture(
         "decided": "{device} decides {value}",
         "accepted": "{device} accepts {value}",
         "promised": "{device} promises {value}",
-        "prefers": "{device} now prefers {value}",
         "promises": "{device} has {value} promises",
         "knows": "{device} learns of {value}",
     },

@@ -28,7 +28,14 @@ Moments = Iterator[tuple[Event, str]]
 Knowledge = frozenset[int]
 """Some updates, each by its position among all updates of the run."""
 
-_UPDATES = ("add", "remove", "write", "increment", "decrement")
+_VERBS = {
+    "add": "adds",
+    "remove": "removes",
+    "write": "writes",
+    "increment": "increments by",
+    "decrement": "decrements by",
+}
+"""By method that updates a replica."""
 
 
 class _Update(NamedTuple):
@@ -59,6 +66,7 @@ class ReplicaMoments(KeyMoments):
         self._known: defaultdict[int, Knowledge] = defaultdict(frozenset)  # by replica
         self._in_transit: dict[int, Knowledge] = {}  # by the serial of a message
         self._is_certain = True  # after a crash, nobody knows what a replica has forgotten
+        self._do_all_agree = False  # as the last key moment says
         self._winning_element: Any = None  # of the last add that has won since all agreed
 
     def read(self, device: Any) -> Any:
@@ -83,10 +91,12 @@ class ReplicaMoments(KeyMoments):
             known = self._known[replica]
             if event.kind == "crash":
                 self._is_certain = False
-            elif event.kind == "invoke" and event.subject[0] in _UPDATES:
+            elif event.kind == "invoke" and event.subject[0] in _VERBS:
                 method, argument, _key = event.subject
                 self._known[replica] = known | {len(self._updates)}
                 self._updates.append(_Update(replica, method, argument, known))
+                if self._is_certain and (sentence := self._explain_update()):
+                    yield event, sentence
             elif event.kind == "send" and event.envelope.is_a("State"):
                 self._in_transit[event.envelope.serial] = known
             elif event.kind == "receive":
@@ -98,6 +108,18 @@ class ReplicaMoments(KeyMoments):
             sentence = self._explain_merge(turn, known_before)
             if sentence:
                 yield merge, sentence
+
+    def _explain_update(self) -> str:
+        """Say that the last update conflicts with one that is unseen, or ends an agreement."""
+        *earlier_updates, update = self._updates
+        has_ended_agreement = self._do_all_agree
+        self._do_all_agree = False
+        action = f"device {update.replica} {_VERBS[update.method]} {in_words(update.argument)}"
+        for number, other in enumerate(earlier_updates):
+            is_opposite = {update.method, other.method} == {"add", "remove"}
+            if is_opposite and other.argument == update.argument and number not in update.past:
+                return f"{action} without having seen device {other.replica}'s {other.method}"
+        return f"{action}, which no other replica knows yet" if has_ended_agreement else ""
 
     def _explain_merge(self, turn: Turn, known_before: Knowledge) -> str:
         """Say which of some concurrent updates wins, or that all replicas agree."""
@@ -164,6 +186,7 @@ class ReplicaMoments(KeyMoments):
         value = _value_of(turn.device)
         if value is None or any(_value_of(device) != value for device in turn.devices):
             return ""
+        self._do_all_agree = True
         agree = f"all replicas show {in_words(value)}"
         element = self._winning_element
         self._winning_element = None

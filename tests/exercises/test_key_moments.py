@@ -136,6 +136,8 @@ CONFLICT = ("request 0 add tea", 12, "isolate 0", "request 0 remove tea", "reque
 
 def test_an_add_wins_over_a_concurrent_remove():
     assert key_moments(SET, *CONFLICT, "heal", 12)[1:] == [
+        "Device 0 removes tea, which no other replica knows yet",
+        "Device 1 adds tea without having seen device 0's remove",
         "Device 1's add of tea wins at device 0: the remove had not seen it",
         "Device 1's add of tea wins: the remove had not seen it",
         "All replicas show {tea}: the add has won over the concurrent remove",
@@ -144,4 +146,14 @@ def test_an_add_wins_over_a_concurrent_remove():
 
 def test_a_set_in_which_the_remove_wins_is_not_said_to_keep_the_add(tmp_path):
     config = edited(SET, tmp_path, "(element, (self.index, self.adds))", "(element, (0, 0))")
-    assert not any("add" in moment for moment in key_moments(config, *CONFLICT, "heal", 12))
+    moments = key_moments(config, *CONFLICT, "heal", 12)
+    assert not any("wins" in moment or "won" in moment for moment in moments)
+
+
+def test_paxos_suggests_the_value_that_a_device_prefers():
+    config, stepper = in_steps(PAXOS)
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.do("live")
+        step = lookahead.step(config, stepper, 0)
+    roles = [mark.text for view in step.devices for mark in view.marks if mark.kind == "role"]
+    assert roles == [f"prefers {request.values[0]}" for request in step.requests]

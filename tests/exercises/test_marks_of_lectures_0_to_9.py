@@ -47,7 +47,7 @@ def shown(lecture, device):
             3,
             {},
             0,
-            {"prefers": "1", "promised": "#2", "accepted": "7 (#2)", "decided": "7"},
+            {"promised": "#2", "accepted": "7 (#2)", "decided": "7"},
         ),
         (7, "Bully", 3, {}, 0, {"role": "follows 2", "follows": (2,)}),
         (7, "Bully", 3, {"settings": {"FAILED": 2}}, 2, {"role": "failed"}),
