@@ -15,15 +15,16 @@ from emulators.base.files import write_atomically
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.dependencies import install_group
 from emulators.bootstrap.required_packages import SetupError
+from emulators.visualization.description import Step
 from emulators.visualization.sentences import plain
 from emulators.visualization.story import Story
 from emulators.window.model.session import Session
 from emulators.window.views.header import Header
 from emulators.window.views.headline import Headline
 from emulators.window.views.network_view import NetworkView
+from emulators.window.views.pictures import EQUAL, WIDE_NETWORK, Pictures
 from emulators.window.views.spacetime_view import SpaceTimeView
 from emulators.window.views.strips import FailureStrip
-from emulators.window.widgets.basic import Card
 from emulators.window.widgets.font_coverage import font_warning, text_painted_by
 from emulators.window.widgets.indexed_image import bytes_of, in_few_colors
 from emulators.window.widgets.theme import LEAST_TYPE, MARGIN, PRESENTATION, palette, sized
@@ -32,8 +33,6 @@ SIZE = QSize(1280, 720)
 MOST_UNCAPTIONED = 30
 """Slides of a run without captions."""
 _DOTS_PER_INCH = 96
-_USUAL, _WIDE, _DIAGRAM = 12, 21, 14
-"""Shares of the width for the network, for a crowded one, and for the diagram."""
 _GLANCE, _PER_CHARACTER, _BEFORE_REPEATING = 1200, 35, 2000
 """Milliseconds for which a frame is shown: for its picture, for its words, and for the last."""
 
@@ -56,38 +55,48 @@ class Slide(QWidget):
         self.legend.setWordWrap(True)
         self.legend.setContentsMargins(MARGIN, 4, MARGIN, 0)
         self.legend.setFont(sized(self.font(), LEAST_TYPE))
-        network = NetworkView(session)
-        pictures = QHBoxLayout()
-        pictures.setContentsMargins(MARGIN, 2, MARGIN, 0)
-        pictures.setSpacing(8)
-        pictures.addWidget(Card(network), _USUAL)
-        pictures.addWidget(Card(SpaceTimeView(session)), _DIAGRAM)
+        self.network, self.spacetime = NetworkView(session), SpaceTimeView(session)
+        self.pictures = Pictures(session, self.network, self.spacetime)
+        self.pictures.show_lecture_view(True)
+        self.pictures.share_width(EQUAL)
+        self.pictures.hide_grip()
+        middle = QHBoxLayout()
+        middle.setContentsMargins(MARGIN, 2, MARGIN, 0)
+        middle.addWidget(self.pictures)
         layout = QVBoxLayout(self)
         layout.setContentsMargins(0, 0, 0, MARGIN)
         layout.setSpacing(0)
         layout.setSizeConstraint(QVBoxLayout.SizeConstraint.SetNoConstraint)
         for part in (Header(session), self.headline, FailureStrip(session)):
             layout.addWidget(part)
-        layout.addLayout(pictures, 1)
+        layout.addLayout(middle, 1)
         layout.addWidget(self.legend)
         self.show()
-        if any(crowding := self._crowding(network)):
-            pictures.setStretch(0, _WIDE)  # on all slides, and only if that helps
-            if self._crowding(network) >= crowding:
-                pictures.setStretch(0, _USUAL)
+        if any(crowding := self._crowding()):
+            self.pictures.share_width(WIDE_NETWORK)  # on all slides, and only if that helps
+            if self._crowding() >= crowding:
+                self.pictures.share_width(EQUAL)
 
-    def _crowding(self, network: NetworkView) -> tuple[int, int]:
+    def _crowding(self) -> tuple[int, int]:
         """Return how much the network folds on all slides, and on how many it is crowded."""
-        seen = [(network.picture, network.is_crowded) for _ in self.each()]
-        folded = sum(picture.folded for picture, _ in seen if picture is not None)
-        return folded, sum(is_crowded for _, is_crowded in seen)
+        folded = crowded = 0
+        for _ in self.each():
+            if self.network.picture and self.network.is_crowded:
+                folded += self.network.picture.folded
+                crowded += 1
+        return folded, crowded
 
     def each(self) -> Iterator[str]:
         """Show one slide after the other, and yield the words of each."""
         session = self.session
         assert session.story is not None
-        for position, is_answer in _moments(session.story):
-            session.request(*(("step",) if is_answer else ("go_to", position)))
+        shown_step = None
+        for number in _slide_steps(session.story):
+            if number == shown_step:
+                session.step()  # to the answer, or to the step's next caption
+            else:
+                session.request("go_to", number)
+            shown_step = number
             self._settle()
             assert session.snapshot is not None
             step = session.snapshot.step
@@ -102,20 +111,30 @@ class Slide(QWidget):
             QCoreApplication.sendPostedEvents(None, kind.value)
 
 
-def _moments(story: Story) -> list[tuple[int, bool]]:
-    """Return the step of each slide, and whether it answers the question of the slide before."""
+def _slide_steps(story: Story) -> list[int]:
+    """Return the step of each slide. A question has one slide, and its answer the next.
+
+    Without captions, the slides show the key moments and a sample of the other steps.
+    """
     if story.captions:
-        return [
-            (caption.step, is_answer)
-            for caption in story.captions
-            for is_answer in (False, True)[: 1 + bool(caption.answer)]
-        ]
+        numbers = []
+        for caption in story.captions:
+            numbers.append(caption.step)
+            if caption.answer:
+                numbers.append(caption.step)
+        return numbers
     first, *inner = story.steps
-    changing = [step for step in inner if step.changes_mark] or inner
-    spread = changing[:: len(changing) // (MOST_UNCAPTIONED - 3) + 1]
     focused = [step for step in inner if step.is_focused][:1]
-    numbers = {step.number for step in (first, *spread, *focused, story.steps[-1])}
-    return [(number, False) for number in sorted(numbers)]
+    key_steps = [step for step in inner if step.key_moment and step.key_moment.step == step.number]
+    room = MOST_UNCAPTIONED - 3  # besides the first step, the last, and that of a failure
+    key_steps = _sample(key_steps, room // 2)
+    changing = [step for step in inner if step.changes_mark] or inner
+    others = _sample(changing, room - len(key_steps))
+    return sorted({step.number for step in (first, *key_steps, *others, *focused, story.steps[-1])})
+
+
+def _sample(steps: list[Step], limit: int) -> list[Step]:
+    return steps[:: len(steps) // limit + 1]
 
 
 def write_slides(story: Story, path: Path, theme: str = "light") -> str:
@@ -134,8 +153,9 @@ def write_slides(story: Story, path: Path, theme: str = "light") -> str:
         raise UsageError(f"cannot write {path}: {error.strerror}") from None
     remarks = [font_warning(path.name, text)]
     if not story.captions:
+        count = len(_slide_steps(story))
         remarks.append(
-            f"the run has no bookmarks, so {path.name} shows {len(_moments(story))} of its steps, "
+            f"the run has no bookmarks, so {path.name} shows {count} of its steps, "
             "from the first to the last; bookmark steps to choose them yourself"
         )
     return "; also, ".join(filter(None, remarks))

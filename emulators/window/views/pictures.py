@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from PyQt6.QtCore import QMargins, QRectF, Qt
-from PyQt6.QtGui import QPainter, QPaintEvent, QResizeEvent
+from PyQt6.QtGui import QPainter, QPaintEvent, QRegion, QResizeEvent
 from PyQt6.QtWidgets import QWIDGETSIZE_MAX, QHBoxLayout, QSplitter, QWidget
 
 from emulators.visualization.network.lane_table import LaneTable
@@ -84,6 +84,11 @@ class Pictures(QSplitter):
         self._is_lecture_view = on
         self._network.opens_menu_at_once = on
         self._offer_table()
+
+    def hide_grip(self) -> None:
+        """Leave the gap between the cards empty, for a picture that nobody can drag."""
+        if (handle := self.handle(1)) is not None:
+            handle.setMask(QRegion(-1, -1, 1, 1))
 
     def share_width(self, shares: Shares) -> None:
         """Divide the width between network and diagram. The same shares leave it as it is."""

@@ -1,0 +1,59 @@
+"""The devices in all steps of all captioned runs, at the sizes that a window gives them."""
+
+from contextlib import closing
+
+import pytest
+
+from emulators.course.catalog import current_course
+from emulators.export.captioned_run import captioned_run
+from emulators.visualization.network.lane_table import LaneTable
+from tests.framework.visualization.networks import crossed_marks, defects_of
+from tests.framework.window.walking import go_to, window
+
+WITH_NETWORK = {1, 2, 10, 11, 12, 16}
+"""The lectures whose captioned runs have a topology or a tree of blocks."""
+SIZES = {"1280x720": (1280, 720), "scale 2": (960, 540)}
+
+
+def each_step(lecture, size, is_lecture_view):
+    """Go through a captioned run, and yield the window at each step."""
+    story = captioned_run(current_course()[lecture])
+    with closing(window(story)) as shown:
+        shown.resize(*SIZES[size])
+        shown.show_lecture_view(is_lecture_view)
+        shown.setUpdatesEnabled(False)  # Painting would take most of the time.
+        for step in story.steps:
+            go_to(shown, step.number)
+            yield shown
+
+
+def assert_readable(shown):
+    view, step = shown.network, shown.session.snapshot.position
+    assert view.em >= 16
+    frame = view.frame.grown(0.03)
+    assert defects_of(view.picture, (frame.width, frame.height)) == [], f"at step {step}"
+    assert crossed_marks(view.picture) == [], f"at step {step}"
+
+
+@pytest.mark.content
+@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("lecture", range(21))
+def test_the_lecture_view_has_no_overlapping_or_clipped_text_and_keeps_still(lecture, size):
+    layouts = set()
+    for shown in each_step(lecture, size, is_lecture_view=True):
+        assert_readable(shown)
+        view = shown.network
+        assert isinstance(view.picture, LaneTable) == (lecture not in WITH_NETWORK)
+        if view.shows_table:
+            heights = sorted(round(view.em * center.y) for center in view.picture.centers)
+            layouts.add((view.width(), view.em, *heights))
+    assert len(layouts) <= 1
+
+
+@pytest.mark.content
+@pytest.mark.sampled_in_ci(every=7)
+@pytest.mark.parametrize("size", SIZES)
+@pytest.mark.parametrize("lecture", range(21))
+def test_the_full_view_has_no_overlapping_or_clipped_text(lecture, size):
+    for shown in each_step(lecture, size, is_lecture_view=False):
+        assert_readable(shown)
