@@ -101,16 +101,19 @@ export class LinkLayout {
     const others = this.centers.length <= MOST_DISCS ? this.centers : [];
     const near = others.filter((center) => center !== start && center !== end && distanceToLine(center, start, end) < 5);
     const controls = bends.map((bend) => along(line, 0.5, bend));
-    const [cards, clear] = [used ? this.sheet.written : [], [] as Point[]];
+    const cards = used ? this.sheet.written : [];
+    let [best, leastCost] = [controls[0]!, Infinity];
     for (const control of controls) {
-      if (used?.some((other) => distance(control, other) < 1)) continue;
       const lines = linesOf([start, control, end]);
       if (!isInside(around(along([start, control, end], 0.5), 0.4, 0.4), this.sheet.frame) ||
         near.some((center) => lines.some((line) => distanceToLine(center, ...line) <= this.radius + 0.15))) continue;
-      if (!cards.some((card) => lines.some((line) => crosses(line, card)))) return control;
-      clear.push(control);
+      let cost = 0;
+      if (cards.some((card) => lines.some((line) => crosses(line, card)))) cost += 2;
+      if (used?.some((other) => distance(control, other) < 1)) cost += 1;
+      if (cost === 0) return control;
+      if (cost < leastCost) [best, leastCost] = [control, cost];
     }
-    return clear[0] ?? controls[0]!;
+    return best;
   }
 
   private line(link: Link): Way {

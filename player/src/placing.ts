@@ -73,10 +73,19 @@ function cardSize({ radius, room: [wide = 5, high = LINE] }: Stage, frame: Box):
   return [wide, max(LINE, min(high, MARGIN * frame[3] - radius - RIM - 0.2))];
 }
 
-export function linesOf({ channels, room, ring }: Stage, centers: Point[], [x = 0, y = 0, radius]: number[]): Line[] {
-  if (!radius) return (room.length ? channels : []).map(({ source, destination }) => [centers[source]!, centers[destination]!]);
+/** Return the channels, and the ways on which a device without any may send to the others. */
+function channelLines({ channels, room, groups }: Stage, centers: Point[]): Line[] {
+  const pairs = (room.length ? channels : []).map(({ source, destination }) => [source, destination]);
+  const linked = new Set(pairs.flat());
+  const unlinked = groups.length ? [] : [...centers.keys()].filter((device) => !linked.has(device));
+  for (const device of unlinked) pairs.push(...[...linked].map((other) => [device, other]));
+  return pairs.map(([source, destination]) => [centers[source!]!, centers[destination!]!]);
+}
+
+export function linesOf(stage: Stage, centers: Point[], [x = 0, y = 0, radius]: number[]): Line[] {
+  if (!radius) return channelLines(stage, centers);
   const edge = Array.from({ length: 19 }, (_, turn): Point => [x + radius * Math.sin(turn / 3), y + radius * Math.cos(turn / 3)]);
-  return [...edge, ...centers.filter((_, index) => !ring.includes(index))].map((end) => [[x, y], end]);
+  return [...edge, ...centers.filter((_, index) => !stage.ring.includes(index))].map((end) => [[x, y], end]);
 }
 
 export function sidesOf(stage: Stage, centers: Point[], frame: Box, ring: number[]): [sides: Point[][], worth: number] {

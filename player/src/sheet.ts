@@ -51,7 +51,7 @@ export class Sheet {
   write(rows: Rows, box: Box, align = 0, owner?: number): void {
     let y = box[1];
     for (const { shapes, width, height } of rows) {
-      const ground: Shape = { kind: "box", at: [0, 0, width, height, 0.3], fill: "surface", opacity: 0.85 };
+      const ground: Shape = { kind: "box", at: [0, 0, width, height + LEADING, 0.3], fill: "surface" };
       this.front.push({ shapes: [ground, ...shapes], at: [box[0] + align * (box[2] - width), y], owner });
       y += height + LEADING;
     }

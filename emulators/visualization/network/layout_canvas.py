@@ -59,10 +59,10 @@ class Sheet:
         self.taken.append(Box(x, y, tile.width, tile.height))
 
     def write(self, rows: Rows, box: Box, align: float = 0.0, owner: int = -1) -> None:
-        """Put rows into a box, on a ground that lines hardly show through."""
+        """Put rows into a box, on a ground that hides the lines behind them."""
         y = box.y
         for row in rows:
-            ground = Shape("box", (0, 0, row.width, row.height, 0.3), fill="surface", opacity=0.85)
+            ground = Shape("box", (0, 0, row.width, row.height + LEADING, 0.3), fill="surface")
             at = Point(box.x + align * (box.width - row.width), y)
             self.front.append(Piece((ground, *row.shapes), at, owner=owner))
             y += row.height + LEADING

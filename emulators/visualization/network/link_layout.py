@@ -174,26 +174,33 @@ class LinkLayout:
         return Way(start.towards(control, rim), control, end.towards(control, rim))
 
     def _around(self, line: Way, bends: Sequence[float], used: Sequence[Point] | None) -> Point:
-        """Return the control point of a way that passes no other disc, and if it can no card."""
+        """Return the control point of a way that passes no other disc.
+
+        If it can, the way crosses no card, and after that it keeps off the ways that are `used`.
+        """
         start, _, end = line
         others = self._centers if len(self._centers) <= MOST_DISCS else ()
         near = [c for c in others if c not in (start, end) and distance_to_line(c, start, end) < 5]
         controls = [line.at(0.5, bend) for bend in bends]
-        cards, clear = () if used is None else self._sheet.written, []
+        cards = () if used is None else self._sheet.written
+        best, least_cost = controls[0], math.inf
         for control in controls:
-            if any(math.dist(control, other) < 1 for other in used or ()):
-                continue
             way = Way(start, control, end)
             lines = way.lines
-            if Box.around(way.at(0.5), 0.4, 0.4).is_inside(self._sheet.frame) and all(
-                distance_to_line(center, *line) > self._radius + 0.15
-                for center in near
-                for line in lines
-            ):
-                if not any(crosses(line, card) for card in cards for line in lines):
-                    return control
-                clear.append(control)
-        return (clear or controls)[0]
+            gaps = (distance_to_line(center, *part) for center in near for part in lines)
+            is_inside = Box.around(way.at(0.5), 0.4, 0.4).is_inside(self._sheet.frame)
+            if not is_inside or any(gap <= self._radius + 0.15 for gap in gaps):
+                continue
+            cost = 0
+            if any(crosses(part, card) for card in cards for part in lines):
+                cost += 2
+            if any(math.dist(control, other) < 1 for other in used or ()):
+                cost += 1
+            if cost == 0:
+                return control
+            if cost < least_cost:
+                best, least_cost = control, cost
+        return best
 
     def _line(self, link: Link) -> Way:
         """Draw a link with its head, and return its way."""

@@ -136,10 +136,17 @@ def _card_size(stage: Stage, frame: Box) -> tuple[float, float]:
 def lines_of(stage: Stage, centers: Sequence[Point], ring: Sequence[float]) -> list[Line]:
     """Return the lines from which cards keep away: the channels, or else those from the middle
     of a ring to its edge and to the devices outside.
+
+    A device that has no channels, such as an observer, may send to any other.
     """
     if not ring:
         links = stage.channels if stage.room else ()
-        return [(centers[link.source], centers[link.destination]) for link in links]
+        pairs = [(link.source, link.destination) for link in links]
+        linked = sorted({device for pair in pairs for device in pair})
+        # The channels between the groups of a partition are missing, but carry no messages.
+        unlinked = [] if stage.groups else [at for at in range(len(centers)) if at not in linked]
+        pairs += itertools.product(unlinked, linked)
+        return [(centers[source], centers[destination]) for source, destination in pairs]
     x, y, radius = ring
     ends = ((radius * math.sin(turn / 3), radius * math.cos(turn / 3)) for turn in range(19))
     outside = (center for index, center in enumerate(centers) if index not in stage.ring)

@@ -231,5 +231,5 @@ def _demand_of_cells(mark: Mark, lines: int, with_spare_room: bool) -> Demand:
         wanted += folded_start + folded_end
     if mark.replaced and not with_spare_room:
         wanted += _ROOM_FOR_REPLACED
-    least = pitch + folded_start + folded_end
+    least = pitch + room_for_folded_start(length) + room_for(f"+{length}")
     return Demand(min(least, wanted), wanted)

@@ -28,6 +28,8 @@ _USUALLY, _NO_ROOM, _AT_ERROR = "usually", "without room", "at an error"
 _LEAST_PART = 6
 """Lines to which diagrams, answer and lists shrink, so that a window stays within its screen."""
 _SHOWN_OR_HIDDEN = (QEvent.Type.ShowToParent, QEvent.Type.HideToParent)
+_NARROW = 70
+"""Width, in sizes of the letters, of which a half is too little for a crowded network."""
 _ROOMY = 56
 """Height of a window, in lines, that has room for an answer beside state and code."""
 
@@ -143,14 +145,15 @@ class MainArea(QSplitter):
         return _NO_ROOM if self._needs_room else _USUALLY
 
     def make_room(self) -> None:
-        """Fold state and code away while the diagram needs their room. In a presentation, or
-        above an answer, a crowded network takes width from the diagram.
+        """Fold state and code away while the diagram needs their room. In a presentation, above
+        an answer, or in a narrow lecture view, a crowded network takes width from the diagram.
         """
         is_wanted = self._wants_side
         self._actions["side"].setChecked(is_wanted)
         self.side.setVisible(is_wanted and not self.pictures.isHidden())
         is_tight = self._actions["present"].isChecked() or self._questions.answer is not None
-        if self._is_crowded and is_tight and not is_wanted:
+        is_narrow = self.is_lecture_view and self.width() < _NARROW * LEAST_TYPE
+        if self._is_crowded and (is_tight or is_narrow) and not is_wanted:
             self.pictures.share_width(WIDE_NETWORK)
         else:
             self.pictures.share_width(EQUAL if self.is_lecture_view else USUAL)

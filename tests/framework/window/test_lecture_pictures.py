@@ -30,9 +30,9 @@ def each_step(lecture, size, is_lecture_view):
 def assert_readable(shown):
     view, step = shown.network, shown.session.snapshot.position
     assert view.em >= 16
-    frame = view.frame.grown(0.03)
-    assert defects_of(view.picture, (frame.width, frame.height)) == [], f"at step {step}"
-    assert crossed_marks(view.picture) == [], f"at step {step}"
+    assert defects_of(view.picture, view.frame[2:]) == [], f"at step {step}"
+    if shown.width() >= 1280:  # In a smaller network, an arrow may have to pass behind a text.
+        assert crossed_marks(view.picture) == [], f"at step {step}"
 
 
 @pytest.mark.content
