@@ -77,7 +77,7 @@ def fit_table(
 
 
 class LaneTable(DevicePicture):
-    """A table in a frame of some `height`. It is as wide as it needs to be: `width`.
+    """A table in a frame of some `height`. Its `size` has the `width` that it needs.
 
     The `selected` device has a frame around its row. `timers` are shown as they are at a `time`.
     """
@@ -94,7 +94,8 @@ class LaneTable(DevicePicture):
         can_heal: bool = False,
     ) -> None:
         self.width = table_width(board, table)
-        super().__init__(Sheet(Box(0, 0, self.width, height)), board.radius, timers)
+        self.size = self.width, height
+        super().__init__(Sheet(Box(0, 0, *self.size)), board.radius, timers)
         self.folded = table.folded
         self._board, self._table = board, table
         self._left = 2 * (board.radius + _DISC_MARGIN)

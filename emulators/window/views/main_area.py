@@ -59,6 +59,7 @@ class MainArea(QSplitter):
         self.is_lecture_view = False
         self._side_wishes: dict[str, bool] = {}
         self._is_crowded = False
+        self._side_spans_both = False
         self._open_panes: list[QWidget] = []
         self.pictures = Pictures(session, network, spacetime)
         self.diagram, self.side = self.pictures.diagram, Card(inspector)
@@ -163,8 +164,10 @@ class MainArea(QSplitter):
     def _place_side(self) -> None:
         """Keep state and code out of the way of lanes that may continue the rows of a table."""
         spans_both = self._network.lane_board is not None
-        if spans_both == (self.side.parentWidget() is self):
+        if spans_both == self._side_spans_both:
             return
+        # Set first: moving the pane resizes the network, which calls this method again.
+        self._side_spans_both = spans_both
         if spans_both:
             self.insertWidget(1, self.side)
             self.setStretchFactor(1, 1)

@@ -74,7 +74,8 @@ class NetworkView(NetworkCanvas):
         self._press: _Press | None = None
         self._pointed = NONE
         self._on_message = False
-        describe_widget(self, "Network", _ABOUT)
+        self._name = "Network"
+        describe_widget(self, self._name, _ABOUT)
         self.setWhatsThis(
             "Click a device to act on it, a message to deliver it, or a value to ask why. The left "
             "and right arrow keys select a device, and up and down select a message; X opens its "
@@ -88,7 +89,8 @@ class NetworkView(NetworkCanvas):
         """Compute the layout again, and repaint."""
         super().refresh()
         name, about = ("Devices", _ABOUT_TABLE) if self.shows_table else ("Network", _ABOUT)
-        if name != self.accessibleName():
+        if name != self._name:  # The window adds each step to the accessible name.
+            self._name = name
             self.setAccessibleName(name)
         self.setAccessibleDescription(self._text_of(*self._chosen()) or about)
 

@@ -19,6 +19,7 @@ from emulators.visualization.description import DeviceView, EventRow, Failure, F
 from emulators.visualization.drawing import text_width
 from emulators.visualization.marks import compared, marks_of
 from emulators.visualization.network.board import Boards
+from emulators.visualization.network.lane_table import LaneTable, fit_table
 from emulators.visualization.network.layout import NetworkPicture, positions
 from emulators.visualization.network.layout_canvas import crosses
 from emulators.visualization.network.link_layout import Flight, Way
@@ -29,6 +30,8 @@ from emulators.visualization.tiles import shifted
 
 HALLS = [(32.2, 27.0), (35.4, 33.0), (42.0, 41.0)]
 """Sizes of the frame in em: in the page and the window at 1280 x 720, and at 1920 x 1080."""
+CARDS = [(1232, 465), (912, 289), (1872, 800)]
+"""Sizes of the lecture view's card in pixels: at 1280 x 720, at scale 2, and at 1920 x 1080."""
 ARRANGEMENTS = ["circle", "row", "column", "grid", "map", "ring"]
 WORDS = ["A", "x=17", "leader", "candidate", "4: blue", "a rather long text, with W and M in it"]
 
@@ -114,6 +117,11 @@ def picture_of(step, rows=(), flights=(), size=HALLS[1], **options):
     pills = [pill_of(event.text, event.marks, len(step.devices)) for event in rows]
     board = Boards().of(step, rows, len(flights))
     return NetworkPicture(board, size, flights, pills.__getitem__, rows=step.rows, **options)
+
+
+def lane_table_of(board, card, **options):
+    em, table = fit_table(board, *card, 16, 16)
+    return LaneTable(board, table, card[1] / em, **options)
 
 
 def shapes(picture, **wanted):

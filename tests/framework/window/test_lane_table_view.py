@@ -1,0 +1,151 @@
+"""The table of the lecture view in a window: its lanes, its mouse and keys, and the panes below."""
+
+from contextlib import closing
+
+import pytest
+from msgspec.structs import replace
+from PyQt6.QtCore import QCoreApplication, QPoint, Qt
+from PyQt6.QtTest import QTest
+from PyQt6.QtWidgets import QApplication
+
+from emulators.course.catalog import current_course
+from emulators.export.captioned_run import captioned_run
+from emulators.properties import subjects
+from emulators.runs.run import RunConfig
+from emulators.visualization.story import Caption
+from emulators.window.slides import Slide
+from tests.framework.visualization.networks import defects_of, texts
+from tests.framework.window.acting import LEFT, at, device, done, draw, heal, splits
+from tests.framework.window.walking import SOLUTIONS, Heard, go_to, sending, settled, window
+
+
+def laid_out(shown, size=None):
+    if size:
+        shown.resize(*size)
+    for _ in range(3):
+        QCoreApplication.processEvents()
+    return shown
+
+
+@pytest.fixture
+def own(opened):
+    """The lecture view of a student's program without marks, after some steps."""
+    shown = opened(devices=4)
+    shown.show_lecture_view(True)
+    go_to(shown, 10)
+    return laid_out(shown)
+
+
+@pytest.fixture
+def raft(app):
+    """The lecture view of the reference solution of Raft, with six devices."""
+    config = RunConfig(18, "Replication", "stepping", 6, 1, exercises=SOLUTIONS)
+    with closing(window(config)) as shown:
+        shown.show_lecture_view(True)
+        yield laid_out(shown)
+
+
+def assert_lanes_continue_rows(view, diagram, top_level):
+    grid = diagram.grid()
+    for index, center in enumerate(view.picture.centers):
+        row_end = view.mapTo(top_level, QPoint(view.width(), round(view.em * center.y)))
+        lane_y = round(diagram.em * grid.y(index))
+        lane_start = diagram.surface.mapTo(top_level, QPoint(0, lane_y))
+        assert (row_end - lane_start).manhattanLength() <= 1
+
+
+@pytest.mark.parametrize("size", [(1280, 720), (960, 540), (1920, 1080)])
+def test_each_lane_begins_where_its_row_ends(own, size):
+    laid_out(own, size)
+    assert_lanes_continue_rows(own.network, own.spacetime, own)
+    assert own.network.width() <= 0.52 * own.pictures.width()
+
+
+def test_a_line_between_rows_partitions_them_and_heal_ends_that(own):
+    (x, above), (_, below) = own.network.picture.centers[:2]
+    draw(own, (x - 1, (above + below) / 2), (x + 6, (above + below) / 2))
+    assert splits(own) == (((0,), (1, 2, 3)),)
+    heal(own)
+    assert splits(own) == ()
+
+
+def test_rows_and_lanes_change_their_order_together_at_a_partition(own):
+    own.session.request("act_as_typed", "partition 0 2 | 1 3")
+    done(own)
+    centers = own.network.picture.centers
+    assert sorted(range(4), key=lambda index: centers[index].y) == [0, 2, 1, 3]
+    assert_lanes_continue_rows(own.network, own.spacetime, own)
+    for _ in range(2):
+        QTest.keyClick(own.network, Qt.Key.Key_Right)
+    assert own.session.selected_device == 2
+
+
+def test_one_click_on_a_device_opens_its_menu(own):
+    QTest.mouseClick(own.network, LEFT, pos=device(own, 2))
+    menu = QApplication.activePopupWidget()
+    assert (menu.title(), own.session.selected_device) == ("device 2", 2)
+    menu.close()
+
+
+def test_without_marks_the_table_has_the_attributes_that_change_and_a_click_asks_why(own):
+    assert {"heard", "leader"} <= set(texts(own.network.picture))
+    asked = Heard(own.session.asked)
+    areas = own.network.picture.mark_areas()
+    area = next(area for area, owner, name in areas if (owner, name) == (1, "heard"))
+    QTest.mouseClick(own.network, LEFT, pos=at(own, *area.center))
+    settled(own.session)
+    assert asked.values == [subjects.Subject(subjects.VALUE, 1, ("heard",))]
+
+
+def test_a_students_program_opens_with_its_code_below_both_pictures(own):
+    assert own.side.isVisible()
+    assert own.side.width() == own.pictures.width()
+    assert own.pictures.height() > own.side.height()
+
+
+def test_the_full_view_has_the_network_again(own):
+    own.show_lecture_view(False)
+    laid_out(own)
+    assert not own.network.shows_table
+    assert own.network.width() > 0.4 * own.pictures.width()
+    assert own.side.width() == own.area.diagram.width()
+
+
+def test_devices_that_have_no_room_for_rows_are_a_network(opened):
+    shown = opened(sending((0, 1, "one")), devices=12)
+    shown.show_lecture_view(True)
+    assert laid_out(shown, (1280, 720)).network.shows_table
+    assert not laid_out(shown, (960, 540)).network.shows_table
+
+
+@pytest.mark.slow
+def test_a_reference_solution_shows_state_and_code_only_when_asked(raft):
+    assert not raft.side.isVisible()
+    raft.session.show_code(True)
+    assert raft.side.isVisible()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("pane", ["answer", "lists"])
+def test_at_scale_2_a_pane_leaves_all_servers_their_terms(raft, pane):
+    go_to(laid_out(raft, (960, 540)), 20)
+    if pane == "answer":
+        raft.session.ask("0 term")
+        settled(raft.session)
+    else:
+        raft.actions_table["bottom"].setChecked(True)
+    view = laid_out(raft).network
+    assert getattr(raft.area, pane).isVisible()
+    assert [name for _, _, name in view.picture.mark_areas()].count("term") == 5
+    assert defects_of(view.picture, view.frame[2:]) == []
+    assert_lanes_continue_rows(view, raft.spacetime, raft)
+
+
+@pytest.mark.slow
+def test_slides_have_the_table_and_keep_an_answer_for_its_own_page(app):
+    captions = (Caption(2, "Guess", "The answer"), Caption(2, "Besides"), Caption(5, "Later"))
+    story = replace(captioned_run(current_course()[19]), captions=captions)
+    with closing(Slide(story, "light")) as slide:
+        pages = ["The answer" in words for words in slide.each()]
+        assert pages == [False, True, False, False]
+        assert_lanes_continue_rows(slide.network, slide.spacetime, slide)
