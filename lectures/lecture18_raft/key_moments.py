@@ -75,7 +75,8 @@ class RaftMoments(KeyMoments):
         yield from self._describe_overwriting(turn)
 
     def _describe_election(self, turn: Turn) -> Moments:
-        before, after = turn.before, turn.after
+        before = turn.before
+        after = turn.after
         receipts = turn.received()
         for vote in turn.received("Vote"):
             if vote.envelope.field("granted") and vote.envelope.field("term") == after.term:

@@ -91,12 +91,8 @@ class ReplicaMoments(KeyMoments):
             known = self._known[replica]
             if event.kind == "crash":
                 self._is_certain = False
-            elif event.kind == "invoke" and event.subject[0] in _VERBS:
-                method, argument, _key = event.subject
-                self._known[replica] = known | {len(self._updates)}
-                self._updates.append(_Update(replica, method, argument, known))
-                if self._is_certain and (sentence := self._explain_update()):
-                    yield event, sentence
+            elif event.kind == "invoke":
+                yield from self._describe_operation(event)
             elif event.kind == "send" and event.envelope.is_a("State"):
                 self._in_transit[event.envelope.serial] = known
             elif event.kind == "receive":
@@ -108,6 +104,16 @@ class ReplicaMoments(KeyMoments):
             sentence = self._explain_merge(turn, known_before)
             if sentence:
                 yield merge, sentence
+
+    def _describe_operation(self, invocation: Event) -> Moments:
+        method, argument, _key = invocation.subject
+        if method not in _VERBS:
+            return
+        known = self._known[invocation.device]
+        self._known[invocation.device] = known | {len(self._updates)}
+        self._updates.append(_Update(invocation.device, method, argument, known))
+        if self._is_certain and (sentence := self._explain_update()):
+            yield invocation, sentence
 
     def _explain_update(self) -> str:
         """Say that the last update conflicts with one that is unseen, or ends an agreement."""
