@@ -36,7 +36,8 @@ class WhyLine(msgspec.Struct, frozen=True):
 
     `device` has run it in the step with the number `step`. In the explanation of a failure, a line
     `is_marked` only if it raised the exception, or if ``grade --locate`` has confirmed it. In the
-    answer to a question, it is the line that the answer names.
+    answer to a question, it is the line that the answer names. The `summary` says what the line
+    has changed, sent or checked, for a reader who does not see its code.
     """
 
     file: str
@@ -47,6 +48,7 @@ class WhyLine(msgspec.Struct, frozen=True):
     is_marked: bool = False
     device: int | None = None
     step: int = 0
+    summary: str = ""
 
 
 class Why(msgspec.Struct, frozen=True):
@@ -91,6 +93,16 @@ class Why(msgspec.Struct, frozen=True):
     def from_dict(cls, plain: Mapping[str, Any]) -> Why:
         """Return the answer that `as_dict` has given. Raises `msgspec.ValidationError`."""
         return msgspec.convert(plain, cls)
+
+    def without_code(self) -> Why:
+        """Return the explanation without code. Each step tells what its lines have done."""
+        steps = []
+        for step, lines in self.timeline():
+            if step is not None:
+                effects = [step.effect, *(line.summary for line in lines)]
+                effect = "; ".join(dict.fromkeys(filter(None, effects)))
+                steps.append(msgspec.structs.replace(step, effect=effect, lines=()))
+        return msgspec.structs.replace(self, steps=tuple(steps), lines=())
 
     def timeline(self) -> list[tuple[WhyStep | None, list[WhyLine]]]:
         """Return each step with its lines. Lines that belong to no step come first, with None."""

@@ -31,6 +31,11 @@ def effect_of(execution: Execution, names: Names = NO_NAMES) -> str:
     return "; ".join(_Line(execution, names).facts())
 
 
+def summary_of(execution: Execution, names: Names = NO_NAMES) -> str:
+    """Return what an execution has changed, sent or checked, for a reader who sees no code."""
+    return _Line(execution, names).summary()
+
+
 class _Line:
     """The words for one execution. `_said` has the expressions whose values they show."""
 
@@ -54,6 +59,23 @@ class _Line:
                 named.append(pair)
         used = ", ".join(named)
         return f"with {used}: {fact}" if used and fact else fact or used
+
+    def summary(self) -> str:
+        if effects := "; ".join([*self._written(), *self._sent()]):
+            return effects
+        if self._statement.kind is not Kind.TEST:
+            return ""
+        variables = [
+            node
+            for node, value in self._values.items()
+            if _is_dotted_name(node) and _is_informative(node, value) and self._shown(node)
+        ]
+        owners = {node.value for node in variables if isinstance(node, ast.Attribute)}
+        pairs = [
+            f"{_short(node)} = {self._shown(node)}" for node in variables if node not in owners
+        ]
+        checked = ", ".join(list(dict.fromkeys(pairs))[:_MOST_NAMED])
+        return f"checks {checked}" if checked else ""
 
     def facts(self) -> Iterator[str]:
         """Return what the execution has found or done."""
@@ -88,11 +110,9 @@ class _Line:
         ):
             return f"{compared} is {outcome}"
         facts = ", ".join(filter(None, self._reasons(test, outcome)))
-        return (
-            f"{outcome}: {facts}"
-            if facts and isinstance(test, (ast.BoolOp, ast.UnaryOp, ast.Compare))
-            else str(outcome)
-        )
+        if not facts or not isinstance(test, (ast.BoolOp, ast.UnaryOp, ast.Compare)):
+            return str(outcome)
+        return f"holds, as {facts}" if outcome else f"does not hold, as {facts}"
 
     def _last_turn(self) -> Iterator[str]:
         """Return the last comparison in an ``all`` or ``any``: the one that has ended it."""
@@ -327,6 +347,12 @@ def _short(node: ast.AST) -> str:
     if len(text) > 30 and isinstance(node, ast.Call):
         return f"{called_name(node)}(…)"
     return text if len(text) <= 40 else f"{text[:39]}…"
+
+
+def _is_dotted_name(node: ast.AST) -> bool:
+    while isinstance(node, ast.Attribute):
+        node = node.value
+    return isinstance(node, ast.Name)
 
 
 def _is_literal(node: ast.AST | None) -> bool:

@@ -14,7 +14,7 @@ from emulators.events.scalar_text import cut_text
 from emulators.explanation.answer import WhyLine
 from emulators.explanation.executions import Execution
 from emulators.explanation.history import History
-from emulators.explanation.line_text import effect_of, values_of
+from emulators.explanation.line_text import effect_of, summary_of, values_of
 from emulators.explanation.statements import Statement
 
 MAX_LINES_PER_STEP = 3
@@ -61,6 +61,7 @@ def list_lines(
         values = _values_of_line(finished, history.names)
         if any(_leads_into_else(other, executions) for other in ending):
             values += ", so the else branch runs"
+        summaries = [summary_of(other, history.names) for other in reversed(finished)]
         lines.append(
             WhyLine(
                 display_path(file),
@@ -71,6 +72,7 @@ def list_lines(
                 is_marked,
                 first.cause.device,
                 first.step,
+                replace_unprintable("; ".join(filter(None, summaries))),
             )
         )
     return lines

@@ -8,8 +8,10 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from msgspec import structs
+
 from emulators.events.recording_reader import Recorded
-from emulators.export.run_data import MOST_EVENTS, RunRecorder
+from emulators.export.run_data import MOST_EVENTS, RunRecorder, data_of
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.recording_header import with_recorded_checks, with_recorded_violation
@@ -26,28 +28,37 @@ def run_again(
     *,
     for_page: bool = True,
     for_text: bool = True,
+    with_code: bool = True,
 ) -> tuple[dict[str, Any], str]:
     """Repeat a run; return its data, and where the program diverges from its recording.
 
     Data that are not `for_page` serve all other formats. Data that are not `for_text` must not be
-    written as Mermaid, ShiViz or CSV.
+    written as Mermaid, ShiViz or CSV. A page has lines of the program only `with_code`.
     """
     with repeated(config, recorded, for_page, for_text=for_text) as (recorder, result):
-        data = recorder.data(result)
+        if with_code or for_text:  # the text formats never have code
+            data = recorder.data(result)
+        else:
+            data = data_of(structs.replace(recorder.story(result), sources=()))
     if for_page and recorded is None:
-        data |= _why(recorder, result, replace(config, seed=result.seed))
+        data |= _why(recorder, result, replace(config, seed=result.seed), with_code=with_code)
     return data, result.departure
 
 
 def _why(
-    recorder: RunRecorder, result: Result, config: RunConfig, recording: Path | None = None
+    recorder: RunRecorder,
+    result: Result,
+    config: RunConfig,
+    recording: Path | None = None,
+    with_code: bool = True,
 ) -> dict[str, Any]:
     """Return why a run fails as a part of its data, or nothing if it does not."""
     if recorder.violation is None or result.departure or result.todos:
         return {}
     from emulators.explanation.queries import explain
 
-    return {"why": explain(config, recorder.violation, recording=recording).as_dict()}
+    why = explain(config, recorder.violation, recording=recording)
+    return {"why": (why if with_code else why.without_code()).as_dict()}
 
 
 @contextlib.contextmanager

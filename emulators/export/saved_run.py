@@ -24,6 +24,7 @@ from emulators.export.run_data import MOST_SEEN, about_run
 from emulators.export.stored_story import DAMAGE, restored, stored
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, open_recording_for_writing, prepared
+from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.runs.stepping.bookmark_file import (
     BookmarkedRecording,
     add_bookmarks_to_header,
@@ -127,6 +128,7 @@ def story_of_file(path: Path, exercises: Path | None = None, checks: tuple[str, 
     """Return the story of a recording, with its bookmarks as captions. Raises `UsageError`.
 
     The program runs only if the file has no story, or a program or properties are named.
+    The story of a reference solution comes without its code.
     """
     saved = read_bookmarks(path)
     bookmarks = [bookmark for bookmark in saved.bookmarks if bookmark.is_on(saved)]
@@ -147,6 +149,8 @@ def story_of_file(path: Path, exercises: Path | None = None, checks: tuple[str, 
             )
             with contextlib.closing(stepper):
                 story = story_of_branch(config, stepper)
+        if runs_reference_solution(result.config):
+            story = replace(story, sources=())
     end = story.steps[-1].number
     for step in (bookmark.step for bookmark in bookmarks if bookmark.step > end):
         warn(f"{path}: the bookmark at step {step} is left out: the run ends with step {end}")

@@ -105,6 +105,7 @@ class SteppingEmulator(Simulation):
         self.has_operations = False  # whether a client has invoked an operation
         self._planned = sorted(actions, key=lambda action: action.step)
         self._has_started = False
+        self._has_met_condition = False
         self._user_actions: UserActions | None = None
         self._open_operations: set[int] = set()  # the devices that are in an operation
         self._sent_messages = _SentMessages()
@@ -212,7 +213,10 @@ class SteppingEmulator(Simulation):
             # The user has picked a message for this device to receive next, which has now happened.
             self._picker.forget(self.picked_serial)
         self.steps += 1
-        if self.steps >= self.target or (self.stop_condition is not None and self.stop_condition()):
+        if self.stop_condition is not None and self.stop_condition():
+            self._has_met_condition = True
+            self.scheduler.interrupt()
+        elif self.steps >= self.target:
             self.scheduler.interrupt()
 
     def advance(self, target: float = float("inf"), *, once: bool = False) -> None:
@@ -231,13 +235,16 @@ class SteppingEmulator(Simulation):
             while self.steps < target and not self.ended and not self.is_waiting:
                 # A planned action has to be carried out at its exact step, so stop there first.
                 self.target = min(target, self._planned[0].step) if self._planned else target
+                self._has_met_condition = False
                 self.scheduler.run()
                 was_interrupted = self.scheduler.interrupted
                 if not was_interrupted:  # the scheduler has stopped because the run is over
                     self._finish()
                 self._perform_due_actions()
                 stopped_early = was_interrupted and self.steps < self.target
-                if stopped_early and not self._should_pass_idle_step(target):
+                if self._has_met_condition or (
+                    stopped_early and not self._should_pass_idle_step(target)
+                ):
                     break
 
     def _should_pass_idle_step(self, target: float) -> bool:

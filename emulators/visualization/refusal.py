@@ -8,7 +8,7 @@ from msgspec import Struct
 class Refusal(Struct, frozen=True):
     """The `reason` why an `action` on a `device` is not possible.
 
-    The action is ``timeout``, ``resume``, or ``request`` followed by the name of a request. If the
+    The action is ``timeout``, ``pause``, ``resume``, or ``request`` followed by a name. If the
     refusal is only `about_values`, the request may be possible with others than the suggested ones.
     """
 

@@ -359,7 +359,8 @@ class Walk:
             found = offers(self.teller.step(), device)
         width = max(len(offer.line) for offer in found)
         for offer in found:
-            print(f"  {offer.line:{width}}  {offer.title}")
+            reason = f" (not now: {offer.refusal})" if offer.refusal else ""
+            print(f"  {offer.line:{width}}  {offer.title}{reason}")
 
     # -- devices
 

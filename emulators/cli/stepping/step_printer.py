@@ -17,7 +17,7 @@ from emulators.events.wording import WORDINGS
 from emulators.inspection.source import cached_source_lines
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Stepper
-from emulators.visualization.description import NOBODY, Failure, Part, Step
+from emulators.visualization.description import NOBODY, Failure, KeyMoment, Part, Step
 from emulators.visualization.failure.wording import printed_before_failure
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import names_of
@@ -35,6 +35,7 @@ class Teller:
 
     def __init__(self, config: RunConfig, stepper: Stepper) -> None:
         self.filter = StepFilter()
+        self._told_moment: KeyMoment | None = None
         self._config, self._stepper, self._lookahead = config, stepper, Lookahead()
         self.inquiry = Inquiry(config, stepper, self._lookahead)
 
@@ -64,6 +65,10 @@ class Teller:
     def tell(self, number: int) -> None:
         """Print the sentence of a step, what it has changed, and a failure that it shows."""
         step = self.step(number)
+        moment = step.key_moment
+        if moment is not None and moment != self._told_moment and moment.step != step.number:
+            print(f"Key moment, step {moment.step}: {in_colors(moment.sentence)}")
+        self._told_moment = moment
         print(headline(step, together=self.filter.broadcasts))
         if step.above and not step.is_rule:
             print(f"  ({in_colors(step.above)})")
@@ -99,7 +104,7 @@ class Teller:
                 print(line)
         if marks := marks_in_words(view):
             print(f"  shows: {marks}")
-        for line in state_lines(view):
+        for line in state_lines(view, names_of(views)):
             print(line)
 
 

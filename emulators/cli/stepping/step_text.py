@@ -5,10 +5,11 @@ from __future__ import annotations
 import sys
 from collections.abc import Iterator, Sequence
 
-from emulators.base.device_names import name_with_index
+from emulators.base.device_names import NO_NAMES, Names, name_with_index
 from emulators.events.text_output import colorize, colorize_for_device
 from emulators.visualization.description import NOBODY, DeviceView, Mark, Sentence, Step
 from emulators.visualization.marks import value_in_words
+from emulators.visualization.narration.state import with_named_route
 from emulators.visualization.sentences import names_of
 
 CHANGED = "*"
@@ -64,15 +65,15 @@ def device_lines(step: Step, views: Sequence[DeviceView]) -> Iterator[str]:
         yield f"  {colorize_for_device(name.ljust(width), index, sys.stdout)}  {words}"
 
 
-def state_lines(view: DeviceView) -> Iterator[str]:
+def state_lines(view: DeviceView, names: Names = NO_NAMES) -> Iterator[str]:
     """Return the tree of a device's state; a line that has changed says what it was."""
     before = {change.line: change.before for change in view.changed}
     for number, line in enumerate(view.state):
         indent = "  " * line.depth
-        text = " = ".join(filter(None, (line.name, line.text)))
+        text = " = ".join(filter(None, (line.name, with_named_route(line.text, names))))
         text = f"in {text}:" if line.is_function else text
         if number in before:
-            was = f"was {before[number]}" if before[number] else "new"
+            was = f"was {with_named_route(before[number], names)}" if before[number] else "new"
             yield _changed(f" {indent}{text}   ({was})")
         else:
             yield f"  {indent}{text}"

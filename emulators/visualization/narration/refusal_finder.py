@@ -73,6 +73,8 @@ class RefusalFinder:
         if len(views) <= MOST_INSPECTED:
             refusals += self._of_timeouts()
         refusals += self._of_pauses()
+        if self._run.scheduler.stop_reason:  # at the end, an action is taken at the step before
+            refusals += [refusal for refusal in self._last if refusal not in refusals]
         if tuple(refusals) != self._last:  # equal steps share one object, which is stored once
             self._last = tuple(refusals)
         return self._last
@@ -126,8 +128,11 @@ class RefusalFinder:
     def _of_pauses(self) -> Iterator[Refusal]:
         injector = self._run.fault_injector
         if injector is not None:
-            for index in sorted(injector.paused_until.keys() - injector.paused_by_user):
-                yield Refusal(index, "resume", "the scenario has paused it")
+            for index in sorted(injector.paused_until):
+                if index in injector.paused_by_user:
+                    yield Refusal(index, "pause", "it is already paused")
+                else:
+                    yield Refusal(index, "resume", "the scenario has paused it")
 
 
 def _ask(function: Callable[..., str], *arguments: object) -> str:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import queue
+import re
 from collections import deque
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from enum import Enum
@@ -25,6 +26,7 @@ from typing import Any
 
 from msgspec import Struct
 
+from emulators.base.device_names import Names, with_names
 from emulators.base.phrases import replace_unprintable
 from emulators.Device import Device
 from emulators.events.labels import display_name
@@ -62,6 +64,7 @@ _PLAIN = frozenset({int, float, str, bytes, bool, type(None)})
 _COLLECTIONS = frozenset({LIST, TUPLE, SET, DICT})
 _TOOLS = (Device, type, ModuleType, FunctionType, MethodType, BuiltinFunctionType, partial)
 _NOTHING: Any = object()
+_ROUTE = re.compile(r", from device \d+ to device \d+$")
 
 
 class Node(Struct, eq=False):
@@ -159,7 +162,8 @@ class States:
     def _node(self, name: Any, value: Any, depth: int, room: int, old: Node = UNSEEN) -> Node:
         """Return the node of a value; the `old` one of its place if nothing is different.
 
-        What is an attribute of the device is shown there, and only named elsewhere.
+        What is an attribute of the device is shown there. Elsewhere it is only named, or left out
+        if it has the same name.
         """
         kind = type(value)
         if kind in _PLAIN:
@@ -171,7 +175,10 @@ class States:
             constant = value if issubclass(kind, Enum) else _NOTHING
             return _leaf(name, format_value(value, _LONGEST), depth, constant)
         if depth and form in (LIST, SET, DICT, OBJECT) and id(value) in self._named:
-            text = f"the same as {_label(self._named[id(value)])}"
+            attribute = _label(self._named[id(value)])
+            if attribute == _label(name):  # such as the network that each role of a device keeps
+                return _LEFT_OUT
+            text = f"the same as {attribute}"
             return old if old.text == text else _leaf(name, text, depth)
         if not room or depth >= _DEEPEST or id(value) in self._above:
             return _leaf(name, format_value(snapshot(value, depth=0), SUMMARY_LENGTH), depth)
@@ -353,7 +360,15 @@ def _route(node: Node) -> str:
     """Return what follows a message that stands in one line: its sender and its destination."""
     if node.form != MESSAGE:
         return ""
-    return f", from {node.parts['source'].text} to {node.parts['destination'].text}"
+    source, destination = node.parts["source"].text, node.parts["destination"].text
+    return f", from device {source} to device {destination}"
+
+
+def with_named_route(text: str, names: Names) -> str:
+    """Return the text of a line in which the ends of a message have the names of their devices."""
+    if not names:
+        return text
+    return _ROUTE.sub(lambda route: with_names(route[0], names), text)
 
 
 def _unfold(node: Node, name: Any, depth: int) -> None:

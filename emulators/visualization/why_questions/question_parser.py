@@ -222,7 +222,8 @@ def question_of(subject: Subject, names: Names = NO_NAMES) -> str:
         return f"Where is {who} waiting?"
     if kind == subjects.MISSING:
         return f"Why no {path[0]} from {who}?"
-    name = path[-1] if kind == subjects.CALL else _written(path)
+    # The name of a mark may be any words, such as "knows", which would not read as a noun.
+    name = f"“{path[-1]}”" if kind == subjects.CALL else _written(path)
     return f"Why does {name} have this value at {who}?"
 
 

@@ -67,7 +67,7 @@ class Bookmarking:
         if left := len(self._seen.intersection(others)):
             stay = "1 bookmark stays" if left == 1 else f"{left} bookmarks stay"
             self._walk.report(
-                "noted", f"{stay} on the branch that you left: see the Bookmarks menu"
+                "noted", f"{stay} on the branch that you left: see Go > All bookmarks"
             )
         self._seen = set(own)
         if self._answered != here:

@@ -30,6 +30,8 @@ SLICE = 0.04
 _FLOOD = 100
 """More messages in transit than anybody can follow."""
 _WAITS = "Nothing happens until you act: right-click a device, or press Enter to end the run"
+_ACCELERATION = 1.05
+"""By this factor each step on the way to a timeout is faster, so that many do not take long."""
 _LOOKED_AT = 20
 """Steps in a slice of time at most, if a breakpoint asks for a mark."""
 
@@ -41,7 +43,7 @@ class Goal:
     `speed` is in steps per second, 0 for as fast as possible. `message` is the number of a message
     that shall be received. With a filter, a `search` looks for the next `stop` on the way.
     Only Play has `breakpoints`; `in_time` it follows simulated time. A goal that `is_end` is not
-    given up where a live run has paused.
+    given up where a live run has paused. The steps up to the `timeout_of` a device are all shown.
     """
 
     target: float = float("inf")
@@ -55,17 +57,20 @@ class Goal:
     stops: StepFilter = field(default_factory=StepFilter)
     in_time: bool = False
     is_end: bool = False
+    timeout_of: int | None = None
 
     @property
     def is_near(self) -> bool:
         """Whether the run stops at a certain position, not at a condition or the end."""
         is_sought = self.search is not None and not self.breakpoints
-        return self.target != float("inf") or bool(self.message) or is_sought
+        is_awaited = bool(self.message) or self.timeout_of is not None
+        return self.target != float("inf") or is_awaited or is_sought
 
     @property
     def is_unconditional(self) -> bool:
         """Whether nothing that happens on the way can stop the run before its target."""
-        return self.condition is None and not self.message and not self.breakpoints
+        is_awaited = bool(self.message) or self.timeout_of is not None
+        return self.condition is None and not is_awaited and not self.breakpoints
 
 
 class Navigation:
@@ -110,7 +115,9 @@ class Navigation:
     @property
     def is_jumping(self) -> bool:
         """Whether the run is on its way to a goal, through steps that nobody looks at."""
-        return self.goal is not None and not self.is_playing and not self.is_searching
+        if self.goal is None or self.goal.timeout_of is not None:
+            return False
+        return not self.is_playing and not self.is_searching
 
     def step_at(self, position: int) -> Step:
         """Return the description of a step of the present branch."""
@@ -254,7 +261,10 @@ class Navigation:
         if goal is None:
             return
         steps = max(1.0, goal.speed * SLICE) if goal.speed else float("inf")
-        if goal.in_time:
+        if goal.timeout_of is not None:
+            self._run_towards(goal, int(steps))
+            goal.speed *= _ACCELERATION
+        elif goal.in_time:
             self._run_towards(goal, self._steps_allowed())
         elif goal.speed and self.stops != StepFilter():
             if goal.stop <= position and goal.search is None:
@@ -356,6 +366,8 @@ class Navigation:
             return True
         if goal.message and run.picked_serial != goal.message:
             return True
+        if goal.timeout_of is not None:
+            return self.has_timed_out(goal.timeout_of)
         if not goal.breakpoints:
             return False
         if (stepper := self.stepper).bookmarks and stepper.bookmarks.at(stepper.branch, run.steps):
@@ -367,6 +379,12 @@ class Navigation:
                 self.report("noted", f"Breakpoint: {text}")
                 return True
         return False
+
+    def has_timed_out(self, device: int) -> bool:
+        """Return whether the run stands at a timeout of a device, or none is coming any more."""
+        last = self.stepper.last
+        is_at_timeout = last is not None and (last.kind, last.device) == ("timeout", device)
+        return is_at_timeout or device not in self.stepper.emulator.pending_timeouts
 
     def _ended(self, goal: Goal) -> None:
         if goal.condition is not None and goal.at_end:

@@ -47,7 +47,7 @@ _FRAME = 20
 """Milliseconds between two pictures."""
 _AHEAD = 0.15
 """Real seconds for which the clock goes on while the run makes its next steps."""
-_ONLY_TIMERS, _NOTHING = 8.0, 1.0
+_ONLY_TIMERS, _NOTHING = 1.5, 0.5
 """Real seconds that it takes at most to the next step if only timers run, or if nothing moves."""
 
 

@@ -8,6 +8,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+from msgspec import structs
+
 from emulators.base.device_names import with_names
 from emulators.base.errors import UsageError
 from emulators.export.formats import FORMATS, SLIDES, TEXT_FORMATS, check_path, write
@@ -18,17 +20,22 @@ from emulators.runs.default_checks import with_default_checks
 from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import locate_recorded_program
+from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.runs.run import in_steps, open_recording
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch
+from emulators.runs.stepping.stepper import check_message_class
 from emulators.runs.stepping.undo_history import Edit, RunEdit, UndoHistory
 from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.scenarios.actions import LINK_BASE
 from emulators.stand_ins.output_capture import listening_to_output
 from emulators.visualization.sentences import names_of
+from emulators.visualization.step_filter import StepFilter
 from emulators.window.model.captured_output import CapturedOutput
 from emulators.window.model.navigation import Goal, Navigation
 
+_APPROACH_SPEED = 5.0
+"""Steps per second at which the run begins to approach a timeout."""
 _BY_HAND = "The run is live: press Play, and right-click a device whenever you like"
 
 
@@ -72,7 +79,10 @@ class Walk(Navigation):
                     self._reported = False
                     self.output.truncate(stepper.emulator.steps)
             remarks = [stepper.action_note, describe_untolerated_action(self.config, action)]
-            stepper.follow()
+            if action.kind == "timeout" and not self.is_playing:
+                remarks.append(self._approach_timeout(action.subject))
+            else:
+                stepper.follow()
         self._report_end()
         if stepper.ended:
             self.goal = None
@@ -84,6 +94,18 @@ class Walk(Navigation):
             remarks.insert(0, f"Done: {self._with_names(describe_action(action))}")
         if any(remarks):
             self.report("noted", ". ".join(filter(None, remarks)))
+
+    def _approach_timeout(self, device: int) -> str:
+        """Go to the step in which a device times out. Return a note if others come before it.
+
+        The devices that are ready have their turns first, which may be a whole round. Those steps
+        are played, because nobody could follow a jump over them.
+        """
+        self.stepper.step()
+        if self.has_timed_out(device):
+            return ""
+        self.goal = Goal(speed=_APPROACH_SPEED, timeout_of=device)
+        return self._with_names(f"Device {device} times out once the steps that are due are done")
 
     def undo(self) -> None:
         """Take back the last thing done. A run that is left this way stays in the history."""
@@ -122,6 +144,15 @@ class Walk(Navigation):
         """Choose the device whose attributes are updated at each step."""
         self.maker.lookahead.select(self.config, index)
 
+    def check_filter(self, stops: StepFilter) -> None:
+        """Confirm a typed filter. Raises `UsageError` if the program has no such message class."""
+        check_message_class(stops.type, self.stepper.emulator)
+        self.report("filter_checked", stops)
+
+    def show_code(self, on: bool) -> None:
+        """Choose whether reports of failures and exported pages quote the program."""
+        self.maker.shows_code = on
+
     # -- files
 
     def save(self, path: str) -> None:
@@ -142,10 +173,13 @@ class Walk(Navigation):
             self.report("slides_wanted", (story_of_branch(self.config, stepper), Path(path)))
             return
         if ending == ".html" and stepper.bookmarks.on_branch(stepper.branch):
-            data = data_of(story_of_branch(self.config, stepper))
+            story = story_of_branch(self.config, stepper)
+            data = data_of(story if self.maker.shows_code else structs.replace(story, sources=()))
         else:
             data, _ = run_again(
-                config_of_branch(self.config, stepper), for_text=ending in TEXT_FORMATS
+                config_of_branch(self.config, stepper),
+                for_text=ending in TEXT_FORMATS,
+                with_code=self.maker.shows_code,
             )
         self.report("noted", export_run(data, Path(path)))
 
@@ -189,6 +223,7 @@ class Walk(Navigation):
         self.edits = UndoHistory(stepper)
         self.maker.ends = {stepper.branch.number: stepper.position} if stepper.ended else {}
         self.maker.undone = set()
+        self.maker.shows_code = not runs_reference_solution(config)
         self.report("config", config)
         failure = None
         if path is not None:

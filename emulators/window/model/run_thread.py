@@ -41,7 +41,7 @@ _MAX_REPEATS = 2
 _AT_ONCE = frozenset(
     {
         *("pause", "go_to", "run", "finish", "restart", "travel", "open"),
-        *("inspect", "use_filter", "add_breakpoint", "remove_breakpoint"),
+        *("inspect", "show_code", "use_filter", "add_breakpoint", "remove_breakpoint"),
     }
 )
 """Requests that do not depend on where the run just goes to."""
@@ -181,6 +181,8 @@ class RunThread(QObject):
         """Return whether the window needs a snapshot after a request, even if the run goes on."""
         if name == "open":  # not on the way to where it opens
             return self._walk.goal is None
+        if name in ACTING and self._walk.goal is not None and not self._walk.is_jumping:
+            return True
         if name == "advance":
             return not (self._walk.is_searching or self._walk.is_jumping)
         return self._walk.is_playing
@@ -195,7 +197,7 @@ class RunThread(QObject):
             getattr(self._walk, name)(*arguments)
         if name == "run":
             self._due = 0.0
-        elif position not in (None, self._walk.stepper.position) and self._walk.is_playing:
+        elif position not in (None, self._walk.stepper.position) and self._walk.goal is not None:
             self._due = time.monotonic() + _TO_READ
 
     def _next(self) -> Request | None:

@@ -17,8 +17,8 @@ from PyQt6.QtWidgets import QApplication, QLineEdit
 from emulators.base.device_names import Names
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
-from emulators.course.reference_solutions import is_reference_solution
-from emulators.runs.config import RunConfig, exercise_file
+from emulators.runs.config import RunConfig
+from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.visualization.description import DeviceView, EventRow
 from emulators.visualization.history import EventIndex
 from emulators.visualization.sentences import names_of
@@ -28,7 +28,7 @@ from emulators.window.key_listener import BACK, SPACE, STEP
 from emulators.window.model.answers import Question
 from emulators.window.model.garbage_collector import garbage_collector
 from emulators.window.model.playback import Playback, Speed
-from emulators.window.model.refusals import find_refusal
+from emulators.window.model.refusals import find_refusal, refusal_for_message
 from emulators.window.model.run_thread import ACTING, SLOW, RunThread
 from emulators.window.model.snapshot import MessageInTransit, Snapshot
 from emulators.window.model.story_player import StoryPlayer
@@ -77,6 +77,7 @@ class Session(QObject):
     theme_changed = signal(object)
     code_toggled = signal(bool)
     remote_changed = signal(bool)
+    view_wanted = signal(str)
     saved = signal(str)
     slides_wanted = signal(object)
     _heard = signal(str)
@@ -101,7 +102,10 @@ class Session(QObject):
         self.step_filter = StepFilter()
         self.miniatures: dict[int, Snapshot] = {}
         self.theme: Theme = themes.theme(theme)
-        self.is_reference = _is_reference(self.config)
+        # A story of a reference solution comes without its code.
+        self.is_reference = (
+            not run.sources if isinstance(run, Story) else runs_reference_solution(run)
+        )
         self.shows_code = not self.is_reference
         self.is_running = False
         self.is_busy = False
@@ -284,6 +288,8 @@ class Session(QObject):
             return "the run is not loaded yet"
         if self.story is not None:
             return "a recording cannot be changed"
+        if kind == "release" and subject != NONE:  # without a subject, all messages are meant
+            return refusal_for_message(self.snapshot, kind, subject)
         if subject != NONE:
             return find_refusal(self.snapshot, kind, device=subject, serial=subject)
         return find_refusal(self.snapshot, kind, self.selected_device, self.selected_message)
@@ -353,6 +359,7 @@ class Session(QObject):
         """Show or hide the program's code. That of a reference solution is hidden at first."""
         if on != self.shows_code:
             self.shows_code = on
+            self.request("show_code", on)
             self.code_toggled.emit(on)
 
     def _use_theme(self, theme: Theme) -> None:
@@ -445,7 +452,7 @@ class Session(QObject):
 
     def _on_config(self, config: RunConfig) -> None:
         self.config = config
-        was_reference, self.is_reference = self.is_reference, _is_reference(config)
+        was_reference, self.is_reference = self.is_reference, runs_reference_solution(config)
         if self.snapshot is not None or self.is_reference != was_reference:  # another program
             self.show_code(not self.is_reference)
         self.set_filter(StepFilter(self.step_filter.broadcasts))
@@ -454,6 +461,9 @@ class Session(QObject):
         self.select(NONE)
         self.select_device(NONE)
         self.opened.emit(config)
+
+    def _on_filter_checked(self, stops: StepFilter) -> None:
+        self.set_filter(stops)
 
     def _on_going(self, on: bool) -> None:
         self.is_running = on
@@ -464,13 +474,3 @@ class Session(QObject):
             self._wants_to_run = False
             self.playback.stop()
             self._set_busy(False)
-
-
-def _is_reference(config: RunConfig | None) -> bool:
-    """Return whether a run is of a reference solution. A story may be, as it has no program."""
-    if config is None:
-        return True
-    try:
-        return is_reference_solution(exercise_file(config), config.lecture)
-    except UsageError:  # loading the run reports that there is no such file
-        return False

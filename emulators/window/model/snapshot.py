@@ -74,6 +74,7 @@ class Snapshot:
     whose question `is_answered` or not yet. `end` is the position of the branch's end, or -1.
     `captions` and `landmarks` are those of the whole branch. A story has no `bookmarks`.
     Undo would take back the `last_action`, and Redo restore the `undone_action`; both are in words.
+    `refusals` says why actions on the whole run are not possible now, by their kinds.
     The clients may be `by_hand`. The run then `is_live` until it is let end, and `is_waiting` if
     only the person can make it go on.
     A run that `has_work` has automatic clients, or takes requests.
@@ -103,6 +104,7 @@ class Snapshot:
     bookmarks: BookmarksView | None = None
     last_action: str = ""
     undone_action: str = ""
+    refusals: Mapping[str, str] = field(default_factory=dict)
     has_work: bool = False
     by_hand: bool = False
     is_live: bool = False

@@ -17,6 +17,7 @@ from emulators.visualization.description import EventRow
 from emulators.visualization.failure.chain_focus import with_chain
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import names_of
+from emulators.window.model.refusals import refusals_of_run
 from emulators.window.model.snapshot import BranchView, MessageInTransit, Snapshot
 
 
@@ -25,6 +26,7 @@ class SnapshotMaker:
 
     `ends` has the position of the end of each branch that has reached one, and `chains` that of the
     failure of each that has been explained. `undone` are the branches that Undo has left.
+    Unless it `shows_code`, a failure has only its headline, because its report quotes the program.
     """
 
     def __init__(self) -> None:
@@ -32,6 +34,7 @@ class SnapshotMaker:
         self.ends: dict[int, int] = {}
         self.chains: dict[Branch, Why] = {}
         self.undone: set[int] = set()
+        self.shows_code = False
         self._rows: Sequence[EventRow] = ()
         self._count = 0
         self._texts: dict[int, str] = {}
@@ -56,7 +59,10 @@ class SnapshotMaker:
             kept=kept,
             events=events,
             waiting=self._in_transit(stepper, names),
-            failures=tuple(failure.text for failure in emulator.failures),
+            failures=tuple(
+                failure.text if self.shows_code else failure.headline
+                for failure in emulator.failures
+            ),
             branches=_branches(stepper, self.undone, names),
             branch=stepper.branch.number,
             output=output,
@@ -66,6 +72,7 @@ class SnapshotMaker:
             about=_about(config, stepper),
             failure_step=-1 if failure is None else failure.step,
             end=self.ends.get(stepper.branch.number, -1),
+            refusals=refusals_of_run(emulator),
             has_work=bool(workload.requests or workload.waived_properties),
             by_hand=any(action.kind == "live" for action in done),
             is_live=stepper.is_live and not stepper.ended,

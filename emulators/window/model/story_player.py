@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
 from PyQt6.QtCore import QObject, Qt, QTimer
 
 from emulators.base.errors import UsageError
@@ -48,6 +49,7 @@ class StoryPlayer(QObject):
         self._landmarks = tuple(landmarks_of(story.rows, names_of(story.steps[-1].devices)))
         self._stops = StepFilter()
         self._history = EventIndex()
+        self._shows_code = True
         self._asked = 0
         self._timer = QTimer(self)
         self._timer.timeout.connect(lambda: self._do(self._asked, "_play", ()))
@@ -148,13 +150,18 @@ class StoryPlayer(QObject):
     def inspect(self, index: int) -> None:
         """Do nothing: a story has all that it shows of a device."""
 
+    def show_code(self, on: bool) -> None:
+        """Choose whether an exported page has the code, if the story has any."""
+        self._shows_code = on
+
     def export(self, path: str) -> None:
         """Write the story as a page, as slides, or in the format of another program."""
         check_path(Path(path), *FORMATS, *SLIDES)
         if Path(path).suffix.lower() in SLIDES:
             self.reported.emit("slides_wanted", (self._story, Path(path)))
         else:
-            self.reported.emit("noted", export_run(data_of(self._story), Path(path)))
+            story = self._story if self._shows_code else replace(self._story, sources=())
+            self.reported.emit("noted", export_run(data_of(story), Path(path)))
 
     def _play(self) -> None:
         self._moment = self._single(forwards=True)

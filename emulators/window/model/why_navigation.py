@@ -1,10 +1,13 @@
-"""Asks why for a window, jumps to the step of the answer, and remembers the way back."""
+"""Asks why for a window, and remembers the way back.
+
+A question never moves the run. The user moves it by choosing a step of the answer.
+"""
 
 from __future__ import annotations
 
 from PyQt6.QtCore import QObject
 
-from emulators.properties import subjects
+from emulators.properties.subjects import Subject
 from emulators.visualization.why_questions.inquiry import next_subject
 from emulators.window.model.answers import Answer, Question
 from emulators.window.model.session import NONE, Session
@@ -26,6 +29,8 @@ class Questions(QObject):
         self._is_quiet = False
         self._session = session
         self._trail: list[Answer] = []
+        self._closed: Answer | None = None
+        """The first of the answers that were closed last, so that one can still return to it."""
         self._count = 0
         self._open = 0
         """The number of the question whose answer is awaited, or 0."""
@@ -54,13 +59,20 @@ class Questions(QObject):
         return bool(self._open)
 
     @property
-    def can_go_back(self) -> bool:
-        """Whether there is an earlier answer, or another step at which the last one was asked."""
+    def is_away(self) -> bool:
+        """Whether the run has left the step at which the present question was asked."""
         answer, snapshot = self.answer, self._session.snapshot
         if answer is None or snapshot is None:
             return False
-        is_there = answer.subject is None and snapshot.step.is_focused
-        return len(self._trail) > 1 or not (is_there or snapshot.position == answer.position)
+        is_at_failure = answer.subject is None and snapshot.step.is_focused
+        return not is_at_failure and snapshot.position != answer.position
+
+    @property
+    def can_go_back(self) -> bool:
+        """Whether there is an earlier answer, or another step at which the last one was asked."""
+        if self.answer is None:
+            return self._closed is not None
+        return len(self._trail) > 1 or self.is_away
 
     def keep_quiet(self, on: bool) -> None:
         """Choose whether a failure is explained only when one asks."""
@@ -81,6 +93,12 @@ class Questions(QObject):
         else:
             session.request("why", self._open, snapshot.position, question)
 
+    def follow_up(self, subject: Subject) -> None:
+        """Ask a further question about the step of the present answer, wherever the run stands."""
+        if self.answer is not None:
+            self._open = self._count = self._count + 1
+            self._session.request("why", self._open, self.answer.position, subject)
+
     def ask_again(self) -> None:
         """Ask about the selected message; else follow the answer, or ask about the present step."""
         session, answer = self._session, self.answer
@@ -89,19 +107,28 @@ class Questions(QObject):
         if selected or answer is None or not self._stands_at(answer):
             self.ask(selected or "")
         elif subject := next_subject(answer.why):
-            self.ask(subject)
+            self.follow_up(subject)
         else:
             session.noted.emit("No message led to this. Click a value or an annotation to ask more")
 
     def back(self) -> None:
-        """Return to where the last question was asked, and to the answer before it."""
-        if self._trail:
-            self._open, left = 0, self._trail.pop()
-            self._session.request("go_to", left.position)
+        """Return to the step of the question. From there, return to the answer before it."""
+        if self.answer is None:
+            if self._closed is not None:
+                self._session.request("go_to", self._closed.position)
+                self._closed = None
+                self.changed.emit()
+        elif self.is_away:
+            self._session.request("go_to", self.answer.position)
+        else:
+            self._open = 0
+            self._trail.pop()
             self.changed.emit()
 
     def close(self) -> None:
         """Put the answers away, and wait for none."""
+        if self._trail:
+            self._closed = self._trail[0] if self.is_away or self._trail[1:] else None
         self._open, self._trail, self._is_kept = 0, [], False
         self.changed.emit()
 
@@ -111,6 +138,7 @@ class Questions(QObject):
 
     def _forget(self) -> None:
         self._failure, self._is_offered = None, False
+        self._trail, self._closed = [], None
         self.close()
 
     def _stands_at(self, answer: Answer) -> bool:
@@ -128,12 +156,9 @@ class Questions(QObject):
         self._open = 0
         if subject is None:
             self._failure, self._trail, self._is_offered = answer, [], True
-        elif answer.why.step is not None:
+        else:  # so that asking again follows this answer, and not the selected message
             session.select(NONE)
             session.select_message(0)
-            is_of_device = subject.kind != subjects.MISSING and subject.device is not None
-            session.select_device((subject.device or 0) if is_of_device else NONE)
-            session.request("go_to", answer.why.step)
         self._trail.append(answer)
         self.changed.emit()
 
@@ -143,7 +168,8 @@ class Questions(QObject):
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         answer = self.answer
-        if any(known and known.branch != snapshot.branch for known in (answer, self._failure)):
+        known_answers = (answer, self._failure, self._closed)
+        if any(known and known.branch != snapshot.branch for known in known_answers):
             self._forget()
         elif answer and answer.subject is None and not (self._is_kept or self._stands_at(answer)):
             self._trail = []

@@ -4,18 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
+from itertools import groupby
 
 from PyQt6.QtCore import Qt
+from PyQt6.QtGui import QPalette
 from PyQt6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 
 from emulators.properties import subjects
 from emulators.visualization.description import DeviceView, RequestView
-from emulators.visualization.device_menu import offers
+from emulators.visualization.device_menu import Offer, offers
 from emulators.visualization.sentences import named
 from emulators.visualization.why_questions.question_parser import subject_of_mark
 from emulators.window.model.session import Session
 from emulators.window.views.action_forms import PartitionForm, RequestForm, verb_of
-from emulators.window.widgets.theme import short
+from emulators.window.widgets.theme import as_tooltip, short
 
 _MOST_LISTED = 24
 """Devices in the menu of the network."""
@@ -29,23 +31,28 @@ def device_menu(session: Session, view: DeviceView, parent: QWidget) -> QMenu:
     menu.setTitle(_plain(name))
     menu.addAction(_heading(name[:1].upper() + name[1:], session.theme.device(index), menu))
     if session.story is None and session.snapshot is not None:
-        found = offers(session.snapshot.step, index)
-        for number, offer in enumerate(found):
-            if number and found[number - 1].request and not offer.request:
-                menu.addSeparator()
-            _add(menu, offer.title, partial(session.request, "act_as_typed", offer.line))
-            if (request := offer.request) and request.fields:
-                _add(menu, f"{verb_of(request)}…", partial(_ask, session, request, parent))
-        menu.addSeparator()
+        for _, group in groupby(offers(session.snapshot.step, index), lambda offer: offer.group):
+            for offer in group:
+                _add_offer(menu, session, offer, parent)
+            menu.addSeparator()
         why = QMenu("Why", menu)
         why.setFont(parent.font())
         menu.addMenu(why)
-        _add(why, "Where is it waiting?", partial(session.ask, subjects.device(index)))
+        add_item(why, "Where is it waiting?", partial(session.ask, subjects.device(index)))
         for mark in view.marks:
-            _add(why, f"Why {mark.name}?", partial(session.ask, subject_of_mark(index, mark.name)))
+            ask = partial(session.ask, subject_of_mark(index, mark.name))
+            add_item(why, f"Why “{mark.name}”?", ask)
     only = session.step_filter._replace(device=index)
-    _add(menu, "Only its steps", partial(session.set_filter, only))
+    add_item(menu, "Stop only at its messages", partial(session.set_filter, only))
     return menu
+
+
+def _add_offer(menu: QMenu, session: Session, offer: Offer, parent: QWidget) -> None:
+    """Add an offer, and for a request with values the item that asks for others."""
+    add_item(menu, offer.title, partial(session.request, "act_as_typed", offer.line), offer.refusal)
+    if offer.request is not None and offer.request.fields:
+        ask = partial(_ask, session, offer.request, parent)
+        add_item(menu, f"{verb_of(offer.request)}…", ask, offer.form_refusal)
 
 
 def network_menu(session: Session, parent: QWidget) -> QMenu:
@@ -63,23 +70,40 @@ def network_menu(session: Session, parent: QWidget) -> QMenu:
         menu.addMenu(inner)
     if session.story is None:
         menu.addSeparator()
-        _add(menu, "Partition…", lambda: PartitionForm(session, parent).open())
-        if snapshot.step.network.splits:
-            _add(menu, "Heal the network", partial(session.request, "act_as_typed", "heal"))
+        open_form = partial(_open_partition_form, session, parent)
+        add_item(menu, "Partition…", open_form, session.refusal("partition"))
+        heal = partial(session.request, "act_as_typed", "heal")
+        add_item(menu, "Heal the network", heal, session.refusal("heal"))
     return menu
+
+
+def _open_partition_form(session: Session, parent: QWidget) -> None:
+    PartitionForm(session, parent).open()
 
 
 def _ask(session: Session, request: RequestView, parent: QWidget) -> None:
     RequestForm(session, request, parent).open()
 
 
-def _add(menu: QMenu, text: str, call: Callable[[], object]) -> None:
-    menu.addAction(_plain(text), call)
+def add_item(menu: QMenu, text: str, call: Callable[[], object], refusal: str = "") -> None:
+    """Add an item to a menu. With a `refusal` it is disabled, and shows that reason beside it."""
+    title = f"{_plain(text)}  ({_plain(refusal)})" if refusal else _plain(text)
+    action = menu.addAction(title, call)
+    assert action is not None
+    if refusal:
+        action.setEnabled(False)
+        action.setToolTip(as_tooltip(refusal))
+        menu.setToolTipsVisible(True)
+        # The reason is meant to be read, which the usual color of disabled text does not allow.
+        colors = menu.palette()
+        for role in (QPalette.ColorRole.Text, QPalette.ColorRole.WindowText):
+            colors.setColor(QPalette.ColorGroup.Disabled, role, colors.placeholderText().color())
+        menu.setPalette(colors)
 
 
 def _plain(text: str) -> str:
     """Return a text as a menu has to get it to show it."""
-    return short(text).replace("&", "&&")
+    return short(" ".join(text.split())).replace("&", "&&")
 
 
 def _heading(text: str, ink: str, menu: QMenu) -> QWidgetAction:

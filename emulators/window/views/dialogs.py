@@ -10,6 +10,7 @@ from PyQt6.QtWidgets import (
     QDialog,
     QDialogButtonBox,
     QInputDialog,
+    QLabel,
     QTextBrowser,
     QVBoxLayout,
     QWidget,
@@ -18,6 +19,7 @@ from PyQt6.QtWidgets import (
 from emulators.runs.stepping.action_syntax import ACTION_SYNTAX
 from emulators.window.actions import controls_as_html
 from emulators.window.model.session import Session
+from emulators.window.model.typed_commands import TypedCommands
 from emulators.window.widgets.basic import describe_widget, fit_to_screen
 
 _KEYS_SIZE = (940, 640)
@@ -42,23 +44,52 @@ class KeysDialog(QDialog):
         self._fill()
 
     def _fill(self) -> None:
-        self.table.setHtml(controls_as_html(self._session.theme, self._session.story is not None))
+        is_story = self._session.story is not None
+        html = controls_as_html(self._session.theme, is_story)
+        if not is_story:
+            html += f"<h3>Actions that you can type</h3>{commands_as_html()}"
+        self.table.setHtml(html)
 
 
 def action_dialog(session: Session, parent: QWidget) -> QInputDialog:
-    """Return the dialog in which any action can be typed, with an example of each."""
+    """Return the dialog in which any command can be typed, with the most useful ones listed."""
     dialog = QInputDialog(parent)
+    rows = "".join(
+        f"<tr><td><b>{escape(example)}</b>&nbsp;&nbsp;</td><td>{effect}</td></tr>"
+        for example, effect in _COMMAND_EXAMPLES
+    )
+    all_words = f"<p>All commands: {', '.join(sorted(TypedCommands(session).words))}.</p>"
+    dialog.setWindowTitle("Type a command")
+    dialog.setLabelText(f"<table>{rows}</table>{all_words}")
+    for label in dialog.findChildren(QLabel):
+        label.setWordWrap(True)
+    dialog.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+    dialog.textValueSelected.connect(lambda line: TypedCommands(session).do(line))
+    return dialog
+
+
+_COMMAND_EXAMPLES = (
+    ("goto 12", "go to step 12"),
+    ("until round 5", "run until a condition holds"),
+    ("request 1 submit X", "send device 1 a request of its lecture"),
+    ("crash 2 for 0.5", "crash device 2, and restart it after 0.5 virtual seconds"),
+    ("partition 0 1 | 2", "lose all messages between the groups"),
+    ("lose Vote from 0 to 1", "lose all future messages that match; <i>hold</i> keeps them back"),
+    ("change 5 term 3", "set a field of message 5"),
+    ("cue 0 submit 'A'", "make device 0 call one of its methods"),
+    ("help", "list all keys and actions"),
+)
+
+
+def commands_as_html() -> str:
+    """Return a table of all actions that can be typed, with an example of each."""
     rows = "".join(
         f"<tr><td><b>{syntax.keyword} {syntax.usage}</b>&nbsp;&nbsp;</td>"
         f"<td>{_as_html(syntax.description)}&nbsp;&nbsp;</td>"
         f"<td><i>{escape(syntax.example)}</i></td></tr>"
         for syntax in ACTION_SYNTAX.values()
     )
-    dialog.setWindowTitle("Type an action")
-    dialog.setLabelText(f"<table>{rows}</table>")
-    dialog.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-    dialog.textValueSelected.connect(lambda line: session.request("act_as_typed", line))
-    return dialog
+    return f"<table>{rows}</table>"
 
 
 def _as_html(text: str) -> str:

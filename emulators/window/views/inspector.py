@@ -3,51 +3,66 @@
 from __future__ import annotations
 
 import html
+from collections.abc import Sequence
 
-from PyQt6.QtCore import QEvent
-from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QWidget
+from PyQt6.QtCore import QEvent, QSignalBlocker
+from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 
-from emulators.visualization.description import NOBODY
+from emulators.base.device_names import capitalize_first, device_name
+from emulators.inspection.source import cached_source_lines
+from emulators.visualization.description import NOBODY, Place
 from emulators.visualization.failure.wording import raiser_of
 from emulators.visualization.sentences import named
 from emulators.window.model.session import NONE, Session
-from emulators.window.views.state_view import CodeView, Lines, StateView, link, monospaced
-from emulators.window.widgets.basic import TextTabs, changes_room
+from emulators.window.views.code_view import CodeView, HiddenCode, hidden_code_note
+from emulators.window.views.state_view import Lines, StateView, link, monospaced
+from emulators.window.widgets.basic import TextTabs, changes_room, describe_widget
 
 _MOST_MESSAGES = 200
-_FOR_BOTH = 50
-"""Width, in sizes of the letters, that has room for the state beside the line of an exception."""
+_WIDTH_FOR_BOTH = 38
+"""The width, in sizes of the letters, that has room for the state beside the code."""
+_WIDTH_FOR_BOTH_AT_ERROR = 50
 _RESULTS = "Results\n"
+_STATE_SHARE, _CODE_SHARE, _HIDDEN_CODE_SHARE = 9, 11, 5
 
 
 class Inspector(QWidget):
     """Panel with details of the selected device, or of the last one that sent or received.
 
     At the end of the run it shows the results, until a device is selected. At an exception it
-    shows the line that has raised it; in a narrow panel that takes the room of the state.
+    shows the line that has raised it. In a narrow panel, the code is a tab beside the state.
     """
 
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.session = session
-        self.state, self.code = StateView(), CodeView()
+        self.state, self.code, self.hidden_code = StateView(), CodeView(), HiddenCode(session)
         self.messages = Lines(
             "Messages", "Messages in transit to the device, received by it and sent by it"
         )
         self.state.asked.connect(session.ask)
         self.messages.anchorClicked.connect(lambda target: session.ask(int(target.toString())))
         self.messages.tip_of = lambda target: "Click to ask why"
+        self._code_page = QWidget()
+        page_layout = QVBoxLayout(self._code_page)
+        page_layout.setContentsMargins(0, 0, 0, 0)
+        page_layout.addWidget(self.code)
+        page_layout.addWidget(self.hidden_code)
         self.tabs, self.code_tab = TextTabs(), TextTabs()
+        describe_widget(self.tabs, "Details of the device", "Its state, its messages and its code")
+        describe_widget(self.code_tab, "Current line", "The file and the line of the device")
         self.tabs.addTab(self.state, "State")
         self.tabs.addTab(self.messages, "Messages")
-        self.tabs.currentChanged.connect(lambda index: self.refresh())
-        self.code_tab.addTab(self.code, "Code")
-        layout = QHBoxLayout(self)
-        layout.setContentsMargins(4, 0, 4, 0)
-        layout.setSpacing(8)
-        for tabs, share in ((self.tabs, 9), (self.code_tab, 10)):
+        self.code_tab.addTab(self._code_page, "Code")
+        self._layout = QHBoxLayout(self)
+        self._layout.setContentsMargins(4, 0, 4, 0)
+        self._layout.setSpacing(8)
+        for tabs, share in ((self.tabs, _STATE_SHARE), (self.code_tab, _CODE_SHARE)):
             tabs.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-            layout.addWidget(tabs, share)
+            self._layout.addWidget(tabs, share)
+        self._code_reason = ""  # why the tab of the code was last brought to the front
+        self.tabs.currentChanged.connect(lambda index: self.refresh())
+        session.code_toggled.connect(self._on_code_toggled)
         for signal in (session.moved, session.device_selected, session.theme_changed):
             signal.connect(lambda value: self.refresh())
 
@@ -76,27 +91,80 @@ class Inspector(QWidget):
         snapshot, device = session.snapshot, session.device(self.index)
         if device is None or snapshot is None or not self.isVisible():
             return
-        results = snapshot.ended and session.selected_device == NONE and _RESULTS in snapshot.output
         is_error = device.index == raiser_of(snapshot.step)
-        results = results and not is_error
-        self.tabs.setVisible(
-            not is_error or self.width() >= _FOR_BOTH * self.fontInfo().pixelSize()
+        has_results = (
+            snapshot.ended and session.selected_device == NONE and _RESULTS in snapshot.output
         )
-        name = device.name or f"device {device.index}"
-        self.tabs.setTabText(0, "Results" if results else f"State of {name}")
-        place = None if results else device.place
-        self.code_tab.setVisible(place is not None)
+        shows_results = has_results and not is_error
+        place = None if shows_results else device.place
+        self._arrange_code(has_code=place is not None, is_error=is_error)
+        self.tabs.setTabText(0, "Results" if shows_results else self._state_title(device.index))
         if self.tabs.currentWidget() is self.messages:
             self.messages.show_html(self._messages_as_html(device.index))
-        elif results:
+        elif shows_results:
             text = html.escape(snapshot.output.rpartition(_RESULTS)[2])
             self.state.show_html(f"<pre style='white-space:pre-wrap'>{text}</pre>")
         else:
-            self.state.show_state(device, theme)
-        if place is not None:
-            self.code_tab.setTabText(0, f"{place.file}, line {place.line}")
-            self.code.setFont(monospaced(self.font()))
-            self.code.show_code(snapshot.files[place.file], place.line, theme)
+            self.state.show_state(device, theme, session.names)
+        self._show_code(place)
+
+    def _on_code_toggled(self, on: bool) -> None:
+        if not on:
+            self.code.show_html("")  # even if the panel is not visible now
+        self.refresh()
+
+    def _arrange_code(self, has_code: bool, is_error: bool) -> None:
+        """Put the code beside the state if there is room, or else into a tab of its own."""
+        shows_code = self.session.shows_code
+        needed = _WIDTH_FOR_BOTH_AT_ERROR if is_error and shows_code else _WIDTH_FOR_BOTH
+        is_narrow = self.width() < needed * self.fontInfo().pixelSize()
+        owner = self.tabs if is_narrow else self.code_tab
+        wants_front = is_narrow and shows_code and has_code
+        with QSignalBlocker(self.tabs):
+            if owner.indexOf(self._code_page) < 0:
+                owner.addTab(self._code_page, "Code")  # this takes it away from the other tabs
+            # The user's choice of a tab stays until there is a new reason to show the code.
+            reason = ("error" if is_error else "asked") if wants_front else self._code_reason
+            if wants_front and reason != self._code_reason:
+                self.tabs.setCurrentWidget(self._code_page)
+        self._code_reason = reason if is_narrow and shows_code else ""
+        self.code_tab.setVisible(has_code and not is_narrow)
+        self._layout.setStretch(1, _CODE_SHARE if shows_code else _HIDDEN_CODE_SHARE)
+        self._layout.activate()  # the title and the code depend on their widths
+
+    def _state_title(self, index: int) -> str:
+        """Return "State of server 0", or only "Server 0" if the tabs have no room for more."""
+        name = device_name(index, self.session.names)
+        title = f"State of {name}"
+        metrics = self.tabs.fontMetrics()
+        others = [self.tabs.tabText(tab) for tab in range(1, self.tabs.count())]
+        needed = sum(
+            metrics.horizontalAdvance(text) + metrics.height() for text in [title, *others]
+        )
+        return title if needed <= self.tabs.width() else capitalize_first(name)
+
+    def _show_code(self, place: Place | None) -> None:
+        session = self.session
+        self.hidden_code.note.setText(hidden_code_note(session))
+        self.hidden_code.setVisible(not session.shows_code)
+        self.code.setVisible(session.shows_code)
+        if place is None or not session.shows_code:
+            self.code_tab.setTabText(0, "Code")
+            self.code.show_html("")
+            return
+        self.code_tab.setTabText(0, f"{place.file}, line {place.line}")
+        self.code.setFont(monospaced(self.font()))
+        self.code.show_code(self._source_of(place.file), place.line, session.theme)
+
+    def _source_of(self, file: str) -> Sequence[str]:
+        """Return the lines of a file of the program. A story has only an excerpt, if any."""
+        story, snapshot = self.session.story, self.session.snapshot
+        if story is None:
+            return [] if snapshot is None else cached_source_lines(snapshot.files[file])
+        for excerpt in story.sources:
+            if excerpt.file == file:
+                return [""] * (excerpt.first - 1) + list(excerpt.lines)
+        return []
 
     def _messages_as_html(self, index: int) -> str:
         events, names, ink = self.session.events, self.session.names, self.session.theme.text

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 
 from PyQt6.QtWidgets import QMenu, QWidget
 
 from emulators.properties import subjects
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import MessageInTransit
+from emulators.window.views.device_menu import add_item
 from emulators.window.widgets.theme import short
 
 _ON_MESSAGES = (
@@ -46,7 +48,9 @@ def message_menu(session: Session, messages: Sequence[MessageInTransit], parent:
 
 
 def _fill(menu: QMenu, session: Session, serial: int) -> None:
-    menu.addAction("Deliver now", lambda: session.request("deliver", serial))
+    deliver = partial(session.request, "deliver", serial)
+    add_item(menu, "Deliver now", deliver, session.refusal("deliver", serial))
     for kind, text in _ON_MESSAGES:
-        menu.addAction(text, lambda kind=kind: session.request("act", kind, serial))
-    menu.addAction("Why was it sent?", lambda: session.ask(subjects.message(serial)))
+        act = partial(session.request, "act", kind, serial)
+        add_item(menu, text, act, session.refusal(kind, serial))
+    add_item(menu, "Why was it sent?", partial(session.ask, subjects.message(serial)))

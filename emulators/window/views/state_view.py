@@ -1,4 +1,4 @@
-"""State of a device as a tree, and the lines of code around the one at which it stands."""
+"""State of a device as a tree, and the text view on which all panes with details are built."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from PyQt6.QtCore import QEvent, QMimeData, QPoint, QRectF, Qt, QUrl
 from PyQt6.QtGui import (
     QFont,
     QFontDatabase,
+    QFontMetrics,
     QHelpEvent,
     QPainter,
     QPaintEvent,
@@ -20,27 +21,27 @@ from PyQt6.QtGui import (
 )
 from PyQt6.QtWidgets import QTextBrowser, QToolTip
 
-from emulators.inspection.source import cached_source_lines
+from emulators.base.device_names import NO_NAMES, Names, explain_indices
 from emulators.visualization.description import DeviceView, StateLine
-from emulators.visualization.sentences import names_of
+from emulators.visualization.narration.state import with_named_route
 from emulators.visualization.why_questions.question_parser import question_of, subject_of_line
+from emulators.window.views.link_cursor import LinkCursor
 from emulators.window.widgets.basic import describe_widget, signal
 from emulators.window.widgets.theme import Theme, as_tooltip
 
 Branch = tuple[str, ...]
 """The names that lead to a line of a state."""
-_LEAST_AROUND = 3
-_NUMBERED = 46
-"""Letters in a line from which on there is room for its number."""
-_MOST_NEEDED = 12
-"""Lines up to which the view of the code grows for a lit line that is very long."""
 _LONGEST_BEFORE = 60
 _UNBROKEN = 20
 """Letters up to which a former value stays in one line."""
 _WHY = "why/"
+_HEADING_SEPARATOR = " ▸ "
 _MAY_BREAK = "\u200b"
-_JOINTS = re.compile(r"(?<=[(\[{=])(?=\w)|(?<=[^\d\s.])(?=\.\w)")
-"""Places within a long expression at which a line may end."""
+_JOINT_HTML = (
+    f"<span style='font-size:1px'>{_MAY_BREAK}</span>"  # so tiny that it moves no baseline
+)
+_JOINTS = re.compile(r"(?<=[(\[{=,])(?=[^\W\d])|(?<=[(\[{=])(?=\d)")
+"""Places within a long expression at which a line may end. None is within a dotted name."""
 
 
 class Lines(QTextBrowser):
@@ -58,6 +59,7 @@ class Lines(QTextBrowser):
         self.setWordWrapMode(QTextOption.WrapMode.WrapAtWordBoundaryOrAnywhere)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._html = ""
+        self._link_cursor = LinkCursor(self)
         self.marked: Sequence[int] = ()
         self.headings: Sequence[str] = ()
         self.tip_of: Callable[[str], str] = lambda target: ""
@@ -82,6 +84,7 @@ class Lines(QTextBrowser):
             self.moveCursor(QTextCursor.MoveOperation.Start)  # or Qt scrolls to the end
             self.area_of(-1)  # lays it out, so that the bar has its range
             bar.setValue(before)
+            self._link_cursor.restore()
         self.marked, self.headings = marked, headings
         self._bring_into_view()
 
@@ -148,6 +151,8 @@ class Lines(QTextBrowser):
     def _paint_heading(self, painter: QPainter, width: int) -> None:
         metrics, bar = self.fontMetrics(), self.verticalScrollBar()
         below = self.cursorForPosition(QPoint(width // 2, metrics.lineSpacing() * 3 // 2))
+        if self.cursorRect(below).top() < metrics.height() - 1:  # the heading needs a whole line
+            below.movePosition(QTextCursor.MoveOperation.Down)
         number, bottom = below.blockNumber(), self.cursorRect(below).top()
         if (
             bar is not None
@@ -157,7 +162,7 @@ class Lines(QTextBrowser):
         ):
             painter.fillRect(0, 0, width, bottom, self.palette().alternateBase())
             painter.setPen(self.palette().placeholderText().color())
-            text = metrics.elidedText(self.headings[number], Qt.TextElideMode.ElideLeft, width - 4)
+            text = _fitting_heading(self.headings[number], metrics, width - 4)
             painter.drawText(4, 0, width, bottom, Qt.AlignmentFlag.AlignVCenter, text)
 
     def scrollContentsBy(self, dx: int, dy: int) -> None:  # noqa: N802
@@ -174,10 +179,30 @@ class Lines(QTextBrowser):
         return data
 
 
+def _fitting_heading(heading: str, metrics: QFontMetrics, width: int) -> str:
+    """Return a heading without as many of its outer names as it has to lose to fit a width."""
+    names = heading.split(_HEADING_SEPARATOR)
+    while len(names) > 1 and metrics.horizontalAdvance(_HEADING_SEPARATOR.join(names)) > width:
+        del names[0]
+    return metrics.elidedText(_HEADING_SEPARATOR.join(names), Qt.TextElideMode.ElideRight, width)
+
+
 def breakable(text: str) -> str:
-    """Return a text as HTML that may wrap at its joints; their tiny sign moves no baseline."""
-    joint = f"<span style='font-size:1px'>{_MAY_BREAK}</span>"
-    return joint.join(map(escape, _JOINTS.split(text)))
+    """Return a text as HTML that may wrap at its joints."""
+    return _JOINT_HTML.join(map(escape, _JOINTS.split(text)))
+
+
+def breakable_pieces(text: str) -> list[str]:
+    """Return the HTML of `breakable` in one piece for each character of the text."""
+    pieces = [escape(character) for character in text]
+    for joint in _JOINTS.finditer(text):
+        pieces[joint.start() - 1] += _JOINT_HTML
+    return pieces
+
+
+def longest_unbreakable(text: str) -> int:
+    """Return the length of the longest part of a text that has to stay in one line."""
+    return max((len(word) for word in _JOINTS.sub(" ", text).split()), default=0)
 
 
 def link(target: str, html: str, ink: str) -> str:
@@ -193,15 +218,17 @@ class StateView(Lines):
     asked = signal(object)
 
     def __init__(self) -> None:
-        super().__init__("State", "Attributes and local variables; changes are highlighted")
+        super().__init__(
+            "State", "Attributes and local variables. Up and Down select one, and Return asks why"
+        )
         self._folded: set[Branch] = set()
-        self._shown: tuple[DeviceView, Theme] | None = None
+        self._shown: tuple[DeviceView, Theme, Names] | None = None
         self.anchorClicked.connect(self._on_link)
         self.tip_of = self._tip
 
-    def show_state(self, device: DeviceView, theme: Theme) -> None:
+    def show_state(self, device: DeviceView, theme: Theme, names: Names = NO_NAMES) -> None:
         """Show the state of a device, with its changes in view."""
-        self._shown = device, theme
+        self._shown = device, theme, names
         lines, branches = device.state, [*_branches(device.state)]
         before = {change.line: change.before for change in device.changed}
         wanted = {
@@ -210,6 +237,9 @@ class StateView(Lines):
         em = self.fontInfo().pixelSize()
         rows: list[str] = []
         marked, headings = [], []
+        if note := explain_indices([device.index], names):  # the values below are indices
+            rows.append(paragraph(escape(note), 0, em, f"color:{theme.muted}"))
+            headings.append("")
         for number, (line, branch) in enumerate(zip(lines, branches, strict=True)):
             is_hidden = any(branch[:depth] in self._folded for depth in range(1, len(branch)))
             if is_hidden and branch not in wanted:
@@ -221,10 +251,10 @@ class StateView(Lines):
                 name, target = f"{sign} {name}", str(number)
             if number in before:
                 marked.append(len(rows))
-            headings.append(" ▸ ".join(branch[:-1]))
-            value = link(
-                f"{_WHY}{number}", _value(line.text, before.get(number), theme), theme.text
-            )
+            headings.append(_HEADING_SEPARATOR.join(branch[:-1]))
+            old = with_named_route(before[number], names) if number in before else None
+            value = _value(with_named_route(line.text, names), old, theme)
+            value = link(f"{_WHY}{number}", value, theme.text)
             html = f"{link(target, name, theme.muted)}  {value}"
             rows.append(paragraph(html, line.depth * em, em))
         self.show_html("".join(rows) or "Nothing to show", marked, headings)
@@ -242,9 +272,9 @@ class StateView(Lines):
     def _tip(self, target: str) -> str:
         if self._shown is None or not target.startswith(_WHY):
             return "Click to collapse or expand this"
-        view = self._shown[0]
+        view, _, names = self._shown
         subject = subject_of_line(view, int(target.removeprefix(_WHY)))
-        return f"Click to ask: {question_of(subject, names_of([view]))}"
+        return f"Click to ask: {question_of(subject, names)}"
 
 
 def _branches(lines: Sequence[StateLine]) -> Iterator[Branch]:
@@ -270,44 +300,6 @@ def paragraph(html: str, left: float, hanging: float, style: str = "") -> str:
     """Return a paragraph that begins at `left`, and whose further lines begin further in."""
     margins = f"margin:0 0 0 {left + hanging:.0f}px; text-indent:-{hanging:.0f}px"
     return f"<p style='white-space:pre-wrap; {margins}; {style}'>{html}</p>"
-
-
-class CodeView(Lines):
-    """The line at which a device stands, whole and lit, with as many around it as have room."""
-
-    def __init__(self) -> None:
-        super().__init__("Code", "The device's current line, in context")
-        self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-
-    def show_code(self, path: str, here: int, theme: Theme) -> None:
-        """Show a line of a file. Indentation is halved, to leave room for the words."""
-        metrics = self.fontMetrics()
-        letter, high = metrics.horizontalAdvance("0"), metrics.lineSpacing()
-        around = max(_LEAST_AROUND, self.height() // high // 2 + 1)
-        first = max(1, here - around)
-        lines = [
-            line.expandtabs(4).rstrip()
-            for line in cached_source_lines(path)[first - 1 : here + around]
-        ]
-        indents = [len(line) - len(line.lstrip()) for line in lines]
-        least = min(
-            (indent for indent, line in zip(indents, lines, strict=True) if line), default=0
-        )
-        digits = len(str(here + around)) if self.width() >= _NUMBERED * letter else 0
-        rows, even = [], f"line-height:{high}px; -qt-line-height-type:fixed"
-        for number, (line, indent) in enumerate(zip(lines, indents, strict=True), start=first):
-            sign, lit = ("▸", f"background:{theme.lit}") if number == here else (" ", "")
-            gutter = f"{number:{digits}}{sign}" if digits else sign
-            gutter = (gutter + " " * (max(0, indent - least) // 2)).replace(" ", "\u00a0")
-            html = f"<span style='color:{theme.muted}'>{gutter}</span>{breakable(line.lstrip())}"
-            rows.append(paragraph(html, 0, (len(gutter) + 2) * letter, f"{even}; {lit}"))
-        marked = [here - first] if here - first < len(rows) else []
-        self.show_html("".join(rows), marked)
-        needed = max((self.area_of(number).height() for number in marked), default=0)
-        self.setMinimumHeight(round(min(needed, _MOST_NEEDED * high)) + high // 2)
-
-    def _is_seen(self, top: float, bottom: float, height: int) -> bool:
-        return False  # the lit line is always in the middle
 
 
 def monospaced(font: QFont) -> QFont:

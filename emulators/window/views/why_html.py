@@ -12,6 +12,7 @@ from PyQt6.QtGui import QFont, QFontInfo, QFontMetrics
 
 from emulators.explanation.answer import Why, WhyLine, WhyStep
 from emulators.window.views.state_view import breakable, link, monospaced, paragraph
+from emulators.window.views.syntax_colors import code_as_html, find_spans
 from emulators.window.widgets.theme import Theme
 
 NO_STEP = -1
@@ -92,7 +93,9 @@ class WhyHtml:
         for line in lines:
             gutter = _gutter(line, _indent_of(line) - least_indent, names_files)
             code = line.code.strip()
-            code_html = f"<b>{breakable(code)}</b>" if line.is_marked else breakable(code)
+            code_html = code_as_html(code, find_spans((code,))[0], theme)
+            if line.is_marked:
+                code_html = f"<b>{code_html}</b>"
             html = link(f"step/{line.step}", _colored(gutter, theme.muted) + code_html, theme.text)
             if line.values:
                 fits = len(f"{gutter}{code}  # {line.values}") <= columns

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
 from PyQt6.QtCore import QEvent, Qt, QUrl
 from PyQt6.QtGui import QFont
 from PyQt6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidget
@@ -13,18 +14,20 @@ from emulators.window.actions import Actions
 from emulators.window.model.answers import Answer
 from emulators.window.model.session import Session
 from emulators.window.model.why_navigation import Questions
+from emulators.window.views.code_view import hidden_code_note, show_code_button
 from emulators.window.views.state_view import Lines
 from emulators.window.views.why_html import WhyHtml, name_of_step
 from emulators.window.widgets.basic import FlatButton, changes_room, describe_widget, signal
 
 _SMALLER = 0.875
-"""Size of the type of all but the question."""
+"""Size of the type of the buttons, which only the one at the keyboard reads."""
 _TIPS = {"step": "Go to this step", "message": "Ask why this message was sent"}
 
 
 class WhyPane(QWidget):
     """Pane with a question and its answer. A click on a step or a line goes to that step.
 
+    While the session hides the code, each step only tells what its lines have done.
     It is `laid_out` anew for another answer, width or type, and may then need another height.
     """
 
@@ -39,7 +42,11 @@ class WhyPane(QWidget):
         self.question = QLabel()
         self.question.setTextFormat(Qt.TextFormat.PlainText)
         self.question.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        self.steps = Lines("Steps", "The steps that matter, each with its lines and its output")
+        self.question.setWordWrap(True)
+        self.steps = Lines(
+            "Answer", "The steps that matter. Up and Down select one; Return goes there"
+        )
+        self.reveal = show_code_button(session)
         self.again = FlatButton("Follow the message (Y)", "Ask why that message was sent")
         self.again.is_strong = True
         self.other = FlatButton("Why was it sent?", "Ask about the other end of this message")
@@ -50,10 +57,10 @@ class WhyPane(QWidget):
         self.more.setCheckable(True)
         self.away = FlatButton("✕", "Close (Esc)")
         self.away.setAccessibleName("Close the answer")
-        self._buttons = self.again, self.other, self.back, self.more, self.away
+        self._buttons = self.back, self.again, self.other, self.reveal, self.more, self.away
         self.more.toggled.connect(self._enlarge)
         self.again.clicked.connect(self._follow)
-        self.other.clicked.connect(lambda: questions.ask(_other_end(questions.answer)))
+        self.other.clicked.connect(self._ask_about_other_end)
         self.back.clicked.connect(questions.back)
         self.away.clicked.connect(questions.close)
         self._lay_out()
@@ -64,6 +71,7 @@ class WhyPane(QWidget):
         questions.changed.connect(self._show_anew)
         session.moved.connect(lambda snapshot: self.refresh())
         session.theme_changed.connect(lambda theme: self.refresh())
+        session.code_toggled.connect(lambda on: self._show_anew())
 
     def _lay_out(self) -> None:
         self._top = QHBoxLayout()
@@ -82,7 +90,7 @@ class WhyPane(QWidget):
     @property
     def needed_height(self) -> int:
         """The height at which the whole answer is seen."""
-        return self._top.sizeHint().height() + self.steps.whole_height
+        return self._top.heightForWidth(self.width()) + self.steps.whole_height
 
     def event(self, event: QEvent | None) -> bool:
         """Adapt the texts to another size of the pane or of its type."""
@@ -125,7 +133,13 @@ class WhyPane(QWidget):
         self.other.setVisible(other is not None)
         self.other.setText(_OTHER_END[other.kind if other else subjects.MESSAGE])
         self.back.setVisible(self._questions.can_go_back)
-        self.back.setText(f"Back to {name_of_step(answer.position, snapshot.end)}")
+        home = name_of_step(answer.position, snapshot.end)
+        self.back.setText(f"Back to {home}" if self._questions.is_away else "Previous answer")
+        hides_code = bool(why.lines) and not self._session.shows_code
+        self.reveal.setVisible(hides_code)
+        if hides_code:
+            note = " ".join([hidden_code_note(self._session), why.problem])
+            why = replace(why.without_code(), problem=note.strip())
         formatter = WhyHtml(
             self._session.theme,
             self.steps.font(),
@@ -148,7 +162,7 @@ class WhyPane(QWidget):
         bold.setBold(True)
         small.setPointSizeF(_SMALLER * small.pointSizeF())
         self.question.setFont(bold)
-        self.steps.setFont(small)
+        self.steps.setFont(self.font())
         for button in self._buttons:
             button.setFont(small)
 
@@ -159,14 +173,18 @@ class WhyPane(QWidget):
 
     def _follow(self) -> None:
         if (answer := self._questions.answer) is not None:
-            self._questions.ask(subjects.message(answer.why.message))
+            self._questions.follow_up(subjects.message(answer.why.message))
+
+    def _ask_about_other_end(self) -> None:
+        if (subject := _other_end(self._questions.answer)) is not None:
+            self._questions.follow_up(subject)
 
     def _on_link(self, target: QUrl) -> None:
         kind, _, number = target.toString().partition("/")
         if kind == "step":
             self._session.request("go_to", int(number))
         else:
-            self._questions.ask(subjects.message(int(number)))
+            self._questions.follow_up(subjects.message(int(number)))
 
 
 _OTHER_END = {subjects.IGNORED: "What became of it?", subjects.MESSAGE: "Why was it sent?"}

@@ -222,7 +222,7 @@ def test_a_send_names_the_message_that_is_handled_and_shows_no_change_of_another
 def test_a_step_has_the_variables_of_its_own_message(program):
     steps, ends = of_host(program(LOOP.replace("handle", "answer")))
     notes = [{line.text for line in s.devices[0].state if line.name == "note"} for s in steps]
-    assert notes == [{f"Note(by={end}), from {end} to 0"} for end in ends]
+    assert notes == [{f"Note(by={end}), from device {end} to device 0"} for end in ends]
 
 
 def test_what_follows_the_loop_belongs_to_the_next_send(program):

@@ -77,7 +77,7 @@ def waiting(entry):
         ({"b", 2, "a"}, "x {2, 'a', 'b'}"),
         (deque([Phase.IDLE, (1,)]), "x [IDLE, (1,)]"),
         (defaultdict(set, {(1, 2): {3}}), "x {(1, 2): {3}}"),
-        (Vote("Ada"), "x Vote(name='Ada'), from 0 to 1"),
+        (Vote("Ada"), "x Vote(name='Ada'), from device 0 to device 1"),
         (Spiteful(), "x Spiteful|.secret 1"),
         (ring(), "x Acceptor|.promised 0|.accepted the same as x"),
         ([ring()], "x 1 entry|.[0] Acceptor|..promised 0|..accepted Acceptor(…)"),
@@ -147,5 +147,5 @@ def test_each_call_of_a_function_has_its_own_variables():
         return States().of(self, {1: [sys._getframe(0), sys._getframe(1)]})
 
     device = Mine(votes=[1])
-    call = "down() |.votes the same as votes|.depth "
+    call = "down() |.depth "
     assert text(down(device, device.votes, 1)) == f"votes [1]|{call}1|{call}0"

@@ -74,20 +74,51 @@ def shows(shown, step, code):
     return shown.why.isVisible() and shown.session.snapshot.position == step and code in text
 
 
+def blames(shown, step, code):
+    """Return whether the pane has an answer that names a step and a line of code."""
+    position = shown.session.snapshot.position
+    return shows(shown, position, code) and shown.questions.answer.why.step == step
+
+
 def test_a_value_leads_to_its_line_then_to_the_sender_and_back(at):
     shown = at(7)
     shown.session.select_device(2)
     settled(shown.session)
+    moves = Heard(shown.session.moved)
     click_text(shown, shown.inspector.state, "apples")
-    assert shows(shown, 6, STORES)
+    assert blames(shown, 6, STORES)
     click(shown, shown.why.again)
-    assert shows(shown, 4, PASSES_ON)
+    assert blames(shown, 4, PASSES_ON)
     press(shown, Key.Key_Y)
-    assert shows(shown, 1, "Offer(0, 1, 5)")
-    press(shown, Key.Key_Backspace, Key.Key_Backspace)
-    assert shows(shown, 6, STORES)
+    assert blames(shown, 1, "Offer(0, 1, 5)")
+    press(shown, Key.Key_Backspace)
     click(shown, shown.why.back)
-    assert (shown.session.snapshot.position, shown.why.isVisible()) == (7, False)
+    assert blames(shown, 6, STORES)
+    assert {snapshot.position for snapshot in moves.values} == {7}
+
+
+@pytest.mark.parametrize("is_closed", [False, True])
+def test_there_is_a_way_back_from_a_step_of_an_answer(at, is_closed):
+    shown = at(7)
+    shown.session.ask("1 best")
+    settled(shown.session)
+    click_text(shown, shown.why.steps, "Step 3")
+    assert (shown.session.snapshot.position, shown.why.back.text()) == (3, "Back to the end")
+    if is_closed:
+        click(shown, shown.why.away)
+    press(shown, Key.Key_Backspace)
+    assert (shown.session.snapshot.position, shown.why.isVisible()) == (7, not is_closed)
+
+
+def test_a_value_is_asked_about_with_the_keyboard(at):
+    shown = at(7)
+    shown.session.select_device(2)
+    settled(shown.session)
+    shown.inspector.state.setFocus()
+    for key in (Key.Key_Down, Key.Key_Return):
+        QTest.keyClick(shown.inspector.state, key)
+    settled(shown.session)
+    assert shows(shown, 7, STORES)
 
 
 @pytest.mark.slow
@@ -95,9 +126,10 @@ def test_a_mark_says_that_it_can_be_clicked_and_leads_to_its_line(at):
     shown = at(6)
     view = shown.network
     place = pixel(view, next(box for box, at, _ in view.picture.mark_areas() if at == 1).center)
-    assert "Why does price have this value at device 1?" in view.tip_at(QPointF(place))
+    assert "Why does “price” have this value at device 1?" in view.tip_at(QPointF(place))
     click_at(shown, view, place)
-    assert shows(shown, 3, STORES)
+    assert blames(shown, 3, STORES)
+    assert shown.session.snapshot.position == 6
 
 
 @pytest.mark.slow
@@ -105,7 +137,7 @@ def test_a_mark_says_that_it_can_be_clicked_and_leads_to_its_line(at):
 def test_an_arrow_asks_why_it_was_sent_or_why_it_has_changed_nothing(at, serial, step, code):
     shown = at(6)
     click_at(shown, shown.spacetime.viewport(), arrow(shown, serial))
-    wait(lambda: shows(shown, step, code))
+    wait(lambda: blames(shown, step, code))
 
 
 @pytest.mark.slow
@@ -125,7 +157,7 @@ def test_shift_and_a_click_on_a_message_in_transit_ask_and_deliver_nothing(at):
     rows, pieces = shown.session.events, shown.network.picture.pieces
     piece = next(piece for piece in pieces if piece.row >= 0 and rows[piece.row].message == 3)
     click_at(shown, shown.network, pixel(shown.network, piece.box.center), SHIFT)
-    assert shows(shown, 4, PASSES_ON)
+    assert blames(shown, 4, PASSES_ON)
     assert len(shown.session.snapshot.branches) == 1
 
 
@@ -134,10 +166,10 @@ def test_in_a_list_only_the_column_why_asks(at):
     shown = at(5)
     press(shown, Key.Key_Tab)
     view = shown.panels.transit
-    for column, step in ((1, 5), (view.table.headers.index("Why"), 4)):
+    for column, asks in ((1, False), (view.table.headers.index("Why"), True)):
         click_at(shown, view.viewport(), view.visualRect(view.table.index(0, column)).center())
-        assert shown.session.snapshot.position == step
-    assert shows(shown, 4, PASSES_ON)
+        assert shown.why.isVisible() == asks
+    assert blames(shown, 4, PASSES_ON)
 
 
 @pytest.mark.slow
@@ -239,9 +271,9 @@ def test_a_newer_question_supersedes_one_that_takes_long(at, monkeypatch):
     shown.session.ask("message 3")
     may_end.set()
     settled(shown.session)
-    assert shows(shown, 4, PASSES_ON)
+    assert blames(shown, 4, PASSES_ON)
     assert len(answers.values) == 2
-    assert {snapshot.position for snapshot in moves.values} <= {4, 6}
+    assert {snapshot.position for snapshot in moves.values} <= {6}
 
 
 @pytest.mark.slow
@@ -249,6 +281,7 @@ def test_an_answer_goes_with_its_branch(at):
     shown = at(6)
     shown.session.ask("message 1")
     settled(shown.session)
+    go_to(shown, 1)
     shown.session.request("act", "drop", 1)
     settled(shown.session)
     assert not shown.why.isVisible()
@@ -285,4 +318,4 @@ def test_the_text_of_a_program_stays_text(at):
     shown = at(6, OFFERS.replace("] = offer.price\n", "] = offer.price + len('<b>&lt;')\n"))
     shown.session.ask("1 best")
     settled(shown.session)
-    assert shows(shown, 3, "len('<b>&lt;')")
+    assert blames(shown, 3, "len('<b>&lt;')")

@@ -4,19 +4,25 @@ from __future__ import annotations
 
 from pathlib import Path
 
+from emulators.base.usage_error import UsageError
 from emulators.bootstrap import course_folders
 from emulators.course.catalog import current_course
+from emulators.runs.config import RunConfig, exercise_file
 
 _SOLUTIONS_FOLDER = ("tests", "solutions")
 
 
-def is_reference_solution(file: Path, lecture: int) -> bool:
-    """Return whether an exercise file is a reference solution.
+def runs_reference_solution(config: RunConfig) -> bool:
+    """Return whether the exercise file of a run is a reference solution.
 
     It is one if it lies in the folder in which a course keeps its solutions, or if it is an
     unchanged copy of the current course's solution of the lecture.
     """
-    return _is_in_solutions_folder(file) or _is_copy_of_solution(file, lecture)
+    try:
+        file = exercise_file(config)
+        return _is_in_solutions_folder(file) or _is_copy_of_solution(file, config.lecture)
+    except UsageError:  # loading the run reports that there is no such file or lecture
+        return False
 
 
 def _is_in_solutions_folder(file: Path) -> bool:

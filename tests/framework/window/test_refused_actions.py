@@ -1,0 +1,61 @@
+"""The window disables what would be refused, and shows the way to a timeout."""
+
+import pytest
+
+from emulators.runs.run import RunConfig
+from emulators.scenarios.actions import Action
+from emulators.window.model import run_controller
+from emulators.window.views.device_menu import device_menu
+from tests.framework.window.walking import SOLUTIONS, Heard, go_to, settled, window
+
+
+def do(session, *lines):
+    for line in lines:
+        session.request("act_as_typed", line)
+        settled(session)
+
+
+@pytest.fixture
+def paxos(app):
+    """A window with a live run of Paxos, in which device 0 has just been asked to propose."""
+    options = {"seed": 1, "exercises": SOLUTIONS, "actions": (Action(0, "live"),)}
+    shown = window(RunConfig(6, "PAXOS", "stepping", 5, **options))
+    do(shown.session, "request 0 propose 7")
+    yield shown
+    assert shown.session.close()
+
+
+@pytest.mark.slow
+def test_a_request_that_would_be_refused_is_disabled_with_its_reason(paxos):
+    menu = device_menu(paxos.session, paxos.session.device(0), paxos)
+    items = [action for action in menu.actions() if action.text().startswith("Propose")]
+    assert [action.isEnabled() for action in items] == [False, False]
+    assert all("(device 0 has already proposed" in action.text() for action in items)
+
+
+@pytest.mark.slow
+def test_the_steps_before_a_timeout_are_shown_and_the_run_stops_at_it(paxos, monkeypatch):
+    monkeypatch.setattr(run_controller, "_APPROACH_SPEED", 25.0)
+    session = paxos.session
+    go_to(paxos, 2)  # device 0 is in the middle of its broadcast
+    start, moves = session.snapshot.position, Heard(session.moved)
+    do(session, "timeout 4")
+    end = session.snapshot.position
+    assert end > start + 2
+    assert {snapshot.position for snapshot in moves.values} == set(range(start + 1, end + 1))
+    assert (session.last_message.kind, session.last_message.device) == ("timeout", 4)
+
+
+@pytest.mark.parametrize(
+    "line", ["heal", "release", "release 1", "hold 1", "duplicate 1", "crash 1", "pause 2"]
+)
+@pytest.mark.parametrize("before", [(), ("hold 1", "pause 2", "crash 1"), ("hold 1",)])
+def test_an_action_has_a_reason_exactly_if_it_is_refused(begin, before, line):
+    session = begin()
+    session.request("go_to", 2)
+    settled(session)
+    do(session, *before)
+    kind, *subject = line.split()
+    reason, problems = session.refusal(kind, *map(int, subject)), Heard(session.failed)
+    do(session, line)
+    assert bool(reason) == bool(problems.values)

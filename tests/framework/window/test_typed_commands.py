@@ -1,0 +1,71 @@
+"""The window understands every command of the stepping terminal."""
+
+import pytest
+
+from emulators.cli.stepping.step_commands import COMMANDS
+from emulators.window.model.typed_commands import TypedCommands
+from tests.framework.window.walking import Heard, settled
+
+
+def typed(session, *lines):
+    """Carry out some lines, and return the errors."""
+    problems = Heard(session.failed)
+    for line in lines:
+        TypedCommands(session).do(line)
+        settled(session)
+    return problems.values
+
+
+def test_the_window_knows_every_word_of_the_terminal(begin):
+    assert set(COMMANDS) <= set(TypedCommands(begin()).words)
+
+
+@pytest.mark.parametrize(
+    ("lines", "position"),
+    [
+        (["goto 7"], 7),
+        (["goto 7", "back", "", "step"], 8),
+        (["until step 5"], 5),
+        (["goto 2", "crash 1", "goto 4", "undo"], 2),
+        (["goto 2", "crash 1", "goto 4", "undo", "redo"], 4),
+        (["only 2 Hello", "step"], 2),
+        (["goto 3", "pick 1 0", "pick", "pick 2"], 3),
+    ],
+)
+def test_a_command_moves_as_in_the_terminal(begin, lines, position):
+    session = begin()
+    assert typed(session, *lines) == []
+    assert session.snapshot.position == position
+
+
+def test_bookmarks_are_typed(begin):
+    session = begin()
+    assert typed(session, "bookmark Who wins?", "answer Nobody", "goto 1", "bookmark") == []
+    assert typed(session, "unbookmark") == []
+    assert [(caption.text, caption.answer) for caption in session.snapshot.captions] == [
+        ("Who wins?", "Nobody")
+    ]
+
+
+@pytest.mark.parametrize(
+    ("line", "problem"),
+    [
+        ("goto", "goto needs an argument, as in: goto 12"),
+        ("goto -1", "goto takes a number, as in: goto 12"),
+        ("back 2", "back takes no argument"),
+        ("gotoo 2", "did you mean goto?"),
+        ("state 3", "there is no device 3"),
+        ("only Helo", "Hello"),
+        ("pick", "no message is in transit"),
+        ("answer Nobody", "step 0 has no bookmark"),
+    ],
+)
+def test_a_mistake_gets_one_line(begin, line, problem):
+    (said,) = typed(begin(), line)
+    assert problem in said
+
+
+def test_until_stops_at_a_step_that_has_an_action(begin):
+    session = begin()
+    assert typed(session, "goto 5", "crash 1", "goto 0", "until step == 5") == []
+    assert session.snapshot.position == 5
