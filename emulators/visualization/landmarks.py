@@ -53,8 +53,12 @@ def _label(row: EventRow) -> str:
         return f"device {row.device}: {row.text}"
     if row.kind in ("lose", "enter") and not row.by_person:
         return ""
-    label = wording_of(row.kind).label
-    return label if row.device is None or row.message else f"{label} device {row.device}"
+    wording = wording_of(row.kind)
+    if row.device is None or row.message:
+        return wording.label
+    if wording.note and not row.by_person:
+        return f"device {row.device} {wording.note}"
+    return f"{wording.label} device {row.device}"
 
 
 def with_actions(

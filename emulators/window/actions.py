@@ -116,9 +116,10 @@ def shortcut_text(entry: ActionEntry) -> str:
 def controls_as_html(theme: Theme, is_story: bool = False) -> str:
     """Return a table of all actions and their keys."""
     rows = "".join(
-        f"<tr><td><b>{escape(shortcut_text(entry))}</b></td><td>{escape(entry.text)}</td>"
+        f"<tr><td width='16%'><b>{escape(shortcut_text(entry))}</b></td>"
+        f"<td width='24%'>{escape(entry.text)}</td>"
         f"<td style='color:{theme.muted}'>{escape(entry.tip)}</td></tr>"
         for entry in ACTIONS
         if entry.is_offered(is_story)
     )
-    return f"<table cellspacing='0' cellpadding='4'>{rows}</table>"
+    return f"<table width='100%' cellspacing='0' cellpadding='4'>{rows}</table>"

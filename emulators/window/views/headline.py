@@ -289,7 +289,8 @@ class Headline(QWidget):
         if note is not None:
             lead_slot = max(lead.height, min(lead_slot, room - note.height))
         caption_leads = self._session.is_presented and bool(self.caption)
-        highlight = self._highlight if self._is_key_step and not caption_leads else ""
+        is_key_moment = self._is_key_step and not caption_leads and not is_headline(self._step)
+        highlight = self._highlight if is_key_moment else ""
         self.lead.place(lead, top + (lead_slot - lead.height) / 2, highlight)
         return self.note.place(note, top + lead_slot)
 

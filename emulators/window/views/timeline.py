@@ -35,7 +35,7 @@ _LONGEST = 50
 _MOST_LABELLED = 30
 _FIRST_FAULTS = 5
 """So many faults and repairs are named before any bookmark gets its words."""
-_REACH = 7
+_REACH = 11
 """Heights of a line by which a label may stand aside."""
 
 
@@ -138,7 +138,7 @@ class Timeline(QSlider):
         if not self._has_class:  # a class reads each caption in the headline
             texts += [(number, pin.text) for number, pin in stars]
         texts += [(number, pin.short_text) for number, pin in marks if pin.short_text]
-        texts += [(number, pin.text) for number, pin in marks]
+        texts += [(number, pin.text) for number, pin in reversed(marks)]  # the latest first
         wishes = []
         for number, text in texts:
             pin = self._pins[number]
