@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from msgspec import Struct
@@ -10,6 +11,7 @@ from emulators.explanation.answer import Why
 from emulators.export.html_page import page_of
 from emulators.visualization.description import Step
 from emulators.visualization.device_menu import Offer, offers
+from emulators.visualization.refusal import Refusal
 from emulators.visualization.story import Story
 
 _Menu = tuple[Offer, ...]
@@ -48,12 +50,20 @@ def site_page(
 
 def _menus(steps: Sequence[Step]) -> Iterator[tuple[_Menu, ...]]:
     """Return the menus of each step. Few steps change one, and what is unchanged is made once."""
-    known: dict[tuple[int, tuple[str, ...]], _Menu] = {}
-    before = None
+    cache: dict[tuple[int, tuple[str, ...], tuple[Refusal, ...]], _Menu] = {}
+    previous_situation = None
     for step in steps:
-        if (situation := (step.network.splits, step.requests)) != before:
-            known, before = {}, situation
+        situation = (step.network.splits, step.requests, [view.name for view in step.devices])
+        if situation != previous_situation:
+            cache.clear()
+            previous_situation = situation
+        refusals: defaultdict[int, list[Refusal]] = defaultdict(list)
+        for refusal in step.refusals:
+            refusals[refusal.device].append(refusal)
+        menus = []
         for view in step.devices:
-            if (view.index, view.flags) not in known:
-                known[view.index, view.flags] = tuple(offers(step, view.index))
-        yield tuple(known[view.index, view.flags] for view in step.devices)
+            key = (view.index, view.flags, tuple(refusals[view.index]))
+            if key not in cache:
+                cache[key] = tuple(offers(step, view.index))
+            menus.append(cache[key])
+        yield tuple(menus)

@@ -1,6 +1,6 @@
 /** The list "Play the network": the messages on their way, the devices and the links, with what can be done to each. */
 
-import { type Choice, type Choices, placeWithPick } from "./choices";
+import { type Choice, type Choices, type Option, placeWithPick } from "./choices";
 import { NOBODY, type RequestView } from "./description";
 import { button, coloured, find, make, setRefusal } from "./elements";
 import { typed } from "./offers";
@@ -29,19 +29,26 @@ export interface Hands {
 /** Return the buttons of a choice. Each says whom it is about, for those who do not see its row. */
 export function offersOf({ name, offers }: Choice, hands: Hands): HTMLElement[] {
   const about = name.map(({ text }) => text).join("");
-  return offers.map(({ words, action, request, refusal = "" }) => {
-    const offer = button("offer", words, () => { if (!refusal) hands.act(action); });
-    offer.dataset.kind = action.kind;
-    offer.setAttribute("aria-label", `${words}: ${about}`);
-    setRefusal(offer, refusal);
-    if (refusal) offer.append(make("small", "reason", refusal));
-    if (!request?.fields.length) return offer;
-    const other = button("offer", "…", () => { if (!refusal) hands.askForValues(request, offer.getBoundingClientRect()); });
-    other.title = `With a different ${request.fields.join(" or ")}`;
-    other.setAttribute("aria-label", `${other.title}: ${request.name}, ${about}`);
-    setRefusal(other, refusal);
-    return make("div", "request", offer, other);
+  return offers.map((option, index) => {
+    const control = controlOf(option, about, hands);
+    control.classList.toggle("group-start", index > 0 && option.group !== offers[index - 1]!.group);
+    return control;
   });
+}
+
+/** Return the button of an option. A request with fields has a second one, which asks for other values. */
+function controlOf({ words, action, request, refusal = "", formRefusal = "" }: Option, about: string, hands: Hands): HTMLElement {
+  const offer = button("offer", words, () => { if (!refusal) hands.act(action); });
+  offer.dataset.kind = action.kind;
+  setRefusal(offer, refusal);
+  if (refusal) offer.append(" ", make("small", "reason", `(${refusal})`));
+  offer.setAttribute("aria-label", `${offer.textContent}: ${about}`);
+  if (!request?.fields.length) return offer;
+  const other = button("offer", "…", () => { if (!formRefusal) hands.askForValues(request, offer.getBoundingClientRect()); });
+  other.title = `With a different ${request.fields.join(" or ")}`;
+  other.setAttribute("aria-label", `${other.title}: ${request.name}, ${about}`);
+  setRefusal(other, formRefusal);
+  return make("div", "request", offer, other);
 }
 
 /** The list would have it once for each device. */

@@ -7,8 +7,9 @@ import { areApart } from "./partitions";
 import { nameOf, type Run } from "./run";
 import type { Action } from "./site_messages";
 
-/** Something that can be done. One with a `refusal` cannot be done now, for that reason, but keeps its place among the others. */
-export interface Option { words: string; action: Action; request?: RequestView | null; refusal?: string }
+/** Something that can be done. One with a `refusal` cannot be done now, for that reason, but keeps its place among the others.
+ * A request is still possible with other values, unless it has a `formRefusal`. Options of one `group` belong together. */
+export interface Option { words: string; action: Action; request?: RequestView | null; refusal?: string; formRefusal?: string; group?: string }
 
 /** A message, a device or a link: its name, a word on how it is, and what can be done to it. */
 export interface Choice { name: Sentence; remark: string; offers: Option[] }
@@ -79,7 +80,8 @@ export class Choices {
 
   private ofDevice(device: number): Choice {
     const view = this.step.devices[device]!;
-    const offers = (this.menus[device] ?? []).map(({ title, line, request, refusal }) => ({ words: title, action: typed(line), request, refusal }));
+    const offers = (this.menus[device] ?? []).map(({ title, line, request, refusal, form_refusal, group }) =>
+      ({ words: title, action: typed(line), request, refusal, formRefusal: form_refusal, group }));
     return { name: [named(view)], remark: view.condition, offers };
   }
 

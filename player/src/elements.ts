@@ -18,9 +18,7 @@ export function button(className: string, text: string, onclick: () => void): HT
 export function setRefusal(control: HTMLElement, reason: string): void {
   control.classList.toggle("refused", reason !== "");
   control.setAttribute("aria-disabled", String(reason !== ""));
-  if (!reason) return control.removeAttribute("aria-description");
-  control.setAttribute("aria-description", reason);
-  control.title = reason;
+  if (reason) control.title = reason;
 }
 
 export function find<T extends Element = HTMLElement>(selector: string): T {

@@ -3,7 +3,7 @@
 import type { RequestView } from "./description";
 import type { Action } from "./site_messages";
 
-export interface Offer { title: string; line: string; request: RequestView | null; refusal?: string }
+export interface Offer { title: string; line: string; request: RequestView | null; refusal: string; form_refusal: string; group: string }
 export interface Playing {
   menus: Offer[][][]; deeds: [step: number, kind: string, words: string][]; has_earlier: boolean; has_later: boolean; undo: string; redo: string;
 }

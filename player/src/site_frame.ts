@@ -19,7 +19,7 @@ export function furnish(): void {
   find("#more").before(part("#undo"));
   find("#tools").prepend(part("#actions"));
   find("#unfold").textContent = "State";
-  for (const selector of ["#code", "#theme", "#selection", "#tip"]) find(selector).hidden = true;
+  for (const selector of ["#code", "#theme", "#tip"]) find(selector).hidden = true;
   for (const [card, name, toggle] of CLOSABLE_CARDS) {
     const close = button("close", "×", () => {
       find(toggle).click();

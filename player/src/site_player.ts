@@ -60,6 +60,7 @@ export class SitePlayer extends Player implements Hands {
     find("#actions").hidden = find("#undo").hidden = !opening.canAct || !this.last;
     find("#show-why").hidden &&= !opening.canAct;
     find("#ask").hidden = !opening.canAct;
+    find("#selection").hidden = opening.canAct; // there a device is selected by its menu
     this.sayFailure(!opening.saysFailure);
     document.body.classList.toggle("tabled", story.boards.some((board) => board.tables.length));
     document.body.classList.toggle("scored", story.steps.some((step) => step.score));

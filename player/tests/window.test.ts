@@ -45,6 +45,7 @@ test("a violation gives the diagram the room of state and code, until they are a
   await open(`${folder}/violation.html`);
   assert.match((await page.textContent("#sentence"))!, /^✗ /);
   assert.ok(await page.isHidden("#state"));
+  await page.click("#more");
   await page.click("#unfold");
   assert.ok(await page.isVisible("#state"));
 });

@@ -20,17 +20,19 @@ export function cutIn(page: Page | Frame): Promise<string[]> {
       }
       return frames.some((frame) => !isInside(box, frame));
     };
+    // Word by word, since the space at the end of a line may hang out of its box.
+    const wordsOf = (text: Text) => [...text.data.matchAll(/\S+/g)].flatMap(({ 0: word, index }) => {
+      const range = new Range();
+      range.setStart(text, index);
+      range.setEnd(text, index + word.length);
+      return [...range.getClientRects()];
+    });
     const cut: string[] = [];
     for (const element of document.body.querySelectorAll("*")) {
       if (!element.checkVisibility({ visibilityProperty: true }) || element.closest(scrolling)) continue;
-      const texts = [...element.childNodes].filter((node) => node instanceof Text && node.data.trim());
-      const lines = texts.flatMap((text) => {
-        const range = new Range();
-        range.selectNode(text);
-        return [...range.getClientRects()];
-      });
-      const boxes = element.matches("button, input, select") ? [element.getBoundingClientRect(), ...lines] : lines;
-      const spills = element.matches("button") && lines.some((line) => !isInside(line, boxes[0]!));
+      const words = [...element.childNodes].filter((node) => node instanceof Text).flatMap(wordsOf);
+      const boxes = element.matches("button, input, select") ? [element.getBoundingClientRect(), ...words] : words;
+      const spills = element.matches("button") && words.some((word) => !isInside(word, boxes[0]!));
       if (spills || boxes.some((box) => isCut(box, element))) cut.push(element.id || element.textContent!.slice(0, 50));
     }
     return cut;

@@ -115,6 +115,7 @@ describe("without Python", () => {
   test("every button that needs Python says why it cannot work", async () => {
     for (const button of ["#main", "#points", "#go", "#explore", "#stress", "#checklist button"]) {
       await page.evaluate(() => document.getElementById("verdict")!.replaceChildren());
+      if (button === "#checklist button") await page.click("#whole-task"); // the hints have taken the room of the checks
       if (["#explore", "#stress"].includes(button)) await student.chooseToRun(button);
       else await page.locator(button).first().click();
       assert.match(await student.text("#verdict"), /cannot run here/, button);
@@ -175,6 +176,11 @@ describe("a student of lecture 1", () => {
     await page.locator(".marked-line.faint", { hasText: "while len(self._secrets)" }).waitFor();
     await student.player.locator("#show-why").click();
     assert.deepEqual(await outOfSight({ "#checklist": 100 }), []);
+  });
+
+  test("reads the names in a hint as code, without their backticks", async () => {
+    assert.equal(await student.text("#advice code"), "run");
+    assert.doesNotMatch(await student.text("#advice"), /`/);
   });
 
   test("sees no button and no text of a failed check cut, on a projector and at scale 2", async () => {

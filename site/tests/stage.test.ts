@@ -188,6 +188,19 @@ describe("with a program that gets stuck", () => {
       await settled();
     });
 
+  test("a crashed device has the same items in its menu, and those that would be refused say why", async () => {
+    const kindsOf = async (device: number) => {
+      await student.player.locator("g.device").nth(device).click();
+      return student.player.locator("#menu [data-kind]").evaluateAll((items) => items.map((item) => item.dataset.kind));
+    };
+    const usual = await kindsOf(0);
+    await student.page.keyboard.press("Escape");
+    assert.deepEqual(await kindsOf(2), usual);
+    assert.match(await part("#menu [data-kind=crash][aria-disabled=true]").innerText(), /has crashed/);
+    assert.deepEqual(await faultsOfAccess(), []);
+    await student.page.keyboard.press("Escape");
+  });
+
   test("a partition is typed, and a button heals it", async () => {
     await student.chooseInPlayer("#first");
     await part(".typing input").pressSequentially("partition 0 1 | 2");

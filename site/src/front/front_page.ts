@@ -22,7 +22,9 @@ const addressOf = ({ number }: Entry) => `#lecture=${number}`;
 
 function statusOf(entry: Entry): Status {
   const progress = new Progress<TaskOutline>(entry);
-  const tasks = entry.tasks.filter((task) => !task.bonus || progress.isDone(task)).map((task) => progress.isDone(task));
+  const isAllBonus = entry.tasks.every((task) => task.bonus);
+  const counted = entry.tasks.filter((task) => isAllBonus || !task.bonus || progress.isDone(task));
+  const tasks = counted.map((task) => progress.isDone(task));
   const hasProgram = entry.file !== "" && Boolean(storedProgram({ stored, inherited }, entry.file));
   const isStarted = hasProgram || tasks.includes(true) || Object.keys(progress.known).length > 0;
   return { entry, tasks, points: progress.points(false)[0], isStarted, isComplete: isStarted && tasks.every(Boolean) };
@@ -31,7 +33,8 @@ function statusOf(entry: Entry): Status {
 function describe({ entry, tasks, points, isStarted, isComplete }: Status): string {
   const parts = [];
   if (!isStarted) {
-    parts.push(plural(entry.tasks.length, "task"));
+    const bonus = entry.tasks.length - tasks.length;
+    parts.push(plural(tasks.length, "task") + (bonus ? ` + ${bonus} bonus` : ""));
     if (entry.points) parts.push(plural(sum([entry.points]), "point"));
     return parts.join(" · ");
   }
