@@ -701,6 +701,7 @@ MOVED = {
     "window.views.footer": "window.views.timeline",
     "window.views.headline": "window.views.header",
     "window.views.network_view": "window.views.network_canvas",
+    "window.views.state_view": "window.views.code_view",
     "window.widgets": "window.widgets.basic window.widgets.item_views",
     "window.widgets.basic": "window.widgets.item_views",
     "workers.cluster": "workers.pool",

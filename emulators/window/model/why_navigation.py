@@ -129,7 +129,9 @@ class Questions(QObject):
         """Put the answers away, and wait for none."""
         if self._trail:
             self._closed = self._trail[0] if self.is_away or self._trail[1:] else None
-        self._open, self._trail, self._is_kept = 0, [], False
+        self._open = 0
+        self._trail = []
+        self._is_kept = False
         self.changed.emit()
 
     def cancel(self) -> None:
@@ -137,8 +139,10 @@ class Questions(QObject):
         self._open = 0
 
     def _forget(self) -> None:
-        self._failure, self._is_offered = None, False
-        self._trail, self._closed = [], None
+        self._failure = None
+        self._is_offered = False
+        self._trail = []
+        self._closed = None
         self.close()
 
     def _stands_at(self, answer: Answer) -> bool:

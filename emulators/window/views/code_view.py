@@ -8,6 +8,7 @@ from PyQt6.QtCore import Qt
 from PyQt6.QtGui import QTextOption
 from PyQt6.QtWidgets import QLabel, QVBoxLayout, QWidget
 
+from emulators.inspection.source import cached_source_lines
 from emulators.window.model.session import Session
 from emulators.window.views.state_view import Lines, longest_unbreakable, paragraph
 from emulators.window.views.syntax_colors import code_as_html, find_spans
@@ -35,8 +36,12 @@ class CodeView(Lines):
         self._source: Sequence[str] = ()
         self._lines: tuple[str, ...] = ()
 
-    def show_code(self, source: Sequence[str], current: int, theme: Theme) -> None:
-        """Show the line with a number among the lines of a file."""
+    def show_code(self, path: str, here: int, theme: Theme) -> None:
+        """Show the line of a file that has the number `here`."""
+        self.show_source(cached_source_lines(path), here, theme)
+
+    def show_source(self, source: Sequence[str], current: int, theme: Theme) -> None:
+        """Show the line with a number among the lines of some code."""
         if source is not self._source:
             self._source = source
             self._lines = tuple(line.expandtabs(4).rstrip() for line in source)

@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import html
-from collections.abc import Sequence
 
 from PyQt6.QtCore import QEvent, QSignalBlocker
 from PyQt6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
 
 from emulators.base.device_names import capitalize_first, device_name
-from emulators.inspection.source import cached_source_lines
 from emulators.visualization.description import NOBODY, Place
 from emulators.visualization.failure.wording import raiser_of
 from emulators.visualization.sentences import named
+from emulators.visualization.story import Story
 from emulators.window.model.session import NONE, Session
 from emulators.window.views.code_view import CodeView, HiddenCode, hidden_code_note
 from emulators.window.views.state_view import Lines, StateView, link, monospaced
@@ -23,7 +22,9 @@ _WIDTH_FOR_BOTH = 38
 """The width, in sizes of the letters, that has room for the state beside the code."""
 _WIDTH_FOR_BOTH_AT_ERROR = 50
 _RESULTS = "Results\n"
-_STATE_SHARE, _CODE_SHARE, _HIDDEN_CODE_SHARE = 9, 11, 5
+_STATE_SHARE = 9
+_CODE_SHARE = 11
+_HIDDEN_CODE_SHARE = 5
 
 
 class Inspector(QWidget):
@@ -36,7 +37,9 @@ class Inspector(QWidget):
     def __init__(self, session: Session, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.session = session
-        self.state, self.code, self.hidden_code = StateView(), CodeView(), HiddenCode(session)
+        self.state = StateView()
+        self.code = CodeView()
+        self.hidden_code = HiddenCode(session)
         self.messages = Lines(
             "Messages", "Messages in transit to the device, received by it and sent by it"
         )
@@ -48,7 +51,8 @@ class Inspector(QWidget):
         page_layout.setContentsMargins(0, 0, 0, 0)
         page_layout.addWidget(self.code)
         page_layout.addWidget(self.hidden_code)
-        self.tabs, self.code_tab = TextTabs(), TextTabs()
+        self.tabs = TextTabs()
+        self.code_tab = TextTabs()
         describe_widget(self.tabs, "Details of the device", "Its state, its messages and its code")
         describe_widget(self.code_tab, "Current line", "The file and the line of the device")
         self.tabs.addTab(self.state, "State")
@@ -154,17 +158,10 @@ class Inspector(QWidget):
             return
         self.code_tab.setTabText(0, f"{place.file}, line {place.line}")
         self.code.setFont(monospaced(self.font()))
-        self.code.show_code(self._source_of(place.file), place.line, session.theme)
-
-    def _source_of(self, file: str) -> Sequence[str]:
-        """Return the lines of a file of the program. A story has only an excerpt, if any."""
-        story, snapshot = self.session.story, self.session.snapshot
-        if story is None:
-            return [] if snapshot is None else cached_source_lines(snapshot.files[file])
-        for excerpt in story.sources:
-            if excerpt.file == file:
-                return [""] * (excerpt.first - 1) + list(excerpt.lines)
-        return []
+        if session.story is not None:
+            self.code.show_source(_excerpt_of(session.story, place.file), place.line, session.theme)
+        elif session.snapshot is not None:
+            self.code.show_code(session.snapshot.files[place.file], place.line, session.theme)
 
     def _messages_as_html(self, index: int) -> str:
         events, names, ink = self.session.events, self.session.names, self.session.theme.text
@@ -191,3 +188,11 @@ class Inspector(QWidget):
             )
             for title, messages in found.items()
         )
+
+
+def _excerpt_of(story: Story, file: str) -> list[str]:
+    """Return the lines that a story has of a file, after empty ones for those that it lacks."""
+    for excerpt in story.sources:
+        if excerpt.file == file:
+            return [""] * (excerpt.first - 1) + list(excerpt.lines)
+    return []

@@ -34,7 +34,8 @@ class LinkCursor(QObject):
 
     def restore(self) -> None:
         """Select the nearest link with the same target again, after the text has been replaced."""
-        old, self._selected = self._selected, None
+        old = self._selected
+        self._selected = None
         if old is None:
             return
         same = [link for link in self._links() if link.target == old.target]
@@ -95,7 +96,8 @@ class LinkCursor(QObject):
         while block.isValid():
             offset = block.position()
             for piece in block.textFormats():
-                target, start = piece.format.anchorHref(), offset + piece.start
+                target = piece.format.anchorHref()
+                start = offset + piece.start
                 if not target:
                     continue
                 if links and links[-1].target == target and links[-1].start >= offset:

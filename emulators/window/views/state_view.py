@@ -115,7 +115,7 @@ class Lines(QTextBrowser):
         bar, port = self.verticalScrollBar(), self.viewport()
         if not self.marked or bar is None or port is None:
             return
-        covered = self.fontMetrics().lineSpacing() * any(self.headings)
+        covered = self.fontMetrics().lineSpacing() if any(self.headings) else 0
         first, height = self.marked[0], port.height() - covered
         top = self.area_of(first).top()
         bottoms = [self.area_of(number).bottom() for number in self.marked]
@@ -142,7 +142,7 @@ class Lines(QTextBrowser):
         with QPainter(port) as painter:
             for edge in (0, port.height() - 1):
                 line = self.cursorRect(self.cursorForPosition(QPoint(port.width() // 2, edge)))
-                if line.top() < -2 or line.bottom() > port.height() + 1:
+                if line.top() < -2 or line.bottom() > port.height():
                     painter.fillRect(
                         0, line.y(), port.width(), line.height(), self.palette().base()
                     )

@@ -15,13 +15,12 @@ from PyQt6.QtGui import QColor
 from emulators.window.views.state_view import breakable_pieces
 from emulators.window.widgets.theme import Theme, blend
 
-KEYWORD, STRING, NUMBER, COMMENT, DEFINITION = (
-    "keyword",
-    "string",
-    "number",
-    "comment",
-    "definition",
-)
+KEYWORD = "keyword"
+STRING = "string"
+NUMBER = "number"
+COMMENT = "comment"
+DEFINITION = "definition"
+"""The name after ``def`` or ``class``."""
 MIN_CONTRAST = 4.5
 """The contrast that WCAG 2 requires of text at level AA."""
 _STRING_TOKENS = ("STRING", "FSTRING_START", "FSTRING_MIDDLE", "FSTRING_END")
@@ -46,7 +45,8 @@ def find_spans(lines: tuple[str, ...]) -> tuple[list[ColoredSpan], ...]:
         previous = token.string
         if not kind:
             continue
-        (first_row, start), (last_row, end) = token.start, token.end
+        first_row, start = token.start
+        last_row, end = token.end
         for row in range(first_row, min(last_row, len(lines)) + 1):  # a string may span lines
             row_start = start if row == first_row else 0
             row_end = end if row == last_row else len(lines[row - 1])

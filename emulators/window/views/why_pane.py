@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from msgspec.structs import replace
 from PyQt6.QtCore import QEvent, Qt, QUrl
 from PyQt6.QtGui import QFont
@@ -21,6 +23,7 @@ from emulators.window.widgets.basic import FlatButton, changes_room, describe_wi
 
 _SMALLER = 0.875
 """Size of the type of the buttons, which only the one at the keyboard reads."""
+_SPACING = 6
 _TIPS = {"step": "Go to this step", "message": "Ask why this message was sent"}
 
 
@@ -74,23 +77,59 @@ class WhyPane(QWidget):
         session.code_toggled.connect(lambda on: self._show_anew())
 
     def _lay_out(self) -> None:
+        self._toolbar = QWidget()
+        toolbar_layout = QHBoxLayout(self._toolbar)
+        toolbar_layout.setContentsMargins(0, 0, 0, 0)
+        toolbar_layout.setSpacing(_SPACING)
+        for button in (self.back, self.again, self.other, self.reveal):
+            toolbar_layout.addWidget(button)
         self._top = QHBoxLayout()
-        self._top.setSpacing(6)
+        self._top.setSpacing(_SPACING)
         self._top.addWidget(self.question, 1)
-        for button in self._buttons:
-            self._top.addWidget(button)
+        for widget in (self._toolbar, self.more, self.away):
+            self._top.addWidget(widget)
         self.steps.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
         self.question.setIndent(4)
-        layout = QVBoxLayout(self)
-        layout.setContentsMargins(4, 0, 0, 0)
-        layout.setSpacing(0)
-        layout.addLayout(self._top)
-        layout.addWidget(self.steps, 1)
+        # The buttons adapt to the width of the pane, so they must not set its minimum.
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        self._layout = QVBoxLayout(self)
+        self._layout.setContentsMargins(4, 0, 0, 0)
+        self._layout.setSpacing(0)
+        self._layout.addLayout(self._top)
+        self._layout.addWidget(self.steps, 1)
+
+    def _fit_buttons(self, other_kind: str) -> None:
+        """Put the buttons beside the question if there is room, or else in a row below it."""
+        labels = {
+            self.again: ("Follow the message (Y)", "Follow (Y)"),
+            self.other: _OTHER_END[other_kind],
+            self.reveal: ("Show the code", "Show code"),
+        }
+        for button, (label, _) in labels.items():
+            button.setText(label)
+        toolbar_width = _width_of([self.back, *labels])
+        question_width = self.question.fontMetrics().horizontalAdvance(self.question.text())
+        # A question may wrap once before the buttons give way.
+        needed = question_width * 0.6 + toolbar_width + _width_of([self.more, self.away])
+        is_stacked = needed > self.width()
+        if toolbar_width > self.width():
+            for button, (_, short_label) in labels.items():
+                button.setText(short_label)
+        if is_stacked != (self._layout.indexOf(self._toolbar) >= 0):
+            self._top.removeWidget(self._toolbar)
+            self._layout.removeWidget(self._toolbar)
+            if is_stacked:
+                self._layout.insertWidget(1, self._toolbar, alignment=Qt.AlignmentFlag.AlignLeft)
+            else:
+                self._top.insertWidget(1, self._toolbar)
 
     @property
     def needed_height(self) -> int:
         """The height at which the whole answer is seen."""
-        return self._top.heightForWidth(self.width()) + self.steps.whole_height
+        height = self._top.heightForWidth(self.width()) + self.steps.whole_height
+        if self._layout.indexOf(self._toolbar) >= 0:
+            height += self._toolbar.sizeHint().height()
+        return height
 
     def event(self, event: QEvent | None) -> bool:
         """Adapt the texts to another size of the pane or of its type."""
@@ -131,12 +170,12 @@ class WhyPane(QWidget):
         )
         self.again.setVisible(bool(why.message))
         self.other.setVisible(other is not None)
-        self.other.setText(_OTHER_END[other.kind if other else subjects.MESSAGE])
         self.back.setVisible(self._questions.can_go_back)
         home = name_of_step(answer.position, snapshot.end)
         self.back.setText(f"Back to {home}" if self._questions.is_away else "Previous answer")
         hides_code = bool(why.lines) and not self._session.shows_code
         self.reveal.setVisible(hides_code)
+        self._fit_buttons(other.kind if other else subjects.MESSAGE)
         if hides_code:
             note = " ".join([hidden_code_note(self._session), why.problem])
             why = replace(why.without_code(), problem=note.strip())
@@ -187,7 +226,16 @@ class WhyPane(QWidget):
             self._questions.follow_up(subjects.message(int(number)))
 
 
-_OTHER_END = {subjects.IGNORED: "What became of it?", subjects.MESSAGE: "Why was it sent?"}
+_OTHER_END = {
+    subjects.IGNORED: ("What became of it?", "Its fate?"),
+    subjects.MESSAGE: ("Why was it sent?", "Why sent?"),
+}
+"""The label of the button for each kind of question about a message, and a shorter one."""
+
+
+def _width_of(buttons: Iterable[QWidget]) -> int:
+    """Return the width that those of some buttons need that are not hidden."""
+    return sum(button.sizeHint().width() + _SPACING for button in buttons if not button.isHidden())
 
 
 def _other_end(answer: Answer | None) -> Subject | None:

@@ -33,6 +33,17 @@ def say(walk, capsys):
 
 
 SESSIONS = {
+    "undo takes back a bookmark before an action, and redo restores both": """
+goto 2 | Send PingMessage 0 -> 2: ping
+lose 1 | ping
+bookmark Lost | Bookmark at step 2: Lost
+undo | Undone: bookmark at step 2
+undo | Undone: drop message 1. Now at step 2
+undo | you have not changed this run yet
+redo | Redone: drop message 1. Now at step 2
+redo | Redone: bookmark at step 2
+redo | there is nothing to redo
+menu 1 | Heal the network (not now: there is no partition)""",
     "an empty line is a step, and back goes back": """
  | Send PingMessage 0 -> 1: ping
  | Send PingMessage 0 -> 2: ping

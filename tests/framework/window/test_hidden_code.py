@@ -110,7 +110,7 @@ def test_code_never_breaks_within_a_dotted_name(app, width):
     view.setFont(monospaced(view.font()))
     view.resize(width, 300)
     view.show()
-    view.show_code(["for other in self.others:", line], 2, theme("light"))
+    view.show_source(["for other in self.others:", line], 2, theme("light"))
     block = view.document().lastBlock()
     starts = [block.layout().lineAt(row).textStart() for row in range(block.layout().lineCount())]
     assert len(starts) > 1

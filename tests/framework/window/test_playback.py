@@ -128,3 +128,11 @@ def test_play_passes_the_pause_of_a_run_that_keeps_itself_busy(begin):
     session.run(0)
     wait(lambda: sum(event.kind == "idle" for event in session.events) > 1, session.moved)
     session.pause()
+
+
+@pytest.mark.slow
+def test_play_hurries_through_time_in_which_only_timers_run(opened):
+    shown = opened(TICKING, devices=2, synchronous=False)
+    go_to(shown, 4)
+    play(shown, 0.02).pass_time(1.6)
+    wait(lambda: shown.session.snapshot.position > 4)
