@@ -15,7 +15,7 @@ On a button that has the keyboard focus, Space and Return press the button and T
 text field, all keys have their usual meaning. Shift+Tab moves the focus backward everywhere."""
 _TYPING = """\
 In the terminal, press `:` first; Tab completes a command. In the window, press Ctrl+T to type
-an action. [How stepping works](stepping.md) explains rules, questions and conditions."""
+a command. [How stepping works](stepping.md) explains rules, questions and conditions."""
 
 
 def page() -> str:

@@ -11,6 +11,7 @@ from emulators.window.actions import Actions
 from emulators.window.model.session import NONE, Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.model.why_navigation import Questions
+from emulators.window.views.open_questions import has_pending_question
 from emulators.window.widgets.theme import short
 
 SELECT_A_DEVICE = "Select a device first: click it, or press ← or →"
@@ -44,16 +45,25 @@ class ActionStates(QObject):
         if session.story is None:
             refusals |= _refusals_to_act(session, snapshot) | self._refusals_to_explain(snapshot)
             actions.mirror("clients", snapshot.by_hand)
-            actions["undo"].setText(_menu_text(session.undo_text or "Undo"))
-            actions["redo"].setText(_menu_text(session.redo_text or "Redo"))
+            self._name_undo_and_redo(snapshot)
         refusals["properties"] = _unless(snapshot.lights, "No properties are checked in this run")
         for name, reason in refusals.items():
             actions.set_refusal(name, reason)
 
+    def _name_undo_and_redo(self, snapshot: Snapshot) -> None:
+        """Name both after what they do, unless that might be the answer to a question."""
+        branch = next(view for view in snapshot.branches if view.number == snapshot.branch)
+        is_secret = branch.steps > snapshot.position and has_pending_question(snapshot)
+        texts = {"undo": self._session.undo_text, "redo": self._session.redo_text}
+        for name, text in texts.items():
+            is_named = bool(text) and not is_secret
+            self._actions[name].setText(_menu_text(text) if is_named else name.capitalize())
+
     def _refusals_to_explain(self, snapshot: Snapshot) -> dict[str, str]:
+        has_question = self._questions.answer is not None or self._questions.can_go_back
         has_failure = snapshot.failure_step >= 0
         return {
-            "why-back": _unless(self._questions.answer, "No question is open"),
+            "why-back": _unless(has_question, "No question is open"),
             "avoid": _unless(has_failure, "This run has no violation so far"),
         }
 

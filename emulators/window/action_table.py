@@ -63,7 +63,7 @@ _FILE = (
 )
 _EDIT = (
     ActionEntry("undo", "Undo", ("Ctrl+Z",),
-        "Undo your last action or bookmark; the run with that action stays in History",
+        "Undo the last thing that you did: an action, a restart, or a change to a bookmark",
         "session.undo", only_for=PROGRAM),
     ActionEntry("redo", "Redo", ("Ctrl+Shift+Z", "Ctrl+Y"),
         "Do again what you have just undone", "session.redo", only_for=PROGRAM),
@@ -177,9 +177,9 @@ _ACT = (
     ActionEntry("swap", "Swap sync and async", ("E",),
         "Switch between the synchronous and the asynchronous network",
         "session.request", ("act", "swap", 0), only_for=PROGRAM),
-    ActionEntry("type", "Type an action …", ("Ctrl+T",),
-        "Type any action that the terminal accepts, for example to partition the network, cut a "
-        "link in one direction or call a device's method", "ask_action", only_for=PROGRAM),
+    ActionEntry("type", "Type a command …", ("Ctrl+T",),
+        "Type any command of the terminal, for example to go to a step, cut a link in one "
+        "direction or call a device's method", "ask_action", only_for=PROGRAM),
 )
 _WHY = (
     ActionEntry("why", "Why?", ("Y",),
@@ -189,7 +189,8 @@ _WHY = (
         "Type a question about any value, annotation or message, as in the terminal",
         "ask_why", only_for=PROGRAM),
     ActionEntry("why-back", "Back to the question", ("Backspace",),
-        "Return to the step where you asked the question", "questions.back", only_for=PROGRAM),
+        "Return to the step where you asked the question, and from there to the previous answer",
+        "questions.back", only_for=PROGRAM),
     ActionEntry("properties", "Properties", ("I",),
         "List the properties that are checked in this run, and the status of each",
         "header.open_listing"),
@@ -212,7 +213,7 @@ _VIEW = (
     ActionEntry("code", "Show the code", ("Ctrl+U",),
         "Show or hide the program's code, also in the answers to “why”. The code of a reference "
         "solution is hidden until you switch this on",
-        "show_code", only_for=PROGRAM, checked=True),
+        "session.show_code", only_for=PROGRAM, checked=True),
     ActionEntry("bottom", "Show the lists", ("F8",),
         "Show or hide the lists: events, messages in transit, history, output and more",
         "show_lists", checked=True),

@@ -6,7 +6,8 @@ live and captioned runs. The full view adds the device details, and a few button
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from functools import partial
 from operator import attrgetter
 
 from PyQt6.QtCore import QEvent, Qt
@@ -141,6 +142,8 @@ class MainWindow(QMainWindow):
         session.opened.connect(self._on_opened)
         session.program_missing.connect(self.files.ask_program)
         session.theme_changed.connect(self._fit_fonts)
+        # Queued, because the dialog in which the command was typed is still closing.
+        session.view_wanted.connect(self._show_view, Qt.ConnectionType.QueuedConnection)
         self.files.renamed.connect(self._name_window)
         self.notices.said.connect(self.keyboard.announce)
         self.notices.busy_text_changed.connect(self.footer.show_busy)
@@ -185,7 +188,7 @@ class MainWindow(QMainWindow):
             self.session.request("act", kind, self.session.selected_device)
 
     def ask_action(self) -> None:
-        """Ask for an action in words, and carry it out."""
+        """Ask for a command of the terminal, and carry it out."""
         action_dialog(self.session, self).open()
 
     def ask_partition(self) -> None:
@@ -225,12 +228,6 @@ class MainWindow(QMainWindow):
     def show_side(self, on: bool) -> None:
         """Show or hide the device details. This never reveals code that is hidden."""
         self.area.show_side(on)
-
-    def show_code(self, on: bool) -> None:
-        """Show or hide the program's code. It appears in an open answer, or else in the details."""
-        self.session.show_code(on)
-        if on and self.questions.answer is None:
-            self.show_side(True)
 
     def show_lists(self, on: bool) -> None:
         """Show or hide the lists below the pictures."""
@@ -281,6 +278,17 @@ class MainWindow(QMainWindow):
         dialog.setFont(self.legend.font())
         dialog.show()
         dialog.activateWindow()
+
+    def _show_view(self, command: str) -> None:
+        """Do what a typed command of the terminal, such as `queue`, means in a window."""
+        views: dict[str, Callable[[], object]] = {
+            "queue": self.show_queue,
+            "menu": self.network.open_menu,
+            "state": partial(self.show_side, True),
+            "help": self.show_keys,
+            "quit": self.close,
+        }
+        views[command]()
 
     def next_clocks(self) -> None:
         """Show the next kind of logical clocks in the diagram: none, Lamport, vector."""

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 from PyQt6.QtCore import Qt
 from PyQt6.QtTest import QTest
-from PyQt6.QtWidgets import QMenu, QPushButton
+from PyQt6.QtWidgets import QInputDialog, QMenu, QPushButton
 
 from emulators.course.catalog import current_course
 from emulators.export.captioned_run import captioned_run
@@ -153,6 +153,18 @@ def test_the_slider_names_the_device_of_a_request_and_a_correct_run_ends_in_gree
     assert token_run.header.indicator.label.tone == token_run.session.snapshot.step.tone == "good"
 
 
+@pytest.mark.parametrize(("command", "part"), [("queue", "lists"), ("state", "side")])
+def test_a_typed_command_opens_its_view(opened, command, part):
+    shown = opened(actions=LIVE)
+    shown.show_side(False)
+    shown.ask_action()
+    dialog = shown.findChild(QInputDialog)
+    dialog.setTextValue(command)
+    dialog.accept()
+    settled(shown.session)
+    assert getattr(shown, part).isVisible()
+
+
 # -- questions
 
 
@@ -171,12 +183,16 @@ def quiz(opened):
 
 
 def what_lies_ahead(shown):
-    """Return all that the slider, the menu of bookmarks, History and the indicator say."""
+    """Return all that the slider, the menus, History and the indicator say."""
     menu, slider = shown.findChild(BookmarkMenu), shown.footer.slider
     menu.fill()
     texts = [label.text for label in slider.labels()]
     texts += [action.text() for action in menu.actions()]
-    texts += [shown.header.indicator.text(), shown.failure.text]
+    texts += [
+        shown.header.indicator.text(),
+        shown.failure.text,
+        shown.menus["Edit"].actions()[0].text(),
+    ]
     kinds = shown.panels.events.kind
     texts += map(kinds.itemText, range(kinds.count()))
     branches = shown.panels.history.tree.findItems(
