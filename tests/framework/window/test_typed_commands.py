@@ -4,6 +4,7 @@ import pytest
 
 from emulators.cli.stepping.step_commands import COMMANDS
 from emulators.window.model.typed_commands import TypedCommands
+from emulators.window.views.dialogs import action_dialog
 from tests.framework.window.walking import Heard, settled
 
 
@@ -69,3 +70,16 @@ def test_until_stops_at_a_step_that_has_an_action(begin):
     session = begin()
     assert typed(session, "goto 5", "crash 1", "goto 0", "until step == 5") == []
     assert session.snapshot.position == 5
+
+
+@pytest.mark.slow
+def test_the_dialog_of_the_window_takes_commands(opened):
+    shown = opened()
+    shown.show_side(False)
+    for line in ("goto 7", "state 2"):
+        dialog = action_dialog(shown.session, shown)
+        dialog.setTextValue(line)
+        dialog.accept()
+        settled(shown.session)
+    assert shown.session.snapshot.position == 7
+    assert (shown.inspector.isVisible(), shown.inspector.index) == (True, 2)

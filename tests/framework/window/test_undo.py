@@ -18,7 +18,8 @@ def state_of(session):
     """Return all that Undo and Redo have to restore."""
     snapshot = session.snapshot
     events = [(row.kind, row.device, row.message) for row in session.events]
-    return snapshot.position, snapshot.seed, events, snapshot.captions, snapshot.output
+    output = snapshot.output.partition("Statistics")[0]  # those have the real time of the run
+    return snapshot.position, snapshot.seed, events, snapshot.captions, output
 
 
 EDITS = (
