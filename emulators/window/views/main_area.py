@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from PyQt6.QtCore import QEvent, QObject, Qt, QTimer
+from PyQt6.QtGui import QResizeEvent
 from PyQt6.QtWidgets import QSplitter, QWidget
 
 from emulators.visualization.description import NOBODY
@@ -24,6 +25,11 @@ _SIDE_SHARE, _LISTS_SHARE = 0.36, 0.33
 """Shares of that height with which state and code, and the lists, open."""
 _LEAST_NETWORK = 14.5
 """Lines that the network keeps above other panes: enough for six devices in a table."""
+_CARD_EDGES = 0.5
+_LEAST_USEFUL_PANE = 7.5
+"""Lines that are left for a pane below the pictures, unless the area is too low for one."""
+_COLUMN_SHARES = (13, 7)
+"""Shares of the height for the diagram, and for state and code below it."""
 _USUALLY, _NO_ROOM, _AT_ERROR = "usually", "without room", "at an error"
 _LEAST_PART = 6
 """Lines to which diagrams, answer and lists shrink, so that a window stays within its screen."""
@@ -38,7 +44,8 @@ class MainArea(QSplitter):
     """The `pictures` above the `answer` to a question and the `lists`.
 
     State and code are the `side`. They stand below the `diagram`, or below both pictures if these
-    can become one card.
+    can become one card. Where the area is too low for a pane below the pictures, the answer and
+    the lists take the place of the diagram, so that they and the devices stay readable.
     """
 
     def __init__(
@@ -59,13 +66,13 @@ class MainArea(QSplitter):
         self.is_lecture_view = False
         self._side_wishes: dict[str, bool] = {}
         self._is_crowded = False
-        self._side_spans_both = False
+        self._is_low = self._side_spans_both = False
         self._open_panes: list[QWidget] = []
         self.pictures = Pictures(session, network, spacetime)
         self.diagram, self.side = self.pictures.diagram, Card(inspector)
         self.answer, self.lists = Card(why), Card(panels)
         divide(self, [self.pictures, self.answer, self.lists], [2, 1, 1])
-        self._put_side_below_diagram()
+        divide(self.pictures.column, [self.diagram, self.side], _COLUMN_SHARES)
         self.answer.hide()
         self.lists.hide()
         for part in (self.pictures, self.side, self.answer, self.lists):
@@ -75,12 +82,16 @@ class MainArea(QSplitter):
         self._fitting = QTimer(self)  # waits until the pane has its width
         self._fitting.setSingleShot(True)
         self._fitting.timeout.connect(self._share_height)
+        # A splitter crashes if a pane is taken from it while it resizes its children.
+        self._placing = QTimer(self)
+        self._placing.setSingleShot(True)
+        self._placing.timeout.connect(self._place_panes)
         session.compared.connect(lambda found: self.make_room())
         network.crowded.connect(self._on_crowded, Qt.ConnectionType.QueuedConnection)
         questions.changed.connect(self._on_answer)
         session.code_toggled.connect(self._on_code_toggled)
-        network.laid_out.connect(self._place_side)
-        why.more.toggled.connect(self._on_answer_enlarged)
+        network.laid_out.connect(self._placing.start)
+        why.more.toggled.connect(lambda on: self.make_room())
         why.laid_out.connect(self._fitting.start)
 
     def show_lecture_view(self, on: bool) -> None:
@@ -103,6 +114,11 @@ class MainArea(QSplitter):
     def forget_crowding(self) -> None:
         """Forget that the network was crowded, as another run is opened."""
         self._is_crowded = False
+
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """Move the panes to where they have room."""
+        super().resizeEvent(event)
+        self._placing.start()
 
     def eventFilter(self, watched: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
         """Share the height anew when the lists are opened or closed."""
@@ -128,10 +144,10 @@ class MainArea(QSplitter):
         snapshot, is_presented = self._session.snapshot, self._actions["present"].isChecked()
         is_focused = snapshot is not None and snapshot.step.is_focused
         height = (self.window() or self).height()
-        has_lists = self.is_lecture_view and not self.lists.isHidden()
+        has_lists = (self.is_lecture_view or self._is_low) and not self.lists.isHidden()
         is_shared = self._questions.answer is not None or has_lists
-        is_low = is_shared and height < _ROOMY * LEAST_TYPE
-        return is_focused or self._spacetime.is_comparing or is_presented or is_low
+        is_tight = is_shared and height < _ROOMY * LEAST_TYPE
+        return is_focused or self._spacetime.is_comparing or is_presented or is_tight
 
     @property
     def _occasion(self) -> str:
@@ -151,42 +167,49 @@ class MainArea(QSplitter):
         """
         is_wanted = self._wants_side
         self._actions["side"].setChecked(is_wanted)
-        self.side.setVisible(is_wanted and not self.pictures.isHidden())
-        is_tight = self._actions["present"].isChecked() or self._questions.answer is not None
+        is_enlarged, has_answer = self._why.more.isChecked(), self._questions.answer is not None
+        has_pane = has_answer or not self.lists.isHidden()
+        gives_way = self._is_low and has_pane and not self._spacetime.is_comparing
+        self.side.setVisible(is_wanted and not is_enlarged)
+        self.pictures.setHidden(is_enlarged and not self._is_low)
+        self.pictures.devices.setHidden(is_enlarged and self._is_low)
+        self.pictures.show_diagram(not gives_way)
+        self.pictures.share_column(is_wanted and self._is_low)
+
+        is_tight = self._actions["present"].isChecked() or has_answer
         is_narrow = self.is_lecture_view and self.width() < _NARROW * LEAST_TYPE
-        if self._is_crowded and (is_tight or is_narrow) and not is_wanted:
+        if self._is_crowded and (is_tight or is_narrow) and not (is_wanted or gives_way):
             self.pictures.share_width(WIDE_NETWORK)
         else:
             self.pictures.share_width(EQUAL if self.is_lecture_view else USUAL)
         if self._panes() != self._open_panes:
             self._fitting.start()
 
-    def _place_side(self) -> None:
-        """Keep state and code out of the way of lanes that may continue the rows of a table."""
-        spans_both = self._network.lane_board is not None
-        if spans_both == self._side_spans_both:
+    def _place_panes(self) -> None:
+        """Put each pane below both pictures, or into the column of the diagram."""
+        spare_lines = self.height() / LEAST_TYPE - self._least_picture_lines()
+        is_low = self.isVisible() and spare_lines < _LEAST_USEFUL_PANE
+        spans_both = self._network.lane_board is not None and not is_low
+        if (is_low, spans_both) == (self._is_low, self._side_spans_both):
             return
-        # Set first: moving the pane resizes the network, which calls this method again.
-        self._side_spans_both = spans_both
-        if spans_both:
-            self.insertWidget(1, self.side)
-            self.setStretchFactor(1, 1)
-        else:
-            self._put_side_below_diagram()
+        self._is_low, self._side_spans_both = is_low, spans_both
+        focused = self.focusWidget()
+        column = self.pictures.column
+        (self if spans_both else column).insertWidget(1, self.side)
+        for pane in (self.answer, self.lists):
+            (column if is_low else self).addWidget(pane)
+        if focused is not None and focused.isVisible():
+            focused.setFocus()
+        diagram_share, pane_share = _COLUMN_SHARES
+        shares = [diagram_share] + [pane_share] * (column.count() - 1)
+        column.setSizes([1000 * share for share in shares])
         self.make_room()
-
-    def _put_side_below_diagram(self) -> None:
-        divide(self.pictures.column, [self.diagram, self.side], [13, 7])
 
     def _on_code_toggled(self, on: bool) -> None:
         if on:
             self.show_side(True)
         else:
             self.make_room()
-
-    def _on_answer_enlarged(self, on: bool) -> None:
-        self.pictures.setHidden(on)
-        self.make_room()
 
     def _on_crowded(self) -> None:
         if not self._is_crowded:
@@ -212,6 +235,8 @@ class MainArea(QSplitter):
         An answer gets what it needs. Other panes that were open before keep their height.
         """
         panes = self._panes()
+        if self._is_low:
+            self._why.more.setVisible(True)
         if self.pictures.isHidden() or not self.isVisible():
             return
         total = sum(self.sizes())
@@ -224,7 +249,7 @@ class MainArea(QSplitter):
             wishes[self.answer] = min(needed, _MOST_FOR_ANSWER * (total - sum(wishes.values())))
         self._open_panes = panes
 
-        spare = max(0.0, total - self._least_picture_height())
+        spare = max(0.0, total - self._least_picture_lines() * LEAST_TYPE)
         scale = min(1.0, spare / max(1.0, sum(wishes.values())))
         least = _LEAST_PART * LEAST_TYPE
         heights = {pane: max(least, round(scale * wish)) for pane, wish in wishes.items()}
@@ -233,7 +258,6 @@ class MainArea(QSplitter):
         if self.answer in panes:
             self._why.more.setVisible(needed > heights[self.answer])
 
-    def _least_picture_height(self) -> float:
+    def _least_picture_lines(self) -> float:
         board = self._network.lane_board
-        lines = comfortable_height(board) if board else _LEAST_NETWORK
-        return lines * LEAST_TYPE + self.pictures.height() - self._network.height()
+        return _CARD_EDGES + (comfortable_height(board) if board else _LEAST_NETWORK)

@@ -58,7 +58,7 @@ class _JoinableCard(QWidget):
 
 
 class Pictures(QSplitter):
-    """The network beside the `diagram`, or a table that `is_joined` with it.
+    """The card of the `devices` beside that of the `diagram`. A table `is_joined` with it.
 
     The diagram is at the top of a `column`, in which there is room for something below it.
     """
@@ -67,13 +67,14 @@ class Pictures(QSplitter):
         super().__init__()
         self._network, self._spacetime = network, spacetime
         self._is_lecture_view = False
+        self._is_column_shared = False
         self._shares = USUAL
         self.is_joined = False
-        self._devices = _JoinableCard(network, Qt.Edge.RightEdge)
+        self.devices = _JoinableCard(network, Qt.Edge.RightEdge)
         self.diagram = _JoinableCard(spacetime, Qt.Edge.LeftEdge)
         self.column = QSplitter(Qt.Orientation.Vertical)
         divide(self.column, [self.diagram], [13])
-        divide(self, [self._devices, self.column], USUAL)
+        divide(self, [self.devices, self.column], USUAL)
         network.laid_out.connect(self._follow_network)
         # The diagram has heard of these before, since it is older.
         session.compared.connect(lambda found: self._offer_table())
@@ -84,6 +85,17 @@ class Pictures(QSplitter):
         self._is_lecture_view = on
         self._network.opens_menu_at_once = on
         self._offer_table()
+
+    def share_column(self, on: bool) -> None:
+        """Say whether the diagram is lower than the devices, because something stands below it."""
+        self._is_column_shared = on
+        self._offer_table()
+
+    def show_diagram(self, on: bool) -> None:
+        """Show the diagram, or leave its column to other panes."""
+        if on == self.diagram.isHidden():
+            self.diagram.setVisible(on)
+            self._follow_network()
 
     def hide_grip(self) -> None:
         """Leave the gap between the cards empty, for a picture that nobody can drag."""
@@ -102,38 +114,47 @@ class Pictures(QSplitter):
         self._offer_table()
 
     def _offer_table(self) -> None:
-        # Two branches lie above each other, so their lanes cannot continue the rows.
-        allows_table = self._is_lecture_view and not self._spacetime.is_comparing
-        self._network.offer_table(self.width() - 2 * _PADDING if allows_table else None)
+        if not self._is_lecture_view:
+            self._network.offer_table(None)
+        elif self._spacetime.is_comparing or self._is_column_shared:
+            self._network.offer_table(0)  # These lanes cannot continue the rows of a table.
+        else:
+            self._network.offer_table(self.width() - 2 * _PADDING)
 
     def _apply_shares(self) -> None:
-        if not self.is_joined:
+        if not self._network.shows_table:
             self.setSizes([1000 * share for share in self._shares])
 
     def _follow_network(self) -> None:
         """Give a table its width and the diagram its lanes, or part the cards again."""
         picture, em = self._network.picture, self._network.em
-        if not isinstance(picture, LaneTable):
+        is_joined = isinstance(picture, LaneTable) and not self.diagram.isHidden()
+        if is_joined != self.is_joined:
+            self._join(is_joined)
+        if isinstance(picture, LaneTable):
+            lanes = {device: em * center.y for device, center in enumerate(picture.centers)}
+            self._spacetime.align_lanes(lanes)
+            self._fix_width(round(em * picture.width) + (1 if is_joined else 2) * _PADDING)
+        else:
             self._spacetime.align_lanes(None)
-            if self.is_joined:
-                self._join(False)
-                self._network.setMinimumWidth(_LEAST_NETWORK_WIDTH)
-                self._devices.setMinimumWidth(0)
-                self._devices.setMaximumWidth(QWIDGETSIZE_MAX)
-                self._apply_shares()
-            return
-        self._spacetime.align_lanes({index: em * y for index, (_, y) in enumerate(picture.centers)})
-        if not self.is_joined:
-            self._join(True)
+            self._free_width()
+
+    def _fix_width(self, width: int) -> None:
+        if width != self.devices.maximumWidth():
             self._network.setMinimumWidth(0)
-        width = round(em * picture.width) + _PADDING
-        if width != self._devices.maximumWidth():
-            self._devices.setFixedWidth(width)
+            self.devices.setFixedWidth(width)
             self.setSizes([width, self.width() - width])
+
+    def _free_width(self) -> None:
+        if self.devices.maximumWidth() != QWIDGETSIZE_MAX:
+            self.devices.setMaximumWidth(QWIDGETSIZE_MAX)
+            self.devices.setMinimumWidth(0)
+            self._network.setMinimumWidth(_LEAST_NETWORK_WIDTH)
+            self._apply_shares()
 
     def _join(self, on: bool) -> None:
         self.is_joined = on
-        self._devices.join(on)
+        self.devices.join(on)
         self.diagram.join(on)
         self.setHandleWidth(0 if on else _HANDLE)
         if (handle := self.handle(1)) is not None:

@@ -114,6 +114,7 @@ def test_the_full_view_has_the_network_again(own):
 def test_devices_that_have_no_room_for_rows_are_a_network(opened):
     shown = opened(sending((0, 1, "one")), devices=12)
     shown.show_lecture_view(True)
+    shown.show_side(False)
     assert laid_out(shown, (1280, 720)).network.shows_table
     assert not laid_out(shown, (960, 540)).network.shows_table
 
@@ -126,9 +127,10 @@ def test_a_reference_solution_shows_state_and_code_only_when_asked(raft):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("size", [(1280, 720), (960, 540)])
 @pytest.mark.parametrize("pane", ["answer", "lists"])
-def test_at_scale_2_a_pane_leaves_all_servers_their_terms(raft, pane):
-    go_to(laid_out(raft, (960, 540)), 20)
+def test_an_open_pane_is_readable_and_leaves_all_servers_their_terms(raft, pane, size):
+    go_to(laid_out(raft, size), 20)
     if pane == "answer":
         raft.session.ask("0 term")
         settled(raft.session)
@@ -136,9 +138,12 @@ def test_at_scale_2_a_pane_leaves_all_servers_their_terms(raft, pane):
         raft.actions_table["bottom"].setChecked(True)
     view = laid_out(raft).network
     assert getattr(raft.area, pane).isVisible()
+    assert getattr(raft.area, pane).height() >= 110
+    assert (raft.width(), raft.height()) == size
     assert [name for _, _, name in view.picture.mark_areas()].count("term") == 5
     assert defects_of(view.picture, view.frame[2:]) == []
-    assert_lanes_continue_rows(view, raft.spacetime, raft)
+    QTest.keyClick(raft, Qt.Key.Key_Escape if pane == "answer" else Qt.Key.Key_F8)
+    assert_lanes_continue_rows(view, raft.spacetime, laid_out(raft))
 
 
 @pytest.mark.slow
