@@ -3,6 +3,8 @@
 import type { Clock } from "./clock";
 import type { Arrow, Step } from "./description";
 import { painted, type Shape } from "./drawing";
+import { joinCards } from "./joined_card";
+import { LaneTable } from "./lane_table";
 import type { Flight } from "./link_layout";
 import { emOf, NetworkPicture } from "./network_layout";
 import type { Run } from "./run";
@@ -36,6 +38,8 @@ export class NetworkView {
   /** Where the devices stand, and the radius of their discs, in pixels. */
   centers: Point[] = [];
   radius = 0;
+  /** The height of each device's row in pixels, while the devices are a table that is joined with the diagram. */
+  rowHeights: Map<number, number> | null = null;
   /** Show the timers and the moving messages of the step as they are at a time. */
   showAt = (_time: number): void => {};
   private shown: Step | undefined;
@@ -44,19 +48,22 @@ export class NetworkView {
 
   /** Show a step. While it `isMoving`, its messages are left to `showAt`. */
   show(step: Step, selected: number, together: boolean, isMoving = false): void {
-    const { boards, pills } = this.run.story;
+    const board = this.run.story.boards[this.run.placeOf(step.number)]!;
+    const fit = joinCards(board.lane_board);
     const { width, height } = this.svg.getBoundingClientRect();
-    const em = emOf(width, height, window.innerWidth < NARROW ? SMALL : HALL);
-    const [flying, board] = [this.run.inTransit(step), boards[this.run.placeOf(step.number)]!];
-    const picture = new NetworkPicture(isMoving ? { ...board, messages: [], together: [] } : board, [width / em, height / em],
-      isMoving ? [] : flying.map(flightOf), (row) => pills[row]!, step.rows, selected, together);
+    const em = fit?.em ?? emOf(width, height, window.innerWidth < NARROW ? SMALL : HALL);
+    const flying = fit ? [] : this.run.inTransit(step);
+    const picture = fit ? new LaneTable(board.lane_board!, fit.table, height / em, selected) :
+      new NetworkPicture(isMoving ? { ...board, messages: [], together: [] } : board, [width / em, height / em],
+        isMoving ? [] : flying.map(flightOf), (row) => this.run.story.pills[row]!, step.rows, selected, together);
     this.centers = picture.centers.map(([x, y]) => [em * x, em * y]);
     this.radius = em * picture.radius;
+    this.rowHeights = fit && new Map(this.centers.map(([, y], device) => [device, y]));
     const arrows = new Map(flying.map((arrow) => [arrow.start, arrow]));
     const [moves, timed] = [step !== this.shown, draw("g")];
     const elements = (pieces: Piece[]) => pieces.map((piece) => this.element(piece, em, arrows.get(piece.row ?? -1), moves));
     this.shown = step;
-    const traffic = trafficOf(picture, board.stage.token, this.run.story, isMoving ? flying : []);
+    const traffic = picture instanceof NetworkPicture && isMoving ? trafficOf(picture, board.stage.token, this.run.story, flying) : () => [];
     this.showAt = (time) => timed.replaceChildren(...elements([...picture.rings(step.timers ?? [], time), ...traffic(time)]));
     this.svg.replaceChildren(...elements(picture.sheet.back), ...elements(picture.sheet.front), timed);
     this.showAt(this.clock.timeOf(step));
@@ -90,7 +97,9 @@ export class NetworkView {
 
   /** Return the area in which a click means a mark, if the shape is one and somebody takes that click. */
   private areaOf({ kind, at, text: mark }: Shape, owner: number, em: number): SVGElement[] {
-    if (kind !== "box" || !mark || !this.clicks.isOffered({ owner, mark })) return [];
+    // A table may show attributes in place of marks. Those are asked about in the state.
+    const isMark = this.shown?.devices[owner]?.marks.some(({ name }) => name === mark);
+    if (kind !== "box" || !mark || !isMark || !this.clicks.isOffered({ owner, mark })) return [];
     const area = painted({ kind, at: [...at.slice(0, 4), 0.2] }, em);
     area.classList.add("mark");
     area.append(draw("title", `Why ${mark}?`));

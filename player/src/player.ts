@@ -254,6 +254,7 @@ export class Player implements Clicks, WhyClicks {
       if (!find("#code").hidden) showCode(find("#code"), device.place, this.story.sources);
     }
     this.network.show(step, selected, together, this.time !== null);
+    this.spacetime.alignLanes(this.network.rowHeights);
     this.spacetime.show(step, selected, this.causes, together);
   }
 

@@ -77,6 +77,8 @@ class MainArea(QSplitter):
         self.lists.hide()
         for part in (self.pictures, self.side, self.answer, self.lists):
             part.setMinimumHeight(_LEAST_PART * LEAST_TYPE)
+        for pane in (self.answer, self.lists):  # Beside a table, they must not widen the window.
+            pane.setMinimumWidth(_LEAST_PART * LEAST_TYPE)
         self.lists.installEventFilter(self)
         self.setContentsMargins(MARGIN, 2, MARGIN, 0)
         self._fitting = QTimer(self)  # waits until the pane has its width

@@ -26,6 +26,8 @@ WIDE_NETWORK: Shares = (3, 2)
 
 _HANDLE, _PADDING, _CORNER = 8, 4, 10
 _LEAST_NETWORK_WIDTH = 160
+_BESIDE_PANE = 0.85
+"""A pane of text needs more width than the diagram, so beside one a table is this much narrower."""
 
 
 class _JoinableCard(QWidget):
@@ -95,6 +97,7 @@ class Pictures(QSplitter):
         """Show the diagram, or leave its column to other panes."""
         if on == self.diagram.isHidden():
             self.diagram.setVisible(on)
+            self._offer_table()
             self._follow_network()
 
     def hide_grip(self) -> None:
@@ -118,6 +121,8 @@ class Pictures(QSplitter):
             self._network.offer_table(None)
         elif self._spacetime.is_comparing or self._is_column_shared:
             self._network.offer_table(0)  # These lanes cannot continue the rows of a table.
+        elif self.diagram.isHidden():
+            self._network.offer_table(round(_BESIDE_PANE * self.width()))
         else:
             self._network.offer_table(self.width() - 2 * _PADDING)
 

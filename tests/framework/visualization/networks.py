@@ -1,4 +1,4 @@
-"""Networks with all marks. As a program it writes some to a file, for the player's tests."""
+"""Networks with all marks. As a program it writes some to two files, for the player's tests."""
 
 import itertools
 import json
@@ -11,7 +11,7 @@ from types import SimpleNamespace
 from msgspec import to_builtins
 from msgspec.structs import replace
 
-from emulators.course.declaration import Picture
+from emulators.course.declaration import Picture, Score
 from emulators.course.layout import LectureLayout, column, row
 from emulators.scenarios.topology import circle
 from emulators.visualization.block_tree import blocks
@@ -19,6 +19,7 @@ from emulators.visualization.description import DeviceView, EventRow, Failure, F
 from emulators.visualization.drawing import text_width
 from emulators.visualization.marks import compared, marks_of
 from emulators.visualization.network.board import Boards
+from emulators.visualization.network.lane_board import LaneBoards
 from emulators.visualization.network.lane_table import LaneTable, fit_table
 from emulators.visualization.network.layout import NetworkPicture, positions
 from emulators.visualization.network.layout_canvas import crosses
@@ -179,8 +180,21 @@ def _case(seed, count, arrangement, size):
     }
 
 
+def _lane_case(seed, count, card):
+    step = parted(busy(seed, count, "circle")[0], *[((1,), (0, *range(2, count)))] * (seed % 2))
+    board = LaneBoards().of(replace(step, score=Score(3, 5, "so far") if seed == 4 else None))
+    pieces = lane_table_of(board, card, selected=2).pieces
+    return {
+        "given": packed(board),
+        "card": card,
+        "pieces": to_builtins([piece._asdict() for piece in pieces]),
+    }
+
+
 if __name__ == "__main__":
     cases = [(count, name) for count in (3, 10, 25) for name in ARRANGEMENTS]
     found = [_case(seed, *case, HALLS[seed % 4 % 3]) for seed, case in enumerate(cases)]
     found += [_case(seed, 5, "column", (33.0, low)) for seed, low in enumerate((12.5, 14.5, 21.0))]
     Path(sys.argv[1]).write_text(json.dumps(found), encoding="utf-8")
+    tables = [_lane_case(seed, 3 + seed // 2, card) for seed in (0, 1, 4, 5) for card in CARDS]
+    Path(sys.argv[2]).write_text(json.dumps(tables), encoding="utf-8")
