@@ -90,11 +90,25 @@ test("the table has the events, and each leads to its step", { skip }, async () 
 test("a message of a device to itself is in the network, when it is sent and when it is received", { skip }, async () => {
   const own = (await story()).rows.filter(({ message, source, destination }) => message && source === destination);
   assert.deepEqual(new Set(own.map(({ kind }) => kind)), new Set(["send", "receive"]));
+  await page.setViewportSize({ width: 800, height: 720 }); // a wider page has a table, which leaves messages to the diagram
   for (const { step: number, text, source } of own) {
     await page.goto(`file://${deadlock}#step=${number}`);
     await page.waitForSelector(`#count:has-text("step ${number} of")`);
     assert.ok(await page.locator("#network .pill title", { hasText: `${text}, ${source} → ${source}` }).count(), `step ${number}`);
   }
+  await page.setViewportSize({ width: 1280, height: 720 });
+});
+
+test("in a wide page, each lane of the diagram continues the row of its device", { skip }, async () => {
+  await open(`${deadlock}#step=3`);
+  const [table, diagram] = [(await page.locator("#network svg").boundingBox())!, (await page.locator("#spacetime svg").boundingBox())!];
+  assert.ok(Math.abs(table.x + table.width - diagram.x) < 1);
+  const middlesOf = (selector: string) => page.locator(selector).evaluateAll((elements) =>
+    elements.map((element) => element.getBoundingClientRect()).map(({ top, bottom }) => (top + bottom) / 2));
+  const rows = await middlesOf("#network .device > circle:last-of-type");
+  const lanes = await middlesOf("#spacetime polyline");
+  assert.equal(rows.length, 3);
+  for (const row of rows) assert.ok(lanes.some((lane) => Math.abs(lane - row) < 1));
 });
 
 test("the main key goes from caption to caption, and an answer takes one more", { skip }, async () => {

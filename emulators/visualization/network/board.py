@@ -89,7 +89,7 @@ class Boards:
     """
 
     def __init__(self, steps: Sequence[Step] = ()) -> None:
-        self._lane_boards = LaneBoards(steps) if steps else None
+        self._lane_boards = LaneBoards(steps, for_page=True) if steps else None
         self._column_tables = ColumnTables()
         self._shown: object = None
         self._board = Board(Stage((), 0, ()), ())

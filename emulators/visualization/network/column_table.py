@@ -26,6 +26,7 @@ from emulators.visualization.network.table_plan import (
     NOTES,
     PlannedColumn,
     TablePlan,
+    plans_for_page,
     plans_of,
 )
 from emulators.visualization.network.table_rows import (
@@ -50,10 +51,14 @@ _CellLayouts = tuple[CellLayout | None, ...]
 class ColumnTables:
     """Makes the tables of the steps of one run. All `steps` that are known beforehand are surveyed.
 
-    With `spare_room`, columns are wider than they need to be yet.
+    With `spare_room`, columns are wider than they need to be yet. Tables `for_page` come in fewer
+    sizes.
     """
 
-    def __init__(self, steps: Sequence[Step] = (), spare_room: bool = False) -> None:
+    def __init__(
+        self, steps: Sequence[Step] = (), spare_room: bool = False, for_page: bool = False
+    ) -> None:
+        self._for_page = for_page
         self._spare_room = spare_room
         self._attributes = None if any(map(_has_marks, steps)) else ChangedAttributes()
         self._start_survey()
@@ -79,10 +84,13 @@ class ColumnTables:
     def of(self, step: Step) -> tuple[Table, ...]:
         """Return the tables of a step for frames of several sizes, the best first."""
         rows = self._rows(step)
-        company, survey = _company(step), self._survey
+        company = _company(step)
+        survey = self._survey
         survey.add(rows, step.number, company)
         if survey.revision != self._planned_revision:
             self._plans = plans_of(survey, len(rows))
+            if self._for_page:
+                self._plans = plans_for_page(self._plans)
             self._planned_revision = survey.revision
         # A heading must not tell what is going to happen.
         later = {key for key, column in survey.columns.items() if column.first_step > step.number}

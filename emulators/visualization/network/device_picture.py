@@ -36,7 +36,9 @@ class DevicePicture:
         self.centers: list[Point] = []
         self.heal: Box | None = None
         self.folded = 0
-        self._sheet, self._radius, self._timers = sheet, radius, timers
+        self._sheet = sheet
+        self._radius = radius
+        self._timers = timers
         self._radii: dict[int, float] = {}
 
     @property

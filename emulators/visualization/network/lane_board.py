@@ -76,10 +76,10 @@ class LaneBoards:
     Once a step `needs_network`, the run has no table any more, so that the picture keeps its form.
     """
 
-    def __init__(self, steps: Sequence[Step] = ()) -> None:
+    def __init__(self, steps: Sequence[Step] = (), for_page: bool = False) -> None:
         self._has_table = not any(map(needs_network, steps))
         known = steps if self._has_table else ()
-        self._tables = ColumnTables(known, spare_room=not steps)
+        self._tables = ColumnTables(known, spare_room=not steps, for_page=for_page)
         self._legend: Tile | None = None
         self._score_width = 0.0
         for step in known:

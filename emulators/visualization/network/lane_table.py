@@ -22,15 +22,25 @@ from emulators.visualization.shapes import Box, Point
 
 _DISC_MARGIN = 0.75
 """Room on both sides of a disc, for its ring and its signs."""
-_HEADINGS_TOP, _ROWS_TOP, _EDGE = 0.15, 1.8, 0.2
-_ROW_AIR, _COMFORTABLE_AIR = 0.15, 0.35
-_MOST_MARGIN, _MOST_PITCH = 3.2, 12.0
-"""The most room above the middle of the first row, and between the middles of two rows."""
-_LEGEND_HEIGHT, _STRIP_HEIGHT = 1.7, 2.6
-_MOST_SHARE, _ENLARGED_SHARE = 0.52, 0.44
-"""The share of the card's width that a table may take, and that up to which its type grows."""
-_LARGEST_TYPE, _CARD_WIDTH, _CARD_HEIGHT = 26, 61, 23
-"""The largest type in pixels, and the size that a card keeps in letters when its type grows."""
+_HEADINGS_TOP = 0.15
+_ROWS_TOP = 1.8
+_EDGE = 0.2
+_ROW_AIR = 0.15
+_COMFORTABLE_AIR = 0.35
+_MOST_MARGIN = 3.2
+"""The most room above the middle of the first row, and below that of the last."""
+_MOST_PITCH = 12.0
+_LEGEND_HEIGHT = 1.7
+_STRIP_HEIGHT = 2.6
+_MOST_SHARE = 0.52
+"""The share of the card's width that a table may take."""
+_ENLARGED_SHARE = 0.44
+"""The share up to which its type may grow beyond the usual size."""
+_LARGEST_TYPE = 26
+"""In pixels."""
+_CARD_WIDTH = 61
+_CARD_HEIGHT = 23
+"""The type grows only as far as the card stays this wide and high, in sizes of its letters."""
 
 
 def table_width(board: LaneBoard, table: Table) -> float:
@@ -59,7 +69,8 @@ def fit_table(
     only if that leaves the diagram plenty of room.
     """
     roomy = min(_LARGEST_TYPE, math.floor(min(width / _CARD_WIDTH, height / _CARD_HEIGHT)))
-    best, least_folded = None, math.inf
+    best = None
+    least_folded = math.inf
     for em in range(max(wanted, roomy), least - 1, -1):
         room = width / em * (_ENLARGED_SHARE if em > wanted else _MOST_SHARE)
         for table in board.tables:
@@ -72,7 +83,8 @@ def fit_table(
                 wanted_height += _LEGEND_HEIGHT
             folded = table.folded + (0.5 if spare_height < wanted_height else 0)
             if folded < least_folded:
-                best, least_folded = (em, table), folded
+                best = (em, table)
+                least_folded = folded
     return best
 
 
@@ -97,7 +109,8 @@ class LaneTable(DevicePicture):
         self.size = self.width, height
         super().__init__(Sheet(Box(0, 0, *self.size)), board.radius, timers)
         self.folded = table.folded
-        self._board, self._table = board, table
+        self._board = board
+        self._table = table
         self._left = 2 * (board.radius + _DISC_MARGIN)
         bottom = self._put_footer(height)
         self._pitch = self._place_rows(bottom)
@@ -121,7 +134,8 @@ class LaneTable(DevicePicture):
 
     def _put_footer(self, height: float) -> float:
         """Put the score and the legend at the bottom, and return where the rows have to end."""
-        board, sheet = self._board, self._sheet
+        board = self._board
+        sheet = self._sheet
         spare = height - table_height(board, self._table)
         bottom = height - _EDGE
         if board.least_width:
@@ -177,7 +191,9 @@ class LaneTable(DevicePicture):
             self._sheet.put(HEAL, self.heal.x, self.heal.y)
 
     def _put_row(self, device: int, is_selected: bool) -> None:
-        board, table, sheet = self._board, self._table, self._sheet
+        board = self._board
+        table = self._table
+        sheet = self._sheet
         center = self.centers[device]
         # The lane begins where the table has nothing to show yet.
         lane_start = self._left + table.legend.width + 0.7

@@ -183,7 +183,8 @@ class LinkLayout:
         near = [c for c in others if c not in (start, end) and distance_to_line(c, start, end) < 5]
         controls = [line.at(0.5, bend) for bend in bends]
         cards = () if used is None else self._sheet.written
-        best, least_cost = controls[0], math.inf
+        best = controls[0]
+        least_cost = math.inf
         for control in controls:
             way = Way(start, control, end)
             lines = way.lines
@@ -199,7 +200,8 @@ class LinkLayout:
             if cost == 0:
                 return control
             if cost < least_cost:
-                best, least_cost = control, cost
+                best = control
+                least_cost = cost
         return best
 
     def _line(self, link: Link) -> Way:

@@ -24,7 +24,8 @@ from emulators.visualization.tiles import LINE, Tile, fitted, lit, room_for, shi
 
 _MARGIN = 0.2
 _ROOM_FOR_REPLACED = 6.0
-_CELL_HEIGHT, _CAPTIONED_CELL_HEIGHT = 1.6, 2.75
+_CELL_HEIGHT = 1.6
+_CAPTIONED_CELL_HEIGHT = 2.75
 
 
 class CellLayout(NamedTuple):
@@ -91,7 +92,9 @@ def _cell_widths(
 @lru_cache(maxsize=2048)
 def cells_tile(mark: Mark, layout: CellLayout, room: float, is_focused: bool) -> Tile:
     """Return the cells of one device, and after them what has been replaced if there is room."""
-    indices, lefts, length = layout.indices, layout.lefts, length_of(mark)
+    indices = layout.indices
+    lefts = layout.lefts
+    length = length_of(mark)
     placed: list[tuple[float, Tile]] = []
     if not length:
         placed.append((2 * _MARGIN, lit(words(NO_VALUE, "muted"), mark.changed)))

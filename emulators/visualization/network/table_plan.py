@@ -22,11 +22,14 @@ NAMES = ColumnKey("names")
 NOTES = ColumnKey("notes")
 
 _WIDTHS = (44.0, 35.0, 29.5, 24.5, 20.0, 14.0)
-"""The widths for which a table is planned. A page has all of them, since it can be resized."""
+"""The widths for which a table is planned."""
+_PAGE_FRAMES = ((35.0, 2), (35.0, 1), (22.5, 1))
+"""The room for a table in a usual page, above state and code, and beside an answer."""
 _LINES = (2, 1, 3)
 """The numbers of lines in a row, the preferred one first."""
 _MOST_MARK_COLUMNS = 8
-_MOST_SPARSE_COLUMNS, _SPARSE = 4, 0.35
+_MOST_SPARSE_COLUMNS = 4
+_SPARSE = 0.35
 """More columns than this become notes if less than this share of their entries is ever filled."""
 _NARROWEST_NOTES = 6.0
 
@@ -72,6 +75,15 @@ def plans_of(survey: TableSurvey, devices: int) -> tuple[TablePlan, ...]:
     return tuple(useful)
 
 
+def plans_for_page(plans: Sequence[TablePlan]) -> tuple[TablePlan, ...]:
+    """Return the few plans that a page carries. Each of them makes its file larger."""
+    chosen = set()
+    for width, lines in _PAGE_FRAMES:
+        fitting = (plan for plan in plans if plan.width <= width and plan.lines <= lines)
+        chosen.add(next(fitting, None))
+    return tuple(plan for plan in plans if plan in chosen)
+
+
 def _best_plan(survey: TableSurvey, devices: int, width: float, lines: int) -> TablePlan | None:
     """Return the plan that folds the least, and of those the one with the most columns."""
     columns = survey.columns
@@ -111,7 +123,8 @@ def _plan(
         return None
     hides_names = lines == 1 and _has_names_and_statuses(survey) and not with_names
     folded = _COST_OF_HIDDEN_NAMES if hides_names else 0
-    columns, left = [], 0.0
+    columns = []
+    left = 0.0
     for (key, demand), given in zip(demands.items(), widths, strict=True):
         columns.append(PlannedColumn(key, round(left, 2), given))
         left += given + COLUMN_GAP
@@ -178,7 +191,9 @@ def _width_of_notes(notes: Sequence[Sequence[float]], lines: int) -> float:
 
 def _lost(notes: Sequence[float], width: float, lines: int) -> int:
     """Return how many notes of some widths find no place in so many lines."""
-    line, x, lost = 1, 0.0, 0
+    line = 1
+    x = 0.0
+    lost = 0
     for note in notes:
         if x and x + note > width:
             line, x = line + 1, 0.0

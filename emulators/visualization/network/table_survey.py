@@ -30,13 +30,20 @@ from emulators.visualization.tiles import room_for
 WIDEST_NOTE = 18.0
 _MOST_REMEMBERED = 8
 """With more columns than this, one that no device has any longer makes way for a new one."""
-_WIDEST_HEADING, _WIDEST_STATUS, _WIDEST_VALUE = 9.0, 13.0, 20.0
+_WIDEST_HEADING = 9.0
+_WIDEST_STATUS = 13.0
+_WIDEST_VALUE = 20.0
 _WRAPPED_VALUE = 9.0
 """A wider value takes two lines where rows have them."""
 _NARROWEST_VALUE = 7.0
 """A value is never cut to less than this."""
-_SPARE_STATUS, _SPARE_VALUE = 6.5, 2.5
-_SPARE_LOG_CELLS, _SPARE_QUEUE_CELLS, _USUAL_LOG_CELL = 4, 2, 3.7
+# The room that a column has at least, if values may still grow.
+_SPARE_STATUS = 6.5
+_SPARE_VALUE = 2.5
+_SPARE_LOG_CELLS = 4
+_SPARE_QUEUE_CELLS = 2
+_USUAL_LOG_CELL = 3.7
+
 _ROOM_FOR_REPLACED = 3.6
 _PIP = 1.0
 
@@ -214,7 +221,8 @@ def _demand_of_value(mark: Mark, lines: int, company: Company) -> Demand:
 
 
 def _demand_of_cells(mark: Mark, lines: int, with_spare_room: bool) -> Demand:
-    is_log, length = bool(mark.numbers), length_of(mark)
+    is_log = bool(mark.numbers)
+    length = length_of(mark)
     measure = width_in_line if lines == 1 else cell_width
     cell = max(map(measure, mark.cells), default=1.6)
     count = length

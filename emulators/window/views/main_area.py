@@ -21,7 +21,8 @@ from emulators.window.widgets.theme import LEAST_TYPE, MARGIN
 
 _MOST_FOR_ANSWER = 0.45
 """Share of the height below the headline that an answer takes by itself."""
-_SIDE_SHARE, _LISTS_SHARE = 0.36, 0.33
+_SIDE_SHARE = 0.36
+_LISTS_SHARE = 0.33
 """Shares of that height with which state and code, and the lists, open."""
 _LEAST_NETWORK = 14.5
 """Lines that the network keeps above other panes: enough for six devices in a table."""
@@ -69,7 +70,8 @@ class MainArea(QSplitter):
         self._is_low = self._side_spans_both = False
         self._open_panes: list[QWidget] = []
         self.pictures = Pictures(session, network, spacetime)
-        self.diagram, self.side = self.pictures.diagram, Card(inspector)
+        self.diagram = self.pictures.diagram
+        self.side = Card(inspector)
         self.answer, self.lists = Card(why), Card(panels)
         divide(self, [self.pictures, self.answer, self.lists], [2, 1, 1])
         divide(self.pictures.column, [self.diagram, self.side], _COLUMN_SHARES)
@@ -131,7 +133,8 @@ class MainArea(QSplitter):
     @property
     def _wants_side(self) -> bool:
         """Whether state and code are to be shown now."""
-        occasion, session = self._occasion, self._session
+        occasion = self._occasion
+        session = self._session
         if occasion in self._side_wishes:
             return self._side_wishes[occasion]
         if occasion == _USUALLY:
@@ -169,7 +172,8 @@ class MainArea(QSplitter):
         """
         is_wanted = self._wants_side
         self._actions["side"].setChecked(is_wanted)
-        is_enlarged, has_answer = self._why.more.isChecked(), self._questions.answer is not None
+        is_enlarged = self._why.more.isChecked()
+        has_answer = self._questions.answer is not None
         has_pane = has_answer or not self.lists.isHidden()
         gives_way = self._is_low and has_pane and not self._spacetime.is_comparing
         self.side.setVisible(is_wanted and not is_enlarged)
@@ -194,7 +198,8 @@ class MainArea(QSplitter):
         spans_both = self._network.lane_board is not None and not is_low
         if (is_low, spans_both) == (self._is_low, self._side_spans_both):
             return
-        self._is_low, self._side_spans_both = is_low, spans_both
+        self._is_low = is_low
+        self._side_spans_both = spans_both
         focused = self.focusWidget()
         column = self.pictures.column
         (self if spans_both else column).insertWidget(1, self.side)

@@ -90,7 +90,8 @@ class NetworkCanvas(QWidget):
             self.refresh()
 
     def _forget_run(self) -> None:
-        self._boards, self._lane_boards = Boards(), LaneBoards()
+        self._boards = Boards()
+        self._lane_boards = LaneBoards()
 
     def _on_moved(self, snapshot: Snapshot) -> None:
         self.motion.stop()
@@ -110,7 +111,8 @@ class NetworkCanvas(QWidget):
         lanes = lanes_at(self._session.history.partitions, snapshot.step.rows - 1)
         allows_table = self._card_width is not None and self.layout_name == LAYOUTS[0]
         self.lane_board = self._lane_boards.of(snapshot.step, lanes) if allows_table else None
-        self._traffic, self.is_crowded = None, False
+        self._traffic = None
+        self.is_crowded = False
         if not self._lay_out_table(snapshot.step):
             self._lay_out_network(snapshot, lanes)
         self.update()
@@ -118,7 +120,8 @@ class NetworkCanvas(QWidget):
 
     def _lay_out_table(self, step: Step) -> bool:
         """Make the picture a table, and return whether that is possible."""
-        board, session = self.lane_board, self._session
+        board = self.lane_board
+        session = self._session
         if board is None or self._card_width is None:
             return False
         wanted = round(LEAST_TYPE * session.theme.font_scale)
@@ -145,7 +148,9 @@ class NetworkCanvas(QWidget):
 
     def _lay_out_network(self, snapshot: Snapshot, lanes: Sequence[int]) -> None:
         session = self._session
-        step, rows, flying = snapshot.step, session.events, session.history.in_transit()
+        step = snapshot.step
+        rows = session.events
+        flying = session.history.in_transit()
         count = len(step.devices)
         if self.layout_name != LAYOUTS[0]:
             places = positions(count, self.layout_name)

@@ -24,7 +24,9 @@ USUAL: Shares = (6, 7)
 EQUAL: Shares = (1, 1)
 WIDE_NETWORK: Shares = (3, 2)
 
-_HANDLE, _PADDING, _CORNER = 8, 4, 10
+_HANDLE = 8
+_PADDING = 4
+_CORNER = 10
 _LEAST_NETWORK_WIDTH = 160
 _BESIDE_PANE = 0.85
 """A pane of text needs more width than the diagram, so beside one a table is this much narrower."""
@@ -67,7 +69,8 @@ class Pictures(QSplitter):
 
     def __init__(self, session: Session, network: NetworkView, spacetime: SpaceTimeView) -> None:
         super().__init__()
-        self._network, self._spacetime = network, spacetime
+        self._network = network
+        self._spacetime = spacetime
         self._is_lecture_view = False
         self._is_column_shared = False
         self._shares = USUAL
@@ -132,7 +135,8 @@ class Pictures(QSplitter):
 
     def _follow_network(self) -> None:
         """Give a table its width and the diagram its lanes, or part the cards again."""
-        picture, em = self._network.picture, self._network.em
+        picture = self._network.picture
+        em = self._network.em
         is_joined = isinstance(picture, LaneTable) and not self.diagram.isHidden()
         if is_joined != self.is_joined:
             self._join(is_joined)
