@@ -138,7 +138,7 @@ def test_an_open_pane_is_readable_and_leaves_all_servers_their_terms(raft, pane,
         raft.actions_table["bottom"].setChecked(True)
     view = laid_out(raft).network
     assert getattr(raft.area, pane).isVisible()
-    assert getattr(raft.area, pane).height() >= 110
+    assert getattr(raft.area, pane).height() >= min(120, raft.why.needed_height or 120)
     assert (raft.width(), raft.height()) == size
     assert [name for _, _, name in view.picture.mark_areas()].count("term") == 5
     assert defects_of(view.picture, view.frame[2:]) == []
