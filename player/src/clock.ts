@@ -8,7 +8,7 @@ const TICKS_PER_SECOND = 1_000_000;
 export const RATES = [0.02, 0.05, 0.1, 0.2, 0.5, 1, 2];
 const LEAST_USUAL = 0.1;
 /** Seconds that it takes at most to the next step if only timers run, or if nothing moves. */
-const [ONLY_TIMERS, NOTHING] = [8, 1];
+const [ONLY_TIMERS, NOTHING] = [1.5, 0.5];
 
 export class Clock {
   /** Whether the run has a time that can be followed: one in rounds has none. */

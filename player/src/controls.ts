@@ -127,12 +127,11 @@ function setFilter(player: Player, change: Partial<StepFilter>): void {
 }
 
 /** Say which steps are skipped, since the menu that has the filter is usually closed. Without a filter, give a tip. */
-function showFilter({ filter, story, hasState }: Player): void {
+function showFilter({ filter, story }: Player): void {
   const device = story.steps.at(-1)!.devices[filter.device];
   const parts = [device && `only ${nameOf(device)}`, filter.type && `only ${filter.type}`, filter.broadcasts && "a broadcast is one step"];
   const description = parts.filter(Boolean).join(", ");
-  let tip = hasState ? "Click a device to see its state" : "";
-  if (story.captions.length) tip = "Space goes to the next caption; → and ← move one step";
+  const tip = story.captions.length ? "Space goes to the next caption; → and ← move one step" : "→ and ← move one step";
   find("#tip").textContent = description ? `Steps: ${description}` : tip;
   find("#more").title = description && `Steps: ${description}`;
   find("#more").classList.toggle("on", description !== "");

@@ -33,7 +33,7 @@ export class Footer {
     const isEndless = last.is_live && !last.is_end && !captions.length;
     const number = Math.min(steps[at]!.number, total);
     const count = isEndless ? String(number) : `${number} of ${total}`;
-    find("#count").replaceChildren(make("span", "wide", "step "), count);
+    find("#count").replaceChildren(make("span", isEndless ? "" : "wide", "step "), count);
     find("#count").style.setProperty("--digits", String(String(total).length));
     const slider = find<HTMLInputElement>("#position");
     slider.value = String(at);

@@ -11,8 +11,8 @@ export interface LineMark { line: number; note: string; isFailure: boolean; isFa
 const DEEPEST = 14;
 const indentOf = (text: string) => Math.min(DEEPEST, text.length - text.trimStart().length);
 
-/** A line does not wrap behind its indentation, but may between two names. */
-const LINE_START = Decoration.mark({ class: "line-start" });
+/** A line does not wrap behind its indentation or within an arrow, but may between two names. */
+const UNBROKEN = Decoration.mark({ class: "unbroken" });
 const BEFORE_BREAK = Decoration.mark({ class: "before-break" });
 
 function indents({ state, viewport }: EditorView): DecorationSet {
@@ -22,7 +22,8 @@ function indents({ state, viewport }: EditorView): DecorationSet {
     const width = indentOf(text) + 2;
     found.push(Decoration.line({ attributes: { style: `padding-left: calc(${width}ch + 4px); text-indent: -${width}ch` } }).range(from));
     const start = text.search(/\S/);
-    if (start > 0) found.push(LINE_START.range(from, from + start + (text.codePointAt(start)! > 0xffff ? 2 : 1)));
+    if (start > 0) found.push(UNBROKEN.range(from, from + start + (text.codePointAt(start)! > 0xffff ? 2 : 1)));
+    for (const { index } of text.matchAll(/->/g)) found.push(UNBROKEN.range(from + index, from + index + 2));
     for (const offset of breakOffsets(text)) found.push(BEFORE_BREAK.range(from + offset - 1, from + offset));
     position = to + 1;
   }

@@ -88,6 +88,6 @@ function describeFolded(): string {
   const count = checklist.querySelectorAll("button").length;
   const hasFoldedChecks = count > 0 && (checklist.matches(".folded") || checklist.querySelector(".folded") !== null);
   if (!hasFoldedChecks) return "Show the whole task";
-  const checks = count === 1 ? "its check" : `all ${count} checks`;
+  const checks = { 1: "its check", 2: "both checks" }[count] ?? `all ${count} checks`;
   return isTextFolded ? `Show the whole task and ${checks}` : `Show ${checks}`;
 }
