@@ -12,7 +12,8 @@ _ON_RING = ("RingGossip", "ImprovedRingGossip")
 
 def _marks(device: object) -> dict[str, Any]:
     """Return the secrets of a device; only their number if they are no indices."""
-    secrets, size = secrets_of(device), peek.number_of_devices(device)
+    secrets = secrets_of(device)
+    size = peek.number_of_devices(device)
     if secrets is None:
         return {}
     if all(peek.whole(secret) in range(size) for secret in secrets):

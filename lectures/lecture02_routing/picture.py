@@ -11,7 +11,8 @@ Marks = dict[str, Any]
 
 
 def _marks(device: object) -> Marks:
-    table, index = peek.attribute(device, "routing_table", dict), peek.index(device)
+    table = peek.attribute(device, "routing_table", dict)
+    index = peek.index(device)
     if table is None:
         return {}
     routes = {"routes": sum(to != index and row is not None for to, row in table.items())}
@@ -19,7 +20,8 @@ def _marks(device: object) -> Marks:
         return {"values": routes}
     if table.get(0) is None:
         return {"values": {"to 0:": None, **routes}}
-    row, neighbors = table[0], peek.attribute(device, "neighbors", peek.COLLECTIONS) or ()
+    row = table[0]
+    neighbors = peek.attribute(device, "neighbors", peek.COLLECTIONS) or ()
     if not isinstance(row, (tuple, list)) or len(row) != 2 or peek.whole(row[0]) not in neighbors:
         return {"values": routes}  # the row has another form, or its link has failed
     distance = "1 hop" if row[1] == 1 else f"{row[1]} hops"

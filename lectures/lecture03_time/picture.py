@@ -28,7 +28,8 @@ def _label_chat(chat: Any) -> str:
 
 
 def _label_answer(answer: Any) -> str:
-    received, sent = f"{answer.received:.2f}", f"{answer.sent:.2f}"
+    received = f"{answer.received:.2f}"
+    sent = f"{answer.sent:.2f}"
     times = received if received == sent else f"{received} to {sent}"
     return f"Answer #{answer.number}, time {times}"
 

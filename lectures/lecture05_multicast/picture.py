@@ -51,7 +51,8 @@ def _held_back(device: object) -> list[str] | None:
 
 
 def _role(device: object) -> str:
-    index, groups = peek.index(device), peek.attribute(device, "groups", dict) or {}
+    index = peek.index(device)
+    groups = peek.attribute(device, "groups", dict) or {}
     if peek.has(device, "s_seq") and index == 0:
         return "sequencer"
     mine = (
@@ -99,7 +100,8 @@ def _format_content(content: Any) -> str:
     """Return a content with what the provided multicasts wrap around it: an id, vector or group."""
     with suppress(LookupError, TypeError):
         if len(content) == 2 and isinstance(content[1], str):
-            message_id, text = _format_id(content[0]), content[1]
+            message_id = _format_id(content[0])
+            text = content[1]
             return text if text == message_id else f"{text} (id {message_id})"
         if len(content) == 3 and str(content[2]).startswith(f"{content[0]}#"):
             return f"{content[2]} {_format_vector(content[1])}"

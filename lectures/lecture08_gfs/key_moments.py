@@ -61,7 +61,8 @@ class GfsMoments(KeyMoments):
 
     def _repeated_records(self, turn: Turn) -> Iterator[tuple[Event, str]]:
         for event in turn.received("RecordAppendReqMessage"):
-            client, record = event.envelope.sender, event.envelope.field("data")
+            client = event.envelope.sender
+            record = event.envelope.field("data")
             if not isinstance(record, str) or self._attempts[client, record] < 2:
                 continue
             if 0 < turn.before.content.count(record) < turn.after.content.count(record):
@@ -91,6 +92,7 @@ class GfsMoments(KeyMoments):
 def _takeover(turn: Turn) -> Iterator[tuple[Event, str]]:
     if not (turn.before.servers and turn.after.servers):
         return
-    former, primary = turn.before.servers[0], turn.after.servers[0]
+    former = turn.before.servers[0]
+    primary = turn.after.servers[0]
     if former != primary == turn.actor:
         yield turn.last, f"device {primary} takes over from device {former} as the primary"

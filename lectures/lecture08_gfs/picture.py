@@ -22,12 +22,12 @@ def _master(device: object) -> Marks:
 
 
 def _chunk_server(device: object) -> Marks:
-    content, servers = (
-        first_chunk(device, "localchunks"),
-        as_servers(first_chunk(device, "chunkservers")),
-    )
+    content = first_chunk(device, "localchunks")
+    servers = as_servers(first_chunk(device, "chunkservers"))
     is_primary = servers[:1] == [peek.index(device)]
-    role = "primary" if is_primary else "replica" if peek.index(device) in servers else ""
+    role = ""
+    if peek.index(device) in servers:
+        role = "primary" if is_primary else "replica"
     marks: Marks = {"role": role, "bold": is_primary}
     if isinstance(content, str) and re.fullmatch(r"(\[[^][]+\])*", content):
         marks["cells"] = {"chunk": re.findall(r"[^][]+", content)}

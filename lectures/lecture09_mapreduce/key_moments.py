@@ -33,7 +33,8 @@ class MapReduceMoments(KeyMoments):
                 yield event, sentence
 
     def _assign(self, task: Event) -> str:
-        mapper, books = task.envelope.destination, task.envelope.field("filenames")
+        mapper = task.envelope.destination
+        books = task.envelope.field("filenames")
         self._mappers.add(mapper)
         if not isinstance(books, peek.COLLECTIONS):
             return ""

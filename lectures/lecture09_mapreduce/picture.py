@@ -15,10 +15,8 @@ Marks = dict[str, Any]
 
 
 def _mapper(device: object) -> Marks:
-    done, left = (
-        peek.whole(peek.attribute(device, "M_number_files")),
-        peek.attribute(device, "M_files_to_process", peek.COLLECTIONS),
-    )
+    done = peek.whole(peek.attribute(device, "M_number_files"))
+    left = peek.attribute(device, "M_files_to_process", peek.COLLECTIONS)
     stored = peek.attribute(device, "M_stored_results", dict) or {}
     parts = map(stored.get, sorted(part for part in stored if peek.whole(part) is not None))
     sizes = [str(len(words)) for words in parts if isinstance(words, Sized)]
@@ -59,7 +57,7 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
     workers = [at for at, device in enumerate(devices) if peek.has(device, "M_stored_results")]
     reducers = peek.constant(devices[-1], "mapper_process_file", "NUMBER_OF_PARTITIONS") or 0
     sides = workers[:-reducers], workers[-reducers:]
-    if workers != [*range(2, len(devices))] or not all(0 < len(side) <= 3 for side in sides):
+    if workers != list(range(2, len(devices))) or not all(0 < len(side) <= 3 for side in sides):
         return ()
     below = [
         (x, 0.3 + 0.7 * at / max(1, len(side) - 1))

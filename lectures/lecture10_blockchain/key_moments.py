@@ -20,7 +20,8 @@ class ForkMoments(KeyMoments):
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
         """Report blocks that a miner drops, or else a new block that competes with another."""
-        old, new = turn.before, turn.after
+        old = turn.before
+        new = turn.after
         if not old or not new:
             return
         if _is_in(old, len(old) - 1, new):

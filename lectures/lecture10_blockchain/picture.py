@@ -38,7 +38,8 @@ def _marks(device: object) -> dict[str, Any]:
     if pool is not None:
         names = [name[:NAME_LENGTH] for name, _ in _chain(device)]
         return {"cells": {"chain": names} if names else None, "values": {"pool": len(pool)}}
-    confirmed, sent = peek.attribute(device, "confirmed", int), peek.attribute(device, "sent", list)
+    confirmed = peek.attribute(device, "confirmed", int)
+    sent = peek.attribute(device, "sent", list)
     if confirmed is not None and sent:
         return {"pips": {"confirmed": (confirmed, len(sent))}}
     return {}

@@ -27,12 +27,14 @@ def _map(neighbors: tuple[tuple[int, ...], ...]) -> Sequence[tuple[float, float]
     """Return places whose distances are near to the numbers of hops (stress majorization)."""
     from lectures.lecture02_routing.properties import distances
 
-    count, links = len(neighbors), dict(enumerate(neighbors))
+    count = len(neighbors)
+    links = dict(enumerate(neighbors))
     hops = [distances(links, index) for index in range(count)]
     points = [cmath.rect(count, cmath.tau * index / count) for index in range(count)]
     for move in range(_MOVES):
         for index, here in enumerate(points):
-            pull, weights = 0j, 0.0
+            pull = 0j
+            weights = 0.0
             for other, there in enumerate(points):
                 if other != index:
                     wanted = hops[index].get(other, 3)
@@ -45,21 +47,21 @@ def _map(neighbors: tuple[tuple[int, ...], ...]) -> Sequence[tuple[float, float]
     points = [(point - middle) * turn for point in points]  # its long side lies flat
     if points[0].real > 0:
         points = [-point for point in points]
-    xs, ys = _stretched([point.real for point in points]), _stretched([p.imag for p in points])
+    xs = _stretched([point.real for point in points])
+    ys = _stretched([p.imag for p in points])
     return tuple(zip(xs, ys, strict=True))
 
 
 def _stretched(positions: Sequence[float]) -> list[float]:
     """Return positions from 0 to 1; those that are less than a hop apart stay in the middle."""
-    low, high = min(positions), max(positions)
+    low = min(positions)
+    high = max(positions)
     return [min(1, max(0, 0.5 + (at - (low + high) / 2) / max(high - low, 1))) for at in positions]
 
 
 def _marks(device: object) -> dict[str, Any]:
-    waiting, saved = (
-        peek.attribute(device, "outgoing_message_cache", list),
-        peek.attribute(device, "saved_data", list),
-    )
+    waiting = peek.attribute(device, "outgoing_message_cache", list)
+    saved = peek.attribute(device, "saved_data", list)
     sought = {
         last
         for data in waiting or ()

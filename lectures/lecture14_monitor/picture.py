@@ -26,13 +26,15 @@ def _name(device: object) -> str:
 
 
 def _monitor_marks(device: object) -> dict[str, Any]:
-    token, entries = peek.attribute(device, "token"), peek.attribute(device, "entries", int)
+    token = peek.attribute(device, "token")
+    entries = peek.attribute(device, "entries", int)
     counts = {} if entries is None else {"tasks done": entries}
     if not token:
         is_waiting = peek.attribute(device, "wanted", bool)
         held = ["token"] if _holds_in_library(device) else None
         return {"role": "waits" if is_waiting else None, "holds": held, "values": counts}
-    queue, state = peek.attribute(token, "queue", (list, deque)), peek.attribute(device, "state")
+    queue = peek.attribute(token, "queue", (list, deque))
+    state = peek.attribute(device, "state")
     queued = {"queue": queue} if queue else {}
     if (buffer := peek.attribute(state, "values", list)) is not None:
         return {"holds": ["token"], "cells": {"buffer": buffer, **queued}, "values": counts}

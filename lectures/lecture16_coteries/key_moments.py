@@ -62,7 +62,8 @@ def _inquiry(turn: Turn) -> Iterator[tuple[Event, str]]:
 
 
 def _moved_vote(turn: Turn) -> Iterator[tuple[Event, str]]:
-    old, new = turn.before, turn.after
+    old = turn.before
+    new = turn.after
     if old is None or new is None or new >= old:
         return
     returns = [event for event in turn.received("Relinquish") if event.envelope.sender == old[1]]

@@ -24,10 +24,8 @@ def _places(devices: Sequence[Device]) -> Sequence[tuple[float, float]]:
 
 
 def _marks(device: Device) -> dict[str, Any]:
-    votes, coterie = (
-        peek.attribute(device, "yes_votes", int),
-        peek.attribute(device, "coterie", peek.COLLECTIONS),
-    )
+    votes = peek.attribute(device, "yes_votes", int)
+    coterie = peek.attribute(device, "coterie", peek.COLLECTIONS)
     marks: dict[str, Any] = {}
     if (
         (peek.attribute(device, "waiting") or peek.attribute(device, "inside"))
@@ -47,7 +45,7 @@ def _askers(requests: Iterable[Any]) -> list[int]:
     """Return whose requests (timestamp, index) these are, the oldest first."""
     pairs = (request for request in requests if isinstance(request, tuple))
     return [
-        index for _, index in sorted(pair for pair in pairs if [*map(type, pair)] == [int, int])
+        index for _, index in sorted(pair for pair in pairs if list(map(type, pair)) == [int, int])
     ]
 
 

@@ -74,7 +74,8 @@ class RpcMoments(KeyMoments):
             yield receipt, f"{duplicate}: {server} does not execute it again"
 
     def _new_primary(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        old, new = turn.before, turn.after
+        old = turn.before
+        new = turn.after
         announcements = turn.sent("ViewIs")
         if old is None or new is None or old == new or not announcements:
             return
