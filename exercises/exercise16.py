@@ -258,15 +258,9 @@ class Sanders(WorkerDevice):
             self.logged = queue
 
     def appearance(self):
-        """A red disc inside, else a square: yellow while waiting, green when idle.
-
-        The text "0V V 24 1R": no yes votes; our vote (V) is with device 24; we gave back 1 vote.
-        NotV: our vote is not given away. InqV: it is, and was asked for.
-        """
-        vote = "NotV" if self.candidate is None else "InqV" if self.inquired else "V"
-        candidate = "" if self.candidate is None else f" {self.candidate[1]}"
+        """A red disc inside, else a square: yellow while waiting, green when idle."""
         return {
-            "text": f"{self.yes_votes}V {vote}{candidate} {self.relinquishes}R",
+            "values": {"relinquished": self.relinquishes} if self.relinquishes else {},
             "color": "red" if self.inside else "yellow" if self.waiting else "green",
             "shape": "disc" if self.inside else "square",
         }

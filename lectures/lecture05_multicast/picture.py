@@ -137,6 +137,7 @@ def _label_vote(vote: Any) -> str:
 PICTURE = Picture(
     places=_places,
     marks=_marks,
+    final="delivered",
     sentences={
         "delivered": "{device} delivers {value}",
         "held back": "{device} holds back {value}",

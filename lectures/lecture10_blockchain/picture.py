@@ -40,7 +40,8 @@ def _marks(device: object) -> dict[str, Any]:
         return {"cells": {"chain": names} if names else None, "values": {"pool": len(pool)}}
     confirmed = peek.attribute(device, "confirmed", int)
     sent = peek.attribute(device, "sent", list)
-    if confirmed is not None and sent:
+    has_looked = peek.attribute(device, "length_seen", int) != 0
+    if confirmed is not None and sent and has_looked:
         return {"pips": {"confirmed": (confirmed, len(sent))}}
     return {}
 

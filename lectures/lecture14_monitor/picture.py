@@ -29,15 +29,28 @@ def _monitor_marks(device: object) -> dict[str, Any]:
     token = peek.attribute(device, "token")
     entries = peek.attribute(device, "entries", int)
     counts = {} if entries is None else {"tasks done": entries}
+    taken = peek.attribute(device, "received", list)
+    items = {"taken": taken} if taken else {}
+    if taken is not None:  # with a buffer, the items say more than their number
+        counts = {}
     if not token:
         is_waiting = peek.attribute(device, "wanted", bool)
         held = ["token"] if _holds_in_library(device) else None
-        return {"role": "waits" if is_waiting else None, "holds": held, "values": counts}
+        return {
+            "role": "waits" if is_waiting else None,
+            "holds": held,
+            "values": counts,
+            "cells": items,
+        }
     queue = peek.attribute(token, "queue", (list, deque))
     state = peek.attribute(device, "state")
     queued = {"queue": queue} if queue else {}
     if (buffer := peek.attribute(state, "values", list)) is not None:
-        return {"holds": ["token"], "cells": {"buffer": buffer, **queued}, "values": counts}
+        return {
+            "holds": ["token"],
+            "cells": {"buffer": buffer, **items, **queued},
+            "values": counts,
+        }
     counter = {} if (value := peek.attribute(state, "value", int)) is None else {"counter": value}
     return {"holds": ["token"], "values": counter | counts, "cells": queued}
 

@@ -79,4 +79,5 @@ class RegisterMoments(KeyMoments):
         # Unless a source has it in `value`, the nodes may store their values somewhere else.
         if not any(self.read(turn.devices[source]) == value for source in sources):
             return ""
-        return f"device {turn.actor} had missed {value}, but reads it from {words.devices(sources)}"
+        missed = f"device {turn.actor} missed the write of {value}"
+        return f"{missed}, but reads it from {words.devices(sources)}"

@@ -167,6 +167,16 @@ class Bad(int):
     assert devices[2].text == "appearance(): none"
 
 
+def test_the_docstring_of_appearance_explains_the_text_beside_a_device(begin):
+    appearance = """
+    def appearance(self):
+        "H is what a device has heard."
+        return {"text": f"{self.heard}H"}
+"""
+    session = begin(TALK + appearance)
+    assert session.snapshot.devices[0].legend == "H is what a device has heard."
+
+
 def test_a_snapshot_tells_of_the_topology_and_of_partitions(begin):
     plain = begin().snapshot.step.network
     assert (plain.edges, len(plain.places), plain.splits) == (None, 3, ())
@@ -257,7 +267,7 @@ def test_the_longest_chain_is_in_the_first_row_and_a_fork_below_it():
             lambda shown: shown.network.places[0][1] < shown.network.places[1][1],
         ),
         (11, "ChordNetwork", 5, lambda shown: len(set(shown.network.places)) == 5),
-        (16, "Sanders", 5, lambda shown: "our vote" in shown.devices[0].legend),
+        (16, "Sanders", 5, lambda shown: shown.devices[0].color == "green"),
         (16, "Sanders", 9, lambda shown: shown.network.places[3] == (0.5, 0.0)),  # its matrix
         (10, "BlockchainNetwork", 4, lambda shown: shown.blocks[0].holders == (0, 2)),
         (13, "Bank", 5, lambda shown: shown.devices[4].label == "M"),
