@@ -76,7 +76,7 @@ def _describe_task(turn: Turn, brought: _Monitor, sender: int) -> str:
     if brought.buffer is None or buffer is None:
         return ""
     if brought.buffer and buffer == brought.buffer[1:]:
-        return f"{device} can take item {brought.buffer[0]}: the buffer has come with the token"
+        return f"{device} takes item {brought.buffer[0]}: the buffer has come with the token"
     if buffer and buffer[:-1] == brought.buffer:
         return f"{device} has the token, and puts item {buffer[-1]} into its buffer"
     return ""
