@@ -38,7 +38,7 @@ _LEGEND = "◄ past · ► future · ○ concurrent"
 _SHARES = 0.0, 0.25, 0.5, 0.75, 1.0
 _MAX_AT_HAND = 3
 _MAX_OF_A_KIND = 6
-_MAX_TRIES = 12
+_MAX_TRIES = 10
 """How many labels of messages are tried in a diagram that scrolls."""
 _CALM = 6
 """With so many labels of messages in it, only broadcasts get further ones."""
@@ -197,7 +197,9 @@ class Annotations:
         max_cost = _IF_FREE if is_repeated else _IF_POSSIBLE
         label = Label(text, style, self._near(line.tail, 0.35), max_cost)
         if not self._write_message(line, label) and not is_repeated and " " in text:
-            self._write_message(line, label._replace(text=f"{text.split(maxsplit=1)[0].rstrip(',:;')} …"))
+            self._write_message(
+                line, label._replace(text=f"{text.split(maxsplit=1)[0].rstrip(',:;')} …")
+            )
 
     def _label_single(self, text: str, line: Line, is_at_point: bool) -> None:
         style = Style(ink_of(line.arrow.source))

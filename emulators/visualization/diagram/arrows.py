@@ -27,8 +27,10 @@ _IN_TRANSIT_OPACITY = 0.45
 _CONCURRENT_OPACITY = 0.13
 _MAX_OVERDUE = 24
 """How many messages in transit are drawn although they were sent before the first column."""
-_MANY = 60
+_MANY = 50
 """Among more arrows, the ordinary ones are hairlines without dashes: calmer, and quick to paint."""
+_MESH = 110
+"""Among still more, they have no heads, which would only merge into blots. All point right."""
 _HAIRLINE = 0.05
 _ARC = 0.5
 _CROSS = 0.28
@@ -103,7 +105,7 @@ def _line(visible: VisibleEvents, arrow: Arrow, weights: dict[int, int]) -> Line
     tail, tip = ends
     if tip.x <= grid.left or tail.x >= grid.width:
         return None
-    if fate == RECEIVED and grid.y(arrow.destination) is None:
+    if fate == RECEIVED and grid.is_fitted and grid.y(arrow.destination) is None:
         fate = FLYING  # Its receiver is folded away with the rest of a failure.
 
     relation = _relation(visible, arrow, fate)
@@ -132,9 +134,9 @@ def _ends(visible: VisibleEvents, arrow: Arrow, fate: str, end: int) -> tuple[Po
     the same whether it will be received there, later, or never.
     """
     grid = visible.grid
-    short = min(1.1, 0.3 * grid.spacing)
     tail = visible.spot(arrow.start, arrow.source, arrow.destination)
     goal = visible.spot(end, arrow.destination, arrow.source)
+    short = min(1.1, 0.3 * grid.spacing)
     if fate == RECEIVED and goal is not None:
         return tail or Point(goal.x - 1.5, goal.y - 1.5 * short), goal
     if tail is None:
@@ -189,10 +191,7 @@ def _opacity(visible: VisibleEvents, last_row: int, fate: str, relation: str, we
         return _OPACITIES[0]
     if fate == FLYING:
         return _IN_TRANSIT_OPACITY
-    newest = visible.grid.axis.columns[-1]
-    if visible.current >= 0:
-        newest = min(newest, visible.column(visible.current))
-    age = max(0, newest - visible.column(last_row))
+    age = max(0, visible.newest_column - visible.column(last_row))
     return _OPACITIES[min(age, len(_OPACITIES) - 1)]
 
 
@@ -208,7 +207,12 @@ def draw_arrows(visible: VisibleEvents, lines: Sequence[Line], labels: Labels) -
     shapes = []
     for line in sorted(distinct.values(), key=lambda line: line.weight):
         is_hairline = is_crowded and line.weight == ORDINARY and line.relation not in (PAST, FUTURE)
-        shapes += _draw_arrow(visible, line, labels, is_hairline)
+        if is_hairline and line.fate == RECEIVED and not line.rise and len(distinct) > _MESH:
+            ends, ink = (*line.tail, *line.tip), ink_of(line.arrow.source)
+            shapes.append(Shape("line", ends, ink, width=_HAIRLINE, opacity=line.opacity))
+            labels.obstacles.append(Obstacle(line.tail, line.tip, line.opacity / 2))
+        else:
+            shapes += _draw_arrow(visible, line, labels, is_hairline)
     return shapes
 
 

@@ -60,7 +60,7 @@ class Grid:
         strip: str = "",
         fitted: Sequence[int] | None = None,
     ) -> None:
-        self._history = history
+        self._positions = history.columns.positions
         self.width = viewport.width
         self.height = viewport.height
         self.strip = wrapped(strip, self.width - 2, 3)
@@ -108,11 +108,13 @@ class Grid:
 
     def x(self, row: int) -> float:
         """Return the x of an event."""
-        return self.axis.x(self._history.columns.positions[row])
+        return self.axis.x(self._positions[row])
 
     def y(self, device: int | None) -> float | None:
         """Return the y of the lane of a device, which may be the folded one; None without."""
-        return None if device is None else self._ys.get(device, self._ys.get(OTHERS))
+        if device in self._ys:
+            return self._ys[device]
+        return None if device is None else self._ys.get(OTHERS)
 
     def device(self, y: float) -> int:
         """Return the device whose own lane is at a height, or `NOBODY`."""

@@ -21,6 +21,8 @@ WIDEST = 20.0
 _NARROWEST = 8.0
 _COMFORTABLE = 11.0
 _PER_EXTRA_EM, _PER_EXTRA_LINE = 0.12, 0.7
+_PER_EM_MOVED = 0.3
+_OWN_ARROW = 0.5
 _CUT, _NEEDLESSLY_CUT = 2.0, 12.0
 """The costs of leaving out all of a text, and of leaving out any of one that could be whole."""
 _PADDING = 0.2
@@ -30,8 +32,11 @@ _EQUAL = 0.001
 _FAR = 1.3
 """From this distance on, a line leads from a label to what it is about."""
 
-Places = Callable[[float, float], Iterable[tuple[Point, float]]]
-"""The centers at which a label of some width and height could stand, each with its cost."""
+Place = tuple[float, float, float]
+"""The x and y of a center at which a label could stand, and what that costs."""
+Places = Callable[[float, float], Iterable[Place]]
+"""The places for a label of some width and height."""
+_Candidate = tuple[float, float, float]
 
 
 class Style(NamedTuple):
@@ -67,6 +72,15 @@ class Obstacle(NamedTuple):
     tip: Point
     cost: float
     message: int = 0
+
+
+class _Form(NamedTuple):
+    """A way to break a text into lines, with the size of its box."""
+
+    lines: Sequence[str]
+    width: float
+    height: float
+    cost: float
 
 
 class _Choice(NamedTuple):
@@ -121,68 +135,82 @@ class Labels:
     def _cheapest(self, label: Label, places: Places, max_cost: float) -> _Choice | None:
         best = None
         forms = _forms(label.text, self.area.width - 2 * _PADDING, label.style.bold)
-        for lines, form_cost in forms[:1] if label.style.is_one_line else forms:
-            width = max(text_width(line, label.style.bold) for line in lines) + 2 * _PADDING
-            height = LINE * len(lines) + 0.1
-            if form_cost >= max_cost or height > self.area.height:
+        for form in forms[:1] if label.style.is_one_line else forms:
+            if form.cost >= max_cost or form.height > self.area.height:
                 continue
-            candidates = []
-            for center, place_cost in places(width, height):
-                box = Box.around(center, width, height).moved_into(self.area)
-                cost = form_cost + place_cost + 0.3 * math.dist(center, box.center)
-                if cost < max_cost:
-                    candidates.append(_Choice(box, lines, cost))
-            if choice := self._best_of(candidates, label, max_cost):
+            candidates = self._candidates(form, places, max_cost)
+            if candidates and (choice := self._best_of(candidates, form, label, max_cost)):
                 best, max_cost = choice, choice.cost
         return best
 
-    def _best_of(self, candidates: list[_Choice], label: Label, max_cost: float) -> _Choice | None:
+    def _candidates(self, form: _Form, places: Places, max_cost: float) -> list[_Candidate]:
+        """Return the upper left corners that are worth a look, moved into the area, with costs."""
+        area, width, height = self.area, form.width, form.height
+        max_x, max_y = area.x + area.width - width, area.y + area.height - height
+        candidates = []
+        for center_x, center_y, place_cost in places(width, height):
+            if form.cost + place_cost >= max_cost:
+                continue
+            wanted_x, wanted_y = center_x - width / 2, center_y - height / 2
+            x = max(area.x, min(wanted_x, max_x))
+            y = max(area.y, min(wanted_y, max_y))
+            moved = abs(x - wanted_x) + abs(y - wanted_y)
+            candidates.append((x, y, form.cost + place_cost + _PER_EM_MOVED * moved))
+        return candidates
+
+    def _best_of(
+        self, candidates: list[_Candidate], form: _Form, label: Label, max_cost: float
+    ) -> _Choice | None:
         """Return the free candidate that costs least with what it covers.
 
         This is the hot path of a frame, so it first narrows the search to what is near.
         """
-        if not candidates:
-            return None
-        boxes = [candidate.box for candidate in candidates]
-        left = min(box.x for box in boxes) - _CLEARANCE
-        right = max(box.x + box.width for box in boxes) + _CLEARANCE
-        top = min(box.y for box in boxes) - _CLEARANCE
-        bottom = max(box.y + box.height for box in boxes) + _CLEARANCE
-        taken = [
-            box
-            for box in self.taken
-            if box.x < right and box.x + box.width > left
-            if box.y < bottom and box.y + box.height > top and box is not label.inside
-        ]
+        width, height = form.width, form.height
+        xs, ys, _ = zip(*candidates, strict=True)
+        surroundings = min(xs), min(ys), max(xs) + width, max(ys) + height
+        taken = [box for box in _touching(self.taken, *surroundings) if box is not label.inside]
         near = None
         best = None
-        for box, lines, cost, _ in candidates:
-            if cost >= max_cost - _EQUAL or any(map(box.grown(_CLEARANCE).overlaps, taken)):
+        for x, y, cost in candidates:
+            if cost >= max_cost - _EQUAL or any(_touching(taken, x, y, x + width, y + height)):
                 continue
+            box = Box(x, y, width, height)
             if label.inside is not None:
                 if box.is_inside(label.inside):
-                    return _Choice(box, lines, cost)
+                    return _Choice(box, form.lines, cost)
                 continue
             if near is None:
-                near = _crossing(self.obstacles, left, top, right, bottom)
-            covered = _crossing(near, box.x, box.y, box.x + box.width, box.y + box.height)
-            total = cost + sum(
-                0.5 if line.message == label.message else line.cost for line in covered
-            )
+                near = _crossing(self.obstacles, *surroundings)
+            covered = _crossing(near, x, y, x + width, y + height)
+            total = cost
+            for line in covered:
+                total += _OWN_ARROW if line.message == label.message else line.cost
             if total < max_cost - _EQUAL:
-                best, max_cost = _Choice(box, lines, total, bool(covered)), total
+                best, max_cost = _Choice(box, form.lines, total, bool(covered)), total
         return best
 
     def _anywhere(self, anchor: Point) -> Places:
         area = self.area
 
-        def places(width: float, height: float) -> Iterator[tuple[Point, float]]:
+        def places(width: float, height: float) -> Iterator[Place]:
             for across, down in product(range(-4, 5), range(-12, 13)):
-                center = Point(anchor.x + across * (width / 4 + 0.4), anchor.y + 0.7 * down)
-                if area.y <= center.y <= area.y + area.height:
-                    yield center, 0.5 * math.dist(center, anchor)
+                dx, dy = across * (width / 4 + 0.4), 0.7 * down
+                if area.y <= anchor.y + dy <= area.y + area.height:
+                    yield anchor.x + dx, anchor.y + dy, 0.5 * math.hypot(dx, dy)
 
         return places
+
+
+def _touching(
+    boxes: Iterable[Box], left: float, top: float, right: float, bottom: float
+) -> Iterator[Box]:
+    """Return the boxes that overlap a rectangle, or come too close to it."""
+    left, right = left - _CLEARANCE, right + _CLEARANCE
+    top, bottom = top - _CLEARANCE, bottom + _CLEARANCE
+    for box in boxes:
+        x, y, width, height = box
+        if x < right and x + width > left and y < bottom and y + height > top:
+            yield box
 
 
 def _crossing(
@@ -206,7 +234,7 @@ def _crossing(
 
 
 @lru_cache(maxsize=512)
-def _forms(text: str, max_width: float, bold: bool) -> list[tuple[list[str], float]]:
+def _forms(text: str, max_width: float, bold: bool) -> list[_Form]:
     """Return the ways to break a text into lines, each with its cost."""
     text = " ".join(text.split())
     total = text_width(text, bold)
@@ -224,7 +252,7 @@ def _forms(text: str, max_width: float, bold: bool) -> list[tuple[list[str], flo
             cost += _CUT * max(0.0, 1 - len(written) / len(text))
             cost += _NEEDLESSLY_CUT if can_be_whole else 0.0
         if width <= max_width:
-            forms.append((lines, cost))
+            forms.append(_Form(lines, width + 2 * _PADDING, LINE * len(lines) + 0.1, cost))
     return forms
 
 
@@ -233,15 +261,15 @@ def along(tail: Point, tip: Point, cost: float = 0.0) -> Places:
     dx, dy = tip.x - tail.x, tip.y - tail.y
     length = math.hypot(dx, dy) or 1.0
 
-    def places(width: float, height: float) -> Iterator[tuple[Point, float]]:
+    def places(width: float, height: float) -> Iterator[Place]:
         if abs(dy) > dx / 2:
             right, down = width / 2 + 0.3 + height / 2 * dx / abs(dy), 0.0
         else:
             right, down = 0.0, -(height / 2 + 0.2 + min(width, dx) / 2 * abs(dy) / length)
         sides = (1, -1, 0) if abs(dy) > height + 3 or dx > width + 4 else (1, -1)
         for share, side in product((0.5, 0.35, 0.65, 0.2, 0.8), sides):
-            center = Point(tail.x + share * dx + side * right, tail.y + share * dy + side * down)
-            yield center, cost + abs(share - 0.5)
+            x, y = tail.x + share * dx + side * right, tail.y + share * dy + side * down
+            yield x, y, cost + abs(share - 0.5)
 
     return places
 
@@ -249,13 +277,14 @@ def along(tail: Point, tip: Point, cost: float = 0.0) -> Places:
 def around(box: Box, *gaps: float, cost: float = 0.0) -> Places:
     """Return the places above and below a box, at some distances. The first ones are preferred."""
 
-    def places(width: float, height: float) -> Iterator[tuple[Point, float]]:
+    def places(width: float, height: float) -> Iterator[Place]:
+        middle = box.x + box.width / 2
         shift = max(0.0, width / 2 - 0.3)
         for number, gap in enumerate(gaps):
             above = box.y - gap - height / 2
             below = box.y + box.height + gap + height / 2
             for side, y in product((0, 1, -1), (above, below)):
-                yield Point(box.center.x + side * shift, y), cost + 0.6 * number + abs(side) / 4
+                yield middle + side * shift, y, cost + 0.6 * number + abs(side) / 4
 
     return places
 
@@ -268,11 +297,11 @@ def either(*choices: Places) -> Places:
 def within(left: float, right: float, y: float, shares: Sequence[float]) -> Places:
     """Return the places at some shares of a level stretch, if a label fits into it."""
 
-    def places(width: float, height: float) -> Iterator[tuple[Point, float]]:
+    def places(width: float, height: float) -> Iterator[Place]:
         slack = right - left - width
         if slack >= 0:
             for share in shares:
-                yield Point(left + width / 2 + share * slack, y), 0.0
+                yield left + width / 2 + share * slack, y, 0.0
 
     return places
 

@@ -45,7 +45,8 @@ def ink_of(device: int | None) -> str:
 class VisibleEvents:
     """The `rows`, `spans` and `partitions` that a grid shows of a step. None is of a later step.
 
-    The `current` row is the one whose column is highlighted. Marks of events have a `radius`.
+    The `current` row is the one whose column is highlighted, and arrows age from the
+    `newest_column`. Marks of events have a `radius`.
     """
 
     def __init__(self, history: EventIndex, step: Step, grid: Grid, choices: Choices) -> None:
@@ -55,6 +56,9 @@ class VisibleEvents:
         self.choices = choices
         self.focus = (step.failure and step.failure.focus) or _NO_FOCUS
         self.current = self.focus.decisive if grid.is_fitted else step.event
+        self.newest_column = grid.axis.columns[-1] if grid.axis.columns else 0
+        if 0 <= self.current < grid.axis.count:
+            self.newest_column = min(self.newest_column, self.column(self.current))
         self.radius = max(0.11, min(0.3, 0.1 * grid.axis.column, 0.2 * grid.spacing))
         self.rows = self._rows_in_detail() if grid.axis.is_dense else grid.axis.rows
 

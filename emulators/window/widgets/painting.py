@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import lru_cache
 
-from PyQt6.QtCore import QPointF, QRectF, Qt
+from PyQt6.QtCore import QLineF, QPointF, QRectF, Qt
 from PyQt6.QtGui import QBrush, QFont, QPainter, QPainterPath, QPen, QPolygonF
 
 from emulators.visualization.drawing import Shape
@@ -23,25 +23,40 @@ _WIDE = 10_000.0
 def paint(painter: QPainter, shapes: Iterable[Shape], theme: Theme, font: QFont, em: float) -> None:
     """Paint shapes, the last one in front; `em` is the size of their usual letters in pixels."""
     painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    # This is the hot path of a frame. Shapes in a row often look alike, so tools change rarely.
+    look = None
     for shape in shapes:
         at = [em * number for number in shape.at]
         if shape.kind == "text":
-            share, flag = _ANCHORS[shape.anchor]
-            painter.setFont(sized(font, em * shape.size, shape.bold))
-            painter.setPen(_pen(_color(shape.ink or "text", theme), shape.opacity, 1.0, ""))
-            area = QRectF(at[0] - share * _WIDE, at[1] - 2 * em, _WIDE, 4 * em)
-            painter.drawText(area, flag | Qt.AlignmentFlag.AlignVCenter, shape.text)
+            look = None
+            _write(painter, shape, at, theme, font, em)
             continue
-        painter.setPen(_pen(_color(shape.ink, theme), shape.opacity, em * shape.width, shape.dash))
-        painter.setBrush(_brush(_color(shape.fill, theme), shape.opacity))
+        wanted = shape.ink, shape.fill, shape.opacity, shape.width, shape.dash
+        if wanted != look:
+            look = ink, fill, opacity, width, dash = wanted
+            painter.setPen(_pen(_color(ink, theme), opacity, em * width, dash))
+            painter.setBrush(_brush(_color(fill, theme), opacity))
         _outline(painter, shape.kind, at)
+
+
+def _write(
+    painter: QPainter, shape: Shape, at: list[float], theme: Theme, font: QFont, em: float
+) -> None:
+    share, flag = _ANCHORS[shape.anchor]
+    painter.setFont(sized(font, em * shape.size, shape.bold))
+    painter.setPen(_pen(_color(shape.ink or "text", theme), shape.opacity, 1.0, ""))
+    area = QRectF(at[0] - share * _WIDE, at[1] - 2 * em, _WIDE, 4 * em)
+    painter.drawText(area, flag | Qt.AlignmentFlag.AlignVCenter, shape.text)
 
 
 def _outline(painter: QPainter, kind: str, at: list[float]) -> None:
     if kind == "box":
         painter.drawRoundedRect(QRectF(at[0], at[1], at[2], at[3]), at[4], at[4])
         return
-    points = [*map(QPointF, at[::2], at[1::2])]
+    if kind == "line" and len(at) == 4:
+        painter.drawLine(QLineF(*at))
+        return
+    points = list(map(QPointF, at[::2], at[1::2]))
     if kind == "disc":
         painter.drawEllipse(points[0], at[2], at[2])
     elif kind == "curve":

@@ -5,10 +5,10 @@ import pytest
 from emulators.course.catalog import current_course
 from emulators.export.captioned_run import captioned_run
 from emulators.visualization.description import is_step_row
+from emulators.visualization.diagram import labels
 from emulators.visualization.diagram.grid import Viewport, grid_of
 from emulators.visualization.diagram.layout import Choices, Diagram
 from emulators.visualization.history import EventIndex
-from emulators.visualization.shapes import Box
 from tests.framework.visualization.diagram_defects import defects
 from tests.framework.visualization.diagrams import (
     CONFLICT,
@@ -75,16 +75,18 @@ def test_crowds_failures_and_actions_are_legible(story, viewport, causes):
     assert defects(shapes, viewport.width, viewport.height) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
-    ("method", "broken", "defect"),
+    ("constant", "broken", "defect"),
     [
-        ("overlaps", lambda box, other: False, "covers a mark"),
-        ("overlaps", lambda box, other: False, "covers '"),
-        ("moved_into", lambda box, area: box._replace(x=box.x + 5), "is clipped"),
+        ("_CLEARANCE", -9, "covers a mark"),
+        ("_CLEARANCE", -9, "covers '"),
+        ("_PADDING", -2, "clipped"),
     ],
 )
-def test_the_search_for_defects_notices_a_broken_placement(monkeypatch, method, broken, defect):
-    monkeypatch.setattr(Box, method, broken)
-    shapes = [diagram.shapes for _, _, diagram in diagrams_of(5, NARROW, is_aligned=False)]
-    monkeypatch.undo()
-    assert any(defect in text for drawing in shapes for text in defects(drawing, *NARROW[:2]))
+def test_the_search_for_defects_notices_a_broken_placement(monkeypatch, constant, broken, defect):
+    monkeypatch.setattr(labels, constant, broken)
+    monkeypatch.setattr(labels, "_forms", labels._forms.__wrapped__)
+    diagrams = (diagram for _, _, diagram in diagrams_of(5, NARROW, is_aligned=True))
+    found = (defects(diagram.shapes, NARROW.width, NARROW.height) for diagram in diagrams)
+    assert any(defect in text for texts in found for text in texts)
