@@ -3,97 +3,195 @@
 import { type Shape, textWidth } from "./drawing";
 
 export const LINE = 1.2;
-const SHARES = [0.5, 0.35, 0.65, 0.2, 0.8, 0.1, 0.9];
+export const WIDEST = 20;
+const NARROWEST = 8;
+const COMFORTABLE = 11;
+const PER_EXTRA_EM = 0.12;
+const PER_EXTRA_LINE = 0.7;
+const PER_EM_MOVED = 0.3;
+const OWN_ARROW = 0.5;
+const CUT = 2;
+const NEEDLESSLY_CUT = 12;
+const PADDING = 0.2;
+const CLEARANCE = 0.06;
+const EQUAL = 0.001;
+const FAR = 1.3;
 
 export type Point = [x: number, y: number];
 export type Box = [x: number, y: number, width: number, height: number];
+type Place = [x: number, y: number, cost: number];
+export type Places = (width: number, height: number) => Place[];
 export interface Style { ink: string; fill?: string; outline?: string; bold?: boolean; isOneLine?: boolean }
-type Places = (width: number, height: number) => [...Point, cost: number][];
-type Obstacle = [...Point, ...Point, cost: number, owner?: number];
+export interface Label { text: string; style: Style; places: Places; maxCost?: number; anchor?: Point; inside?: Box; message?: number }
+interface Obstacle { tail: Point; tip: Point; cost: number; message?: number }
+interface Form { lines: string[]; width: number; height: number; cost: number }
+interface Choice { box: Box; lines: string[]; cost: number; coversLines: boolean }
+
+export function boxAround([x, y]: Point, width: number, height: number): Box {
+  return [x - width / 2, y - height / 2, width, height];
+}
+
+export function isInside([x, y, width, height]: Box, [left, top, outerWidth, outerHeight]: Box): boolean {
+  return left <= x && top <= y && x + width <= left + outerWidth && y + height <= top + outerHeight;
+}
+
+export function distance([x, y]: Point, [otherX, otherY]: Point): number {
+  return Math.hypot(otherX - x, otherY - y);
+}
+
+/** Return the point at some length from one point in the direction of another. */
+export function towards(from: Point, to: Point, length: number): Point {
+  const share = length / (distance(from, to) || 1);
+  return [from[0] + (to[0] - from[0]) * share, from[1] + (to[1] - from[1]) * share];
+}
 
 export class Labels {
   readonly shapes: Shape[] = [];
+  readonly leaders: Shape[] = [];
   readonly taken: Box[] = [];
   readonly obstacles: Obstacle[] = [];
 
-  constructor(private readonly area: Box) {}
+  constructor(readonly area: Box) {}
 
-  add(text: string, { ink, fill = "surface", outline, bold, isOneLine }: Style, places: Places, most = Infinity, owner = -2): Box | null {
-    const [left, top, wide, high] = this.area;
-    let best: [Box, string[]] | null = null;
-    for (const [lines, extra] of forms(text, wide - 1, bold).slice(0, isOneLine ? 1 : undefined)) {
-      const [width, height] = [Math.max(...lines.map((line) => textWidth(line, bold))) + 0.6, LINE * lines.length + 0.15];
-      for (const [middleX, middleY, cost] of places(width, height)) {
-        const x = Math.max(left, Math.min(middleX - width / 2, left + wide - width));
-        const y = Math.max(top, Math.min(middleY - height / 2, top + high - height));
-        const grown: Box = [x - 0.15, y - 0.05, width + 0.3, height + 0.1];
-        if (this.taken.some((box) => overlaps(box, grown))) continue;
-        const covered = this.obstacles.filter((line) => line[5] !== owner && crosses(grown, line));
-        const moved = Math.hypot(x + width / 2 - middleX, y + height / 2 - middleY);
-        const total = cost + 2 * moved + covered.reduce((sum, line) => sum + line[4], 0) + extra;
-        if (total < most - 0.001) [best, most] = [[[x, y, width, height], lines], total];
+  add(label: Label): Box | null {
+    const { ink, fill = "surface", outline, bold } = label.style;
+    let choice = this.cheapest(label, label.places, label.maxCost ?? Infinity);
+    if (label.anchor && (!choice || choice.cost >= NEEDLESSLY_CUT)) {
+      const distant = this.cheapest(label, this.anywhere(label.anchor), choice?.cost ?? Infinity);
+      if (distant) {
+        choice = distant;
+        this.lead(distant.box, label.anchor, outline || ink);
       }
     }
-    if (!best) return null;
-    const [box, lines] = best;
+    if (!choice) return null;
+    const { box } = choice;
     this.taken.push(box);
-    this.shapes.push({ kind: "box", at: [...box, 0.3], ink: outline, fill, width: 0.08 }, ...lines.map((line, number): Shape =>
-      ({ kind: "text", at: [box[0] + box[2] / 2, box[1] + 0.075 + LINE * (number + 0.5)], ink, text: line, bold, anchor: "middle" })));
+    const isPlain = fill === "surface" && !outline;
+    if (fill && (choice.coversLines || !isPlain)) this.shapes.push({ kind: "box", at: [...box, 0.3], ink: outline, fill, opacity: isPlain ? 0.9 : 1 });
+    for (const [number, text] of choice.lines.entries()) {
+      this.shapes.push({ kind: "text", at: [box[0] + box[2] / 2, box[1] + LINE * (number + 0.5) + 0.05], ink, text, bold, anchor: "middle" });
+    }
     return box;
+  }
+
+  private lead([left, top, width, height]: Box, anchor: Point, ink: string): void {
+    const start: Point = [Math.max(left, Math.min(anchor[0], left + width)), Math.max(top, Math.min(anchor[1], top + height))];
+    if (distance(anchor, start) <= FAR) return;
+    this.leaders.push({ kind: "line", at: [...start, ...towards(anchor, start, 0.4)], ink, width: 0.08, dash: "dotted" });
+  }
+
+  private cheapest(label: Label, places: Places, maxCost: number): Choice | null {
+    const [left, top, areaWidth, areaHeight] = this.area;
+    const forms = formsOf(label.text, areaWidth - 2 * PADDING, !!label.style.bold);
+    let best: Choice | null = null;
+    for (const form of label.style.isOneLine ? forms.slice(0, 1) : forms) {
+      const { width, height } = form;
+      if (height > areaHeight) continue;
+      for (const [centerX, centerY, placeCost] of places(width, height)) {
+        const [wantedX, wantedY] = [centerX - width / 2, centerY - height / 2];
+        const x = Math.max(left, Math.min(wantedX, left + areaWidth - width));
+        const y = Math.max(top, Math.min(wantedY, top + areaHeight - height));
+        const box: Box = [x, y, width, height];
+        let cost = form.cost + placeCost + PER_EM_MOVED * (Math.abs(x - wantedX) + Math.abs(y - wantedY));
+        if (cost >= maxCost - EQUAL || this.taken.some((other) => other !== label.inside && touches(other, box))) continue;
+        if (label.inside && !isInside(box, label.inside)) continue;
+        const covered = label.inside ? [] : this.obstacles.filter((line) => crosses(line, box));
+        for (const line of covered) cost += line.message === (label.message ?? -1) ? OWN_ARROW : line.cost;
+        if (cost >= maxCost - EQUAL) continue;
+        best = { box, lines: form.lines, cost, coversLines: covered.length > 0 };
+        maxCost = cost;
+        if (label.inside) break;
+      }
+    }
+    return best;
+  }
+
+  private anywhere([x, y]: Point): Places {
+    const [, top, , height] = this.area;
+    return (width) => {
+      const places: Place[] = [];
+      for (let across = -4; across <= 4; across++) {
+        for (let down = -12; down <= 12; down++) {
+          const [dx, dy] = [across * (width / 4 + 0.4), 0.7 * down];
+          if (top <= y + dy && y + dy <= top + height) places.push([x + dx, y + dy, 0.5 * Math.hypot(dx, dy)]);
+        }
+      }
+      return places;
+    };
   }
 }
 
-function forms(given: string, room: number, bold?: boolean): [string[], number][] {
-  const text = words(given).join(" "), total = textWidth(text, bold);
-  const ways = ([[20, 1], [total / 2 + 2, 2], [total / 3 + 2.5, 3], [8, 1]] as const)
-    .map(([width, count]) => wrapped(text, Math.min(width, 20, room), count, bold));
+function touches([x, y, width, height]: Box, [left, top, otherWidth, otherHeight]: Box): boolean {
+  const isBeside = x >= left + otherWidth + CLEARANCE || x + width <= left - CLEARANCE;
+  return !isBeside && y < top + otherHeight + CLEARANCE && y + height > top - CLEARANCE;
+}
+
+function crosses({ tail: [x, y], tip: [endX, endY] }: Obstacle, [left, top, width, height]: Box): boolean {
+  const [right, bottom] = [left + width, top + height];
+  if (x > right || endX < left) return false;
+  if (endX > x) {
+    const slope = (endY - y) / (endX - x);
+    if (endX > right) endY = y + slope * (right - x);
+    if (x < left) y += slope * (left - x);
+  }
+  return Math.min(y, endY) <= bottom && Math.max(y, endY) >= top;
+}
+
+function formsOf(given: string, maxWidth: number, bold: boolean): Form[] {
+  const text = words(given).join(" ");
+  const total = textWidth(text, bold);
+  const sizes = [[WIDEST, 1], [total / 2 + 2, 2], [total / 3 + 2.5, 3], [NARROWEST, 1]] as const;
+  const ways = sizes.map(([width, count]) => wrapped(text, Math.min(width, WIDEST, maxWidth), count, bold));
   const canBeWhole = ways.some((lines) => lines.join(" ") === text);
-  return ways.filter((lines) => lines.length).map((lines) => [lines, 0.9 * (lines.length - 1) +
-    2 * Math.max(0, 1 - lines.join(" ").length / text.length) + (canBeWhole && lines.join(" ") !== text ? 12 : 0)]);
+  return ways.filter((lines) => lines.length).flatMap((lines) => {
+    const width = Math.max(...lines.map((line) => textWidth(line, bold)));
+    let cost = PER_EXTRA_LINE * (lines.length - 1) + PER_EXTRA_EM * Math.max(0, width - COMFORTABLE);
+    const written = lines.join(" ");
+    if (written !== text) {
+      cost += CUT * Math.max(0, 1 - [...written].length / [...text].length);
+      cost += canBeWhole ? NEEDLESSLY_CUT : 0;
+    }
+    return width <= maxWidth ? { lines, width: width + 2 * PADDING, height: LINE * lines.length + 0.1, cost } : [];
+  });
 }
 
-function overlaps([x, y, width, height]: Box, [left, top, wide, high]: Box): boolean {
-  return x < left + wide && left < x + width && y < top + high && top < y + height;
-}
-
-function crosses([boxX, top, width, height]: Box, [x, y, endX, endY]: Obstacle): boolean {
-  const [left, right] = [Math.max(x, boxX), Math.min(endX, boxX + width)];
-  const slope = (endY - y) / (endX - x);
-  if (endX > x) [y, endY] = [y + slope * (left - x), y + slope * (right - x)];
-  return left <= right && Math.min(y, endY) <= top + height && Math.max(y, endY) >= top;
-}
-
-export function along([x, y]: Point, [endX, endY]: Point, lane: number): Places {
+export function along([x, y]: Point, [endX, endY]: Point, cost = 0): Places {
   const [dx, dy] = [endX - x, endY - y];
-  const [fall, length] = [Math.abs(dy), Math.hypot(dx, dy) || 1];
-  const gaps = Math.floor(fall / lane + 0.6);
-  const middles = [...Array(gaps).keys()].sort((a, b) => Math.abs(2 * a + 1 - gaps) - Math.abs(2 * b + 1 - gaps));
-  const shares = gaps > 1 ? [...middles.map((gap) => (gap + 0.5) / gaps), ...SHARES].slice(0, 5) : SHARES;
+  const fall = Math.abs(dy);
+  const length = Math.hypot(dx, dy) || 1;
   return (width, height) => {
-    const on = fall > height + 3 || dx > width + 4 ? shares.filter((share) => share > 0.15 && share < 0.85) : [];
-    const away = ((fall * width + dx * height) / length / 2 + 0.3) / length;
-    const [right, down] = fall > dx ? [width / 2 + 0.3 + height / 2 * dx / fall, 0] : [away * dy, -away * dx];
-    const place = (share: number, side: number): [...Point, number] =>
-      [x + share * dx + side * right, y + share * dy + side * down, Math.abs(side) / 2];
-    return [...on.map((share) => place(share, 0)), ...shares.flatMap((share) => [place(share, 1), place(share, -1)])];
+    const isSteep = fall > dx / 2;
+    const right = isSteep ? width / 2 + 0.3 + height / 2 * dx / fall : 0;
+    const down = isSteep ? 0 : -(height / 2 + 0.2 + Math.min(width, dx) / 2 * fall / length);
+    const sides = fall > height + 3 || dx > width + 4 ? [1, -1, 0] : [1, -1];
+    return [0.5, 0.35, 0.65, 0.2, 0.8].flatMap((share) =>
+      sides.map((side): Place => [x + share * dx + side * right, y + share * dy + side * down, cost + Math.abs(share - 0.5)]));
   };
 }
 
-export function around([x, top, wide, high]: Box, ...gaps: number[]): Places {
-  return (width, height) => gaps.flatMap((gap, number) => [top - gap - height / 2, top + high + gap + height / 2].flatMap((y) =>
-    [0, -1, 1].map((side): [...Point, number] => [x + wide / 2 + side * Math.max(0, width / 2 - 0.5), y, 0.7 * number])));
-}
-
-export function onLine(left: number, right: number, y: number): Places {
+export function around([left, top, boxWidth, boxHeight]: Box, gaps: number[], cost = 0): Places {
   return (width, height) => {
-    const [first, last, away] = [left + width / 2 + 1, right - width / 2 - 1, height / 2 + 0.35];
-    const xs = first < last ? [0, 0.25, 0.5, 0.75, 1].map((share) => first + share * (last - first)) : [];
-    return [...[...xs, left - width / 2 - 0.3].map((x): [...Point, number] => [x, y, x > left ? 0 : 0.5]),
-      ...(xs.length ? xs : [first - 1, last + 1]).flatMap((x) => [-away, away].map((shift): [...Point, number] => [x, y + shift, 1]))];
+    const middle = left + boxWidth / 2;
+    const shift = Math.max(0, width / 2 - 0.3);
+    return gaps.flatMap((gap, number) => {
+      const ys = [top - gap - height / 2, top + boxHeight + gap + height / 2];
+      return [0, 1, -1].flatMap((side) => ys.map((y): Place => [middle + side * shift, y, cost + 0.6 * number + Math.abs(side) / 4]));
+    });
   };
 }
 
-function words(text: string): string[] {
+export function either(...choices: Places[]): Places {
+  return (width, height) => choices.flatMap((places) => places(width, height));
+}
+
+export function within(left: number, right: number, y: number, shares: number[]): Places {
+  return (width) => {
+    const slack = right - left - width;
+    return slack >= 0 ? shares.map((share) => [left + width / 2 + share * slack, y, 0]) : [];
+  };
+}
+
+export function words(text: string): string[] {
   return text.match(/\S+/g) ?? [];
 }
 

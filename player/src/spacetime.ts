@@ -2,10 +2,15 @@
 
 import type { Step } from "./description";
 import { Diagram } from "./diagram";
-import { AFTER, COLUMN, focusOf, gridOf } from "./diagram_grid";
+import { ScrollingAxis } from "./diagram_axis";
+import { focusOf, gridOf, type Viewport } from "./diagram_grid";
+import { isInside, type Point } from "./diagram_labels";
 import { painted } from "./drawing";
 import { emOf } from "./network_layout";
 import type { Run } from "./run";
+
+const ABOUT = "A lane for each device, an arrow for each message";
+const COLUMNS_BEFORE_FAILURE = 3;
 
 export class SpaceTimeView {
   private isWhole = false;
@@ -16,21 +21,33 @@ export class SpaceTimeView {
   private shown?: [step: Step, selected: number, causes: boolean, together: boolean];
   private diagram?: Diagram;
 
-  constructor(private readonly svg: SVGSVGElement, private readonly run: Run, go: (step: number) => void) {
+  constructor(private readonly svg: SVGSVGElement, private readonly run: Run, private readonly go: (step: number) => void) {
     svg.addEventListener("click", ({ clientX, clientY }) => {
-      if (!this.diagram || !this.shown) return;
       const { left, top } = svg.getBoundingClientRect();
-      const [x, y] = [(clientX - left) / this.em, (clientY - top) / this.em];
-      const [closest] = [...this.diagram.spots].sort(([, a], [, b]) => Math.abs(a[0] - x) - Math.abs(b[0] - x));
-      const { grid } = this.diagram;
-      if (y > grid.bottom && focusOf(this.shown[0])) {
-        this.isUnfolded = !this.isUnfolded;
-        this.show(...this.shown);
-      } else if (y < grid.bottom && x > grid.left) {
-        const row = this.isWhole && !grid.isFitted ? grid.rows[Math.floor((x - grid.left) / grid.column)] : closest?.[0];
-        if (row !== undefined) go(run.story.rows[row]!.step);
-      }
+      this.click([(clientX - left) / this.em, (clientY - top) / this.em]);
     });
+  }
+
+  /** Fold or unfold a failure, or go to an event. Repeated clicks go back through the events that share a point. */
+  private click(point: Point): void {
+    if (!this.diagram || !this.shown) return;
+    const { grid } = this.diagram;
+    const { axis } = grid;
+    if (grid.strip.length && isInside([...point, 0, 0], grid.stripBox)) {
+      this.isUnfolded = !this.isUnfolded;
+      this.show(...this.shown);
+      return;
+    }
+    if (point[0] < grid.left) return;
+    let rows = this.diagram.rowsAt(point);
+    if (axis instanceof ScrollingAxis && axis.isDense && !rows.length) {
+      const column = Math.max(0, Math.min(axis.total - 1, Math.round(axis.position(point[0]))));
+      rows = axis.rowsIn(column);
+    }
+    const steps = rows.map((row) => this.run.story.rows[row]!.step);
+    const current = this.shown[0].number;
+    const step = steps.filter((number) => number < current).at(-1) ?? steps.at(-1);
+    if (step !== undefined) this.go(step);
   }
 
   /** From the next `show` on, put each device's lane at a height in pixels of the picture, and leave out the names. */
@@ -58,12 +75,18 @@ export class SpaceTimeView {
     if (!focus) this.isUnfolded = this.opensUnfolded;
     const relation = causes ? relationTo(this.run, step.event) : null;
     const lane_ys = Object.fromEntries([...this.laneYs ?? []].map(([device, y]) => [device, y / em]));
-    const viewport = { lane_ys, width: width / em, height: height / em, first: step.rows, column: COLUMN, is_unfolded: this.isUnfolded && !!focus };
-    const room = Math.max(1, viewport.width - gridOf(story, step, viewport, selected, !!relation).left - AFTER);
-    if (this.isWhole) viewport.column = Math.min(COLUMN, room / step.rows);
-    viewport.first = Math.max(0, (focus ? Math.max(...focus.rows) + 1 : step.rows) - room / viewport.column);
-    const grid = gridOf(story, step, viewport, selected, !!relation);
-    this.diagram = new Diagram(story, step, grid, { device: selected, together, relation });
+    const viewport: Viewport = { width: width / em, height: height / em, first: null, zoom: 1, is_unfolded: this.isUnfolded && !!focus, lane_ys };
+    let grid = gridOf(story, step, viewport, selected);
+    if (grid.axis instanceof ScrollingAxis && (this.isWhole || focus)) {
+      // An unfolded failure is shown at its place, even if the run has gone on.
+      const zoom = this.isWhole ? Math.min(1, grid.axis.zoomToFit()) : 1;
+      const failing = focus && !this.isWhole ? Math.min(step.rows - 1, Math.max(...focus.rows)) : null;
+      const isHidden = failing !== null && !grid.axis.has(failing);
+      const first = isHidden ? Math.max(0, Math.floor(story.positions[failing]!) - COLUMNS_BEFORE_FAILURE) : null;
+      grid = gridOf(story, step, { ...viewport, zoom, first }, selected);
+    }
+    this.diagram = new Diagram(step, grid, { device: selected, together, relation });
+    this.svg.setAttribute("aria-label", step.event >= 0 ? `${ABOUT}. Highlighted: ${story.words[step.event]}` : ABOUT);
     this.svg.replaceChildren(...this.diagram.shapes.map((shape) => painted(shape, em)));
   }
 }

@@ -196,7 +196,7 @@ class Annotations:
         style = Style(ink_of(line.arrow.source), bold=True)
         max_cost = _IF_FREE if is_repeated else _IF_POSSIBLE
         label = Label(text, style, self._near(line.tail, 0.35), max_cost)
-        if not self._write_message(line, label) and not is_repeated and " " in text:
+        if not self._write_message(line, label) and not is_repeated and len(text.split()) > 1:
             self._write_message(
                 line, label._replace(text=f"{text.split(maxsplit=1)[0].rstrip(',:;')} …")
             )

@@ -97,7 +97,7 @@ def test_a_byzantine_device_is_labeled():
 
 
 def test_the_player_labels_the_actions_of_a_user_as_the_table_does():
-    source = (ROOT / "player/src/diagram.ts").read_text("utf-8")
+    source = (ROOT / "player/src/diagram_annotations.ts").read_text("utf-8")
     declaration = source.partition("const DEEDS")[2].partition(";")[0]
     in_player = {kind: kind for kind in re.findall(r'(?<!: )"(\w+)"', declaration)}
     in_player |= dict(re.findall(r'(\w+): "([\w ]+)"', declaration))
