@@ -126,8 +126,9 @@ class FittedAxis:
         self._row_set = frozenset(rows)
         self.count = rows[-1] + 1 if rows else 0
         self.left, self.right = edges
-        self._positions = sorted({history.columns.positions[row] for row in rows}) or [0]
-        self.columns: Sequence[int] = sorted(set(map(column_of, self._positions)))
+        positions = {history.columns.positions[row] for row in rows}
+        self.columns: Sequence[int] = sorted(set(map(column_of, positions)))
+        self._positions = sorted(positions) or [0]
 
         gaps = self._gaps()
         width = max(1.0, self.right - self.left - sum(_FITTED_MARGINS))
