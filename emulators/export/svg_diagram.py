@@ -24,8 +24,10 @@ MOST_DRAWN = 2000
 """Of longer runs, the last events are drawn."""
 _EM = 16
 _LANE = 4.5
-_WIDE_COLUMN, _NARROW_COLUMN = 8.0, 3.2
-_USUAL, _LEAST = 150, 44
+_WIDE_COLUMN = 8.0
+_NARROW_COLUMN = 3.2
+_USUAL = 150
+_LEAST = 44
 """The width from which on columns get narrower, and the least width of a picture."""
 _COLORS = {
     "text": "#1d232b",
@@ -65,7 +67,8 @@ def svg_of(story: Story, rows: Sequence[int], shows_success: bool = False) -> st
 
     `shows_success` puts the verdict of a correct run below the title.
     """
-    end, title = story.steps[-1], f"{story.title}: {story.about}"
+    end = story.steps[-1]
+    title = f"{story.title}: {story.about}"
     history = EventIndex(len(end.devices))
     history.extend(story.rows)
     width = _width(history, rows)
@@ -108,7 +111,8 @@ def _heading(text: str, width: float, ink: str) -> tuple[list[Shape], float]:
 
 def _document(title: str, width: float, parts: Sequence[tuple[list[Shape], float]]) -> str:
     """Return drawings with their heights, one below the other, as a file."""
-    elements, top = [], 0.0
+    elements = []
+    top = 0.0
     for shapes, height in parts:
         elements += [
             f'<g transform="translate(0 {_EM * top:.0f})">',
@@ -116,7 +120,8 @@ def _document(title: str, width: float, parts: Sequence[tuple[list[Shape], float
             "</g>",
         ]
         top += height
-    wide, high = round(_EM * width), round(_EM * top)
+    wide = round(_EM * width)
+    high = round(_EM * top)
     size = f'width="{wide}" height="{high}"'
     head = (
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {wide} {high}" {size} '
@@ -127,7 +132,8 @@ def _document(title: str, width: float, parts: Sequence[tuple[list[Shape], float
 
 
 def _element(shape: Shape) -> str:
-    at, thick = [round(_EM * number, 1) for number in shape.at], _EM * shape.width
+    at = [round(_EM * number, 1) for number in shape.at]
+    thick = _EM * shape.width
     if shape.kind == "text":
         weight = ' font-weight="700"' * shape.bold
         style = f'fill="{_color(shape.ink)}" text-anchor="{shape.anchor}"{weight}'

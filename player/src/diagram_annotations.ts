@@ -22,7 +22,8 @@ const MAX_AT_HAND = 3;
 const MAX_OF_A_KIND = 6;
 const MAX_TRIES = 10;
 const CALM = 6;
-const MAX_REPEATS = 3;
+const MAX_BROADCASTS = 3;
+const MAX_SINGLES = 2;
 const IF_FREE = 1;
 const IF_TOLERABLE = 3;
 const IF_POSSIBLE = 6;
@@ -35,7 +36,8 @@ export class Annotations {
   private readonly grid: Grid;
   private readonly history: History;
   private readonly hasRoom: boolean;
-  private readonly senders = new Map<string, number[]>();
+  private readonly optionalCost: number;
+  private readonly written = new Map<string, number[]>();
   private readonly sends = new Map<string, Line[]>();
   private messageCount = 0;
 
@@ -45,6 +47,7 @@ export class Annotations {
   ) {
     this.grid = visible.grid;
     this.history = visible.history;
+    this.optionalCost = this.grid.isFitted ? IF_TOLERABLE : IF_FREE;
     this.hasRoom = this.grid.isFitted || this.grid.axis.column >= MIN_LABELLED_COLUMN;
     for (const line of lines.filter(({ relation }) => relation !== "concurrent")) {
       const point = `${line.arrow.source} ${this.history.position(line.arrow.start)}`;
@@ -81,9 +84,9 @@ export class Annotations {
   }
 
   private writeMessage(line: Line, label: Label): boolean {
-    if (!this.labels.add({ ...label, message: line.arrow.message })) return false;
+    if (!this.labels.add(label)) return false;
     const key = this.repeatKey(label.text, line);
-    this.senders.set(key, [...this.senders.get(key) ?? [], line.arrow.source]);
+    this.written.set(key, [...this.written.get(key) ?? [], this.visible.column(line.arrow.start)]);
     this.messageCount++;
     return true;
   }
@@ -136,17 +139,20 @@ export class Annotations {
       const isBroadcast = lines.length > 1 && isWholePoint && first.hasTail;
       const isEnough = this.messageCount >= CALM && !isBroadcast;
       if (!this.grid.isFitted && (isEnough || tries >= MAX_TRIES)) return;
-      const senders = this.senders.get(this.repeatKey(text, first)) ?? [];
-      const mayRepeat = isBroadcast && !senders.includes(first.arrow.source);
-      if (senders.length && !(mayRepeat && senders.length < MAX_REPEATS)) continue;
-      tries++;
-      if (isBroadcast) this.labelBroadcast(text, first, senders.length > 0);
-      else this.labelSingle(text, lines.at(-1)!, isWholePoint);
+      const columns = this.written.get(this.repeatKey(text, first)) ?? [];
+      if (isBroadcast && columns.length < MAX_BROADCASTS) {
+        tries++;
+        this.labelBroadcast(text, first, columns.length > 0);
+      } else if (!isBroadcast && columns.length < MAX_SINGLES && !columns.includes(this.visible.column(first.arrow.start))) {
+        tries++;
+        this.labelSingle(text, lines.at(-1)!, isWholePoint);
+      }
     }
   }
 
   private textsOf(lines: Line[]): [text: string, lines: Line[], isWholePoint: boolean][] {
-    if (!this.grid.isFitted && !lines[0]!.hasTail) return [];
+    if (!this.grid.isFitted && !lines[0]!.hasTail) lines = lines.filter(({ tail, tip }) => tip[0] - tail[0] > this.grid.axis.column);
+    if (!lines.length) return [];
     const byText = new Map(lines.map((line) => [this.textOf(line), line]));
     if (byText.size === 1) return [[this.textOf(lines[0]!), lines, true]];
     const common = commonWords([...byText.keys()]);
@@ -156,13 +162,13 @@ export class Annotations {
 
   private labelBroadcast(text: string, line: Line, isRepeated: boolean): void {
     const style = { ink: inkOf(line.arrow.source), bold: true };
-    const label = { text, style, places: near(line.tail, 0.35), maxCost: isRepeated ? IF_FREE : IF_POSSIBLE };
+    const label = { text, style, places: near(line.tail, 0.35), maxCost: isRepeated ? this.optionalCost : IF_POSSIBLE };
     if (this.writeMessage(line, label) || isRepeated || words(text).length < 2) return;
     this.writeMessage(line, { ...label, text: `${withoutPunctuation(words(text)[0]!)} …` });
   }
 
   private labelSingle(text: string, line: Line, isAtPoint: boolean): void {
-    const maxCost = this.grid.isFitted ? IF_TOLERABLE : IF_FREE;
+    const maxCost = this.optionalCost;
     this.writeMessage(line, { text, style: { ink: inkOf(line.arrow.source) }, places: this.placesOf(line, isAtPoint), maxCost });
   }
 

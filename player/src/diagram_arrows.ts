@@ -8,7 +8,7 @@ import { areApart } from "./partitions";
 
 export const ORDINARY = 0, GUILTY = 1, CURRENT = 2, DECISIVE = 3;
 const WIDTHS = [0.1, 0.17, 0.26, 0.3];
-const OPACITIES = [0.7, 0.5, 0.38, 0.28];
+const OPACITIES = [0.75, 0.58, 0.45, 0.35];
 const IN_TRANSIT_OPACITY = 0.45;
 const CONCURRENT_OPACITY = 0.13;
 const MAX_OVERDUE = 24;
@@ -168,7 +168,7 @@ function drawArrow(visible: VisibleEvents, line: Line, labels: Labels, isHairlin
     labels.obstacles.push({ tail, tip: middle, cost: cost / 2 }, { tail: middle, tip, cost: cost / 2 });
     return [{ kind: "curve", at: [...tail, ...control, ...end], ink, width, opacity }, ...heads];
   }
-  labels.obstacles.push({ tail, tip, cost, message: line.arrow.message });
+  labels.obstacles.push({ tail, tip, cost });
   if (end[0] <= tail[0]) return heads;
   return [{ kind: "line", at: [...tail, ...end], ink, width, opacity, dash: isFlying && !isHairline ? "dashed" : "" }, ...heads];
 }

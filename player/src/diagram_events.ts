@@ -74,6 +74,9 @@ function markOf(visible: VisibleEvents, at: Point, rows: number[]): [shapes: Sha
   let size = visible.radius;
   const kinds = events.map(({ kind }) => kind);
   if (kinds.includes("crash")) return [cross(at, 1.4 * size, "bad"), 1.4 * size];
+  if (kinds.every((kind) => kind === "idle")) {
+    return [[-0.14, 0.14].map((side) => ({ kind: "line", at: [x + side, y - 0.3, x + side, y + 0.3], ink: "muted", width: 0.14 })), 0.35];
+  }
   if (events.some(({ by_person, kind }) => by_person && OF_DEVICE.includes(kind))) {
     return [[{ kind: "disc", at: [x, y, size + 0.1], ink: "text", fill: "lit", width: 0.15 }], size + 0.18];
   }
@@ -92,7 +95,7 @@ function markOf(visible: VisibleEvents, at: Point, rows: number[]): [shapes: Sha
   if (isOnArrow) return [[{ kind: "polygon", at: [x, y - size, x + size, y, x, y + size, x - size, y], ink, fill: ink }], size];
   if (kinds.every((kind) => STROKES.includes(kind))) return [[{ kind: "line", at: [x, y - 1.5 * size, x, y + 1.5 * size], ink }], 1.5 * size];
   const isBroadcast = kinds.filter((kind) => kind === "send").length > 1;
-  if (rows.includes(visible.current)) size *= 1.15;
+  if (events.some(({ row }) => row === visible.current)) size *= 1.15;
   else if (!isBroadcast && !isSelected) size *= 0.6;
   return [[{ kind: "disc", at: [x, y, size], fill: ink }], size];
 }

@@ -9,7 +9,7 @@ const COMFORTABLE = 11;
 const PER_EXTRA_EM = 0.12;
 const PER_EXTRA_LINE = 0.7;
 const PER_EM_MOVED = 0.3;
-const OWN_ARROW = 0.5;
+const MESH_COST = 3.2;
 const CUT = 2;
 const NEEDLESSLY_CUT = 12;
 const PADDING = 0.2;
@@ -22,8 +22,8 @@ export type Box = [x: number, y: number, width: number, height: number];
 type Place = [x: number, y: number, cost: number];
 export type Places = (width: number, height: number) => Place[];
 export interface Style { ink: string; fill?: string; outline?: string; bold?: boolean; isOneLine?: boolean }
-export interface Label { text: string; style: Style; places: Places; maxCost?: number; anchor?: Point; inside?: Box; message?: number }
-interface Obstacle { tail: Point; tip: Point; cost: number; message?: number }
+export interface Label { text: string; style: Style; places: Places; maxCost?: number; anchor?: Point; inside?: Box }
+interface Obstacle { tail: Point; tip: Point; cost: number }
 interface Form { lines: string[]; width: number; height: number; cost: number }
 interface Choice { box: Box; lines: string[]; cost: number; coversLines: boolean }
 
@@ -96,7 +96,7 @@ export class Labels {
         if (cost >= maxCost - EQUAL || this.taken.some((other) => other !== label.inside && touches(other, box))) continue;
         if (label.inside && !isInside(box, label.inside)) continue;
         const covered = label.inside ? [] : this.obstacles.filter((line) => crosses(line, box));
-        for (const line of covered) cost += line.message === (label.message ?? -1) ? OWN_ARROW : line.cost;
+        cost += costOfCovering(covered);
         if (cost >= maxCost - EQUAL) continue;
         best = { box, lines: form.lines, cost, coversLines: covered.length > 0 };
         maxCost = cost;
@@ -119,6 +119,11 @@ export class Labels {
       return places;
     };
   }
+}
+
+function costOfCovering(lines: Obstacle[]): number {
+  const total = (some: Obstacle[]) => some.reduce((sum, { cost }) => sum + cost, 0);
+  return Math.min(total(lines.filter(({ cost }) => cost < 1)), MESH_COST) + total(lines.filter(({ cost }) => cost >= 1));
 }
 
 function touches([x, y, width, height]: Box, [left, top, otherWidth, otherHeight]: Box): boolean {

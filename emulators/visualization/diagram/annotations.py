@@ -42,9 +42,12 @@ _MAX_TRIES = 10
 """How many labels of messages are tried in a diagram that scrolls."""
 _CALM = 6
 """With so many labels of messages in it, only broadcasts get further ones."""
-_MAX_REPEATS = 3
-"""How many devices have a label for the same broadcast. Nothing else repeats a label."""
-_IF_FREE, _IF_TOLERABLE, _IF_POSSIBLE = 1.0, 3.0, 6.0
+_MAX_BROADCASTS = 3
+_MAX_SINGLES = 2
+"""How often the same label is written. Equal single messages of one column share it."""
+_IF_FREE = 1.0
+_IF_TOLERABLE = 3.0
+_IF_POSSIBLE = 6.0
 """How much a label may cost."""
 
 
@@ -67,8 +70,9 @@ class Annotations:
         self._spots = spots
         self._bars = bars
         self._has_room = self._grid.is_fitted or self._grid.axis.column >= MIN_LABELLED_COLUMN
-        self._senders: defaultdict[tuple[str, int], list[int]] = defaultdict(list)
-        """For each text that is written, at which devices."""
+        self._optional_cost = _IF_TOLERABLE if self._grid.is_fitted else _IF_FREE
+        self._written: defaultdict[tuple[str, int], list[int]] = defaultdict(list)
+        """For each text that is written, the columns in which its messages were sent."""
         self._sends: dict[tuple[int, float], list[Line]] = {}
         """The arrows that leave each point."""
         for line in lines:
@@ -113,10 +117,11 @@ class Annotations:
         return either(self._near(line.tail, 0.35), on_arrow) if is_at_point else on_arrow
 
     def _write_message(self, line: Line, label: Label) -> bool:
-        box = self._labels.add(label._replace(message=line.arrow.message))
+        box = self._labels.add(label)
         if box is not None:
             self.messages.append((box, line.arrow))
-            self._senders[self._repeat_key(label.text, line)].append(line.arrow.source)
+            column = self._visible.column(line.arrow.start)
+            self._written[self._repeat_key(label.text, line)].append(column)
         return box is not None
 
     def _repeat_key(self, text: str, line: Line) -> tuple[str, int]:
@@ -125,7 +130,8 @@ class Annotations:
 
     def _messages_at_hand(self) -> list[list[Line]]:
         """Label the messages that stand out. Return the arrows of each point that has no label."""
-        unlabelled, weighty = [], []
+        unlabelled = []
+        weighty = []
         for lines in self._sends.values():
             is_uniform = len(set(map(self._text_of, lines))) == 1
             chosen = [line for line in lines if line.weight != ORDINARY]
@@ -140,14 +146,16 @@ class Annotations:
         weighty.sort(key=lambda pair: (-pair[0].weight, pair[0].arrow.message != current))
         done: set[tuple[str, int]] = set()
         for line, is_uniform in weighty:
-            text, ink = self._text_of(line), ink_of(line.arrow.source)
+            text = self._text_of(line)
+            ink = ink_of(line.arrow.source)
             key = text, 0 if line.weight == CURRENT else line.arrow.group
             if key in done or (len(done) >= _MAX_AT_HAND and not self._grid.is_fitted):
                 continue
             done.add(key)
             style = Style(ink, outline=ink)
             if line.weight == DECISIVE:
-                text, style = f"✗ {text}", _WRONG
+                text = f"✗ {text}"
+                style = _WRONG
             elif line.weight == CURRENT:
                 style = Style("on_color", ink, ink, bold=True)
             places = self._places_of(line, is_uniform)
@@ -171,19 +179,22 @@ class Annotations:
                 is_enough = len(self.messages) >= _CALM and not is_broadcast
                 if is_enough or tries >= _MAX_TRIES:
                     return
-            senders = self._senders[self._repeat_key(text, lines[0])]
-            may_repeat = is_broadcast and lines[0].arrow.source not in senders
-            if not senders or (may_repeat and len(senders) < _MAX_REPEATS):
+            column = self._visible.column(lines[0].arrow.start)
+            columns = self._written[self._repeat_key(text, lines[0])]
+            if is_broadcast and len(columns) < _MAX_BROADCASTS:
                 tries += 1
-                if is_broadcast:
-                    self._label_broadcast(text, lines[0], is_repeated=bool(senders))
-                else:
-                    self._label_single(text, lines[-1], is_whole_point)
+                self._label_broadcast(text, lines[0], is_repeated=bool(columns))
+            elif not is_broadcast and len(columns) < _MAX_SINGLES and column not in columns:
+                tries += 1
+                self._label_single(text, lines[-1], is_whole_point)
 
     def _texts_of(self, lines: list[Line]) -> list[tuple[str, list[Line], bool]]:
         """Return the texts for the arrows of a point, and whether each speaks for all of them."""
         if not (self._grid.is_fitted or lines[0].has_tail):
-            return []
+            # Of what comes from before the left edge, only a late message is long enough.
+            lines = [line for line in lines if line.tip.x - line.tail.x > self._grid.axis.column]
+            if not lines:
+                return []
         by_text = {self._text_of(line): line for line in lines}
         if len(by_text) == 1:
             return [(self._text_of(lines[0]), lines, True)]
@@ -194,7 +205,7 @@ class Annotations:
 
     def _label_broadcast(self, text: str, line: Line, is_repeated: bool) -> None:
         style = Style(ink_of(line.arrow.source), bold=True)
-        max_cost = _IF_FREE if is_repeated else _IF_POSSIBLE
+        max_cost = self._optional_cost if is_repeated else _IF_POSSIBLE
         label = Label(text, style, self._near(line.tail, 0.35), max_cost)
         if not self._write_message(line, label) and not is_repeated and len(text.split()) > 1:
             self._write_message(
@@ -203,8 +214,8 @@ class Annotations:
 
     def _label_single(self, text: str, line: Line, is_at_point: bool) -> None:
         style = Style(ink_of(line.arrow.source))
-        max_cost = _IF_TOLERABLE if self._grid.is_fitted else _IF_FREE
-        self._write_message(line, Label(text, style, self._places_of(line, is_at_point), max_cost))
+        places = self._places_of(line, is_at_point)
+        self._write_message(line, Label(text, style, places, self._optional_cost))
 
     # -- operations
 
@@ -214,7 +225,8 @@ class Annotations:
 
     def _write_into(self, bar: Bar) -> bool:
         """Write an operation into its bar, and return whether it has had room there."""
-        box, text = bar.box, self._bar_text(bar)
+        box = bar.box
+        text = self._bar_text(bar)
         if text_width(text, True) > WIDEST:
             return False
         style = Style("on_color" if bar.is_filled else bar.ink, "", bold=True, is_one_line=True)
@@ -253,7 +265,8 @@ class Annotations:
                 names = names_of(self._visible.step.devices)
                 notes.setdefault(row, words_of(self._rows[row], names))
         for row in sorted(notes, key=lambda row: (row != focus.decisive, row)):
-            text, is_decisive = notes[row], row == focus.decisive
+            text = notes[row]
+            is_decisive = row == focus.decisive
             if row in bars:
                 style = Style("bad", bold=True) if is_decisive else Style("text")
                 box = bars[row].box
@@ -262,7 +275,8 @@ class Annotations:
             elif row in self._spots:
                 style = Style("text", outline="bad" if row in focus.guilty else "muted")
                 if is_decisive:
-                    text, style = f"✗ {text}", _WRONG
+                    text = f"✗ {text}"
+                    style = _WRONG
                 spot = self._spots[row]
                 self._labels.add(Label(text, style, self._near(spot, 0.7), anchor=spot))
 

@@ -21,7 +21,7 @@ from emulators.visualization.shapes import Box, Point
 ORDINARY, GUILTY, CURRENT, DECISIVE = range(4)
 """The weights of arrows. A guilty one has a part in a failure; the decisive one completes it."""
 _WIDTHS = 0.1, 0.17, 0.26, 0.3
-_OPACITIES = 0.7, 0.5, 0.38, 0.28
+_OPACITIES = 0.75, 0.58, 0.45, 0.35
 """By age: the number of columns from the end of an arrow to the current one."""
 _IN_TRANSIT_OPACITY = 0.45
 _CONCURRENT_OPACITY = 0.13
@@ -61,7 +61,8 @@ class Line(NamedTuple):
 
 def lines_of(visible: VisibleEvents) -> list[Line]:
     """Return the arrows that begin or end in view, and those still in transit, oldest first."""
-    history, axis = visible.history, visible.grid.axis
+    history = visible.history
+    axis = visible.grid.axis
     arrows = {}
     for row in visible.rows:
         if arrow := history.arrow_of(row):
@@ -78,7 +79,8 @@ def lines_of(visible: VisibleEvents) -> list[Line]:
 
 def _weights(visible: VisibleEvents) -> dict[int, int]:
     """Return the weight of each message that stands out, by its number."""
-    focus, choices = visible.focus, visible.choices
+    focus = visible.focus
+    choices = visible.choices
     at_hand = () if visible.grid.is_fitted else visible.step.rows_at_hand(choices.together)
     weights = {}
     for weight, rows in ((GUILTY, focus.guilty), (CURRENT, at_hand), (DECISIVE, [focus.decisive])):
@@ -113,7 +115,8 @@ def _line(visible: VisibleEvents, arrow: Arrow, weights: dict[int, int]) -> Line
     rise = 0.0
     if is_level and fate == RECEIVED:
         rise = min(_ARC if weight == ORDINARY else 2 * _ARC, 0.3 * grid.spacing)
-    has_tail, has_tip = tail.x >= grid.left, tip.x <= grid.width
+    has_tail = tail.x >= grid.left
+    has_tip = tip.x <= grid.width
     cut_tail = tail if has_tail else point_at(tail, tip, grid.left)
     cut_tip = tip if has_tip else point_at(tail, tip, grid.width)
     return Line(arrow, fate, cut_tail, cut_tip, rise, relation, weight, opacity, has_tail, has_tip)
@@ -208,7 +211,8 @@ def draw_arrows(visible: VisibleEvents, lines: Sequence[Line], labels: Labels) -
     for line in sorted(distinct.values(), key=lambda line: line.weight):
         is_hairline = is_crowded and line.weight == ORDINARY and line.relation not in (PAST, FUTURE)
         if is_hairline and line.fate == RECEIVED and not line.rise and len(distinct) > _MESH:
-            ends, ink = (*line.tail, *line.tip), ink_of(line.arrow.source)
+            ends = (*line.tail, *line.tip)
+            ink = ink_of(line.arrow.source)
             shapes.append(Shape("line", ends, ink, width=_HAIRLINE, opacity=line.opacity))
             labels.obstacles.append(Obstacle(line.tail, line.tip, line.opacity / 2))
         else:
@@ -219,18 +223,22 @@ def draw_arrows(visible: VisibleEvents, lines: Sequence[Line], labels: Labels) -
 def _draw_arrow(
     visible: VisibleEvents, line: Line, labels: Labels, is_hairline: bool
 ) -> list[Shape]:
-    tail, tip, opacity = line.tail, line.tip, line.opacity
+    tail = line.tail
+    tip = line.tip
+    opacity = line.opacity
     is_undelivered = line.fate in (LOST, UNDELIVERABLE)
     ink = "bad" if is_undelivered or line.weight == DECISIVE else ink_of(line.arrow.source)
     is_related = line.relation in (PAST, FUTURE)
     width = _WIDTHS[max(line.weight, GUILTY if is_related else ORDINARY)]
     dash = "dashed" if line.fate == FLYING else ""
     if is_hairline:
-        width, dash = _HAIRLINE, ""
+        width = _HAIRLINE
+        dash = ""
         opacity = min(opacity, _OPACITIES[-1]) if line.fate == FLYING else opacity
     control = Point(line.middle.x, line.middle.y - line.rise) if line.rise else tail
 
-    end, heads = tip, []
+    end = tip
+    heads = []
     if line.has_tip and is_undelivered:
         heads = cross(tip, _CROSS, ink, opacity)
         labels.taken.append(Box.around(tip, 2 * _CROSS, 2 * _CROSS))
@@ -252,14 +260,15 @@ def _draw_arrow(
             Obstacle(line.middle, tip, cost / 2),
         ]
         return [Shape("curve", (*tail, *control, *end), ink, width=width, opacity=opacity), *heads]
-    labels.obstacles.append(Obstacle(tail, tip, cost, line.arrow.message))
+    labels.obstacles.append(Obstacle(tail, tip, cost))
     if end.x <= tail.x:
         return heads
     return [Shape("line", (*tail, *end), ink, width=width, dash=dash, opacity=opacity), *heads]
 
 
 def _head(point: Point, base: Point, ink: str, opacity: float, is_hollow: bool) -> Shape:
-    across_x, across_y = 0.4 * (point.y - base.y), 0.4 * (base.x - point.x)
+    across_x = 0.4 * (point.y - base.y)
+    across_y = 0.4 * (base.x - point.x)
     corners = *point, base.x + across_x, base.y + across_y, base.x - across_x, base.y - across_y
     if is_hollow:
         return Shape("polygon", corners, ink, "surface", opacity=opacity)
@@ -267,7 +276,8 @@ def _head(point: Point, base: Point, ink: str, opacity: float, is_hollow: bool) 
 
 
 def _box_of(corners: tuple[float, ...]) -> Box:
-    xs, ys = corners[::2], corners[1::2]
+    xs = corners[::2]
+    ys = corners[1::2]
     return Box(min(xs), min(ys), max(xs) - min(xs), max(ys) - min(ys))
 
 

@@ -15,7 +15,8 @@ from emulators.visualization.drawing import text_width
 from emulators.visualization.history import EventIndex, Span
 
 _WIDEST_COLUMN = 8.5
-_BEFORE, _AFTER = 0.4, 0.99
+_BEFORE = 0.4
+_AFTER = 0.99
 """Columns before the first one in view, and after the last one for the messages in transit."""
 _MIN_COLUMNS = 5.4
 """What fits at the usual zoom, however narrow the diagram is: four message delays, and margins."""
@@ -23,7 +24,8 @@ MAX_ZOOM = 3.5
 _MAX_ROWS = 1500
 _MIN_COLUMN = 0.4
 """With more events in view, or narrower columns, the diagram shows densities instead of arrows."""
-_POINT_GAP, _COLUMN_GAP = 1.0, 4.0
+_POINT_GAP = 1.0
+_COLUMN_GAP = 4.0
 _MAX_STRETCH = 3.5
 _FITTED_MARGINS = 2.5, 4.0
 
@@ -157,7 +159,8 @@ class FittedAxis:
 
     def x(self, position: float) -> float:
         """Return the x of a position. One between those of the rows lies between their xs."""
-        positions, xs = self._positions, self._xs
+        positions = self._positions
+        xs = self._xs
         after = bisect_left(positions, position)
         if after == len(positions):
             return xs[-1] + min(1.0, position - positions[-1]) * (_FITTED_MARGINS[1] - 0.5)

@@ -24,7 +24,8 @@ _HEADING_GAP = 0.5
 
 def highlight(visible: VisibleEvents) -> Iterator[Shape]:
     """Return the band behind the points of the current column, or behind the decisive event."""
-    grid, events = visible.grid, visible.history.rows
+    grid = visible.grid
+    events = visible.history.rows
     if not grid.axis.has(visible.current):
         return
     column = visible.column(visible.current)
@@ -44,7 +45,8 @@ def headings(visible: VisibleEvents) -> Iterator[Shape]:
 
     The heading of the current column is always written.
     """
-    grid, history = visible.grid, visible.history
+    grid = visible.grid
+    history = visible.history
     if grid.strip and grid.strip_box.y < TOP:
         return
     columns = list(grid.axis.columns[:: 1 if grid.is_fitted else math.ceil(2 / grid.axis.column)])
@@ -77,7 +79,8 @@ def lanes(visible: VisibleEvents) -> Iterator[Shape]:
     grid = visible.grid
     height = min(0.9, grid.spacing / 2)
     for device in grid.lanes:
-        y, left = grid.y(device) or 0.0, grid.left
+        y = grid.y(device) or 0.0
+        left = grid.left
         ink = ink_of(device) if device == visible.choices.device != OTHERS else "lane"
         for span in (span for span in visible.spans if span.device == device):
             begin, end = grid.extent(span)
@@ -99,18 +102,20 @@ def partition(grid: Grid, span: Span) -> Iterator[Shape]:
     left, right = grid.extent(span)
     for y in grid.borders(span.partition):
         yield Shape("line", (left, y, right, y), "bad", width=0.13, dash="dashed")
-    for one, other in span.partition.cuts:
-        if left > grid.left and one in grid.lanes and other in grid.lanes:
-            ends = left, grid.y(one) or 0.0, left, grid.y(other) or 0.0
+    for first, second in span.partition.cuts:
+        if left > grid.left and first in grid.lanes and second in grid.lanes:
+            ends = left, grid.y(first) or 0.0, left, grid.y(second) or 0.0
             yield Shape("line", ends, "bad", width=0.13, dash="dashed")
 
 
 def densities(visible: VisibleEvents, axis: ScrollingAxis) -> Iterator[Shape]:
     """Return how many events each part of a lane has, where there is no room for all of them."""
-    grid, events = visible.grid, visible.history.rows
+    grid = visible.grid
+    events = visible.history.rows
     size = math.ceil(_BUCKET / axis.column)
     end = axis.columns[-1] + 1
-    xs, counts = [], []
+    xs = []
+    counts = []
     for start in range(axis.columns[0] // size * size, end, size):
         stop = min(end, start + size)
         # Counting the rows from one column's first to another's is much faster than collecting
@@ -139,7 +144,9 @@ def names(grid: Grid, selected: int) -> Iterator[Shape]:
         y = grid.y(device) or 0.0
         if device == selected != OTHERS:
             yield Shape("box", (0.2, y - 0.75, grid.left - 0.6, 1.5, 0.3), "text")
-        at, ink, is_bold = (grid.left - 0.7, y), ink_of(device), device != OTHERS
+        at = (grid.left - 0.7, y)
+        ink = ink_of(device)
+        is_bold = device != OTHERS
         yield Shape("text", at, ink, "", grid.names[index], is_bold, "end", grid.name_size)
 
 

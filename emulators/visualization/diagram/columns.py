@@ -29,6 +29,7 @@ _BORDER = 0.85
 _LOST_AFTER = 0.55
 """How much of its way to the next column a lost message gets."""
 _DIGITS = 4
+_MIN_STEP = 0.0001
 _INSTANT = ticks(0.002)
 """Events of a device within this time are one reaction. Real processes take a little time."""
 
@@ -106,7 +107,8 @@ class Columns:
 
     def add(self, event: EventRow, send: int | None) -> None:
         """Place the next event. `send` is the row in which its message was sent, if it has one."""
-        row, kind = len(self.positions), event.kind
+        row = len(self.positions)
+        kind = event.kind
         self._before.append((self._limits, self._furthest))
         point = None
         if kind == "round":
@@ -164,7 +166,8 @@ class Columns:
 
     def _change_network(self, event: EventRow) -> float:
         """Place a partition or its healing after all that has happened, and before the rest."""
-        limits, previous = self._limits, self._limits.network_change
+        limits = self._limits
+        previous = self._limits.network_change
         if previous and (previous.step, previous.time) == (event.step, event.time):
             return max(limits.barrier, self._furthest)
         if limits.round is None:
@@ -212,7 +215,8 @@ class Columns:
 
     def _earliest(self, event: EventRow, send: int | None, is_reaction: bool) -> float:
         """Return the first position that the events of other devices leave for an event."""
-        limits, kind = self._limits, event.kind
+        limits = self._limits
+        kind = event.kind
         earliest = max(limits.barrier, limits.round or 0)
         if kind in _INTERVENTIONS:
             earliest = max(earliest, self._furthest)
@@ -247,7 +251,7 @@ class Columns:
         column = math.floor(position)
         if self._limits.round is None and position - column >= _FULL:
             return column + 1
-        step = max(_STEP * (column + _SPREAD - position), 10**-_DIGITS)
+        step = max(_STEP * (column + _SPREAD - position), _MIN_STEP)
         return round(position + step, _DIGITS)
 
     def _is_collected(self, receipt: EventRow, send: int | None, point: _Point) -> bool:
@@ -298,7 +302,9 @@ class Columns:
         return is_later and self.positions[other.row] >= math.floor(position)
 
     def _record(self, row: int, event: EventRow, send: int | None, point: _Point) -> None:
-        kind, position, limits = event.kind, point.position, self._limits
+        kind = event.kind
+        position = point.position
+        limits = self._limits
         self._lanes[event.device].append(point)
         self._furthest = max(self._furthest, position)
         if kind in _SENDS:

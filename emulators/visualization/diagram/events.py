@@ -12,6 +12,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from emulators.visualization.causes import CONCURRENT, FUTURE, PAST, SELECTED
+from emulators.visualization.description import EventRow
 from emulators.visualization.diagram.arrows import Line, cross, point_at
 from emulators.visualization.diagram.axis import answer_of
 from emulators.visualization.diagram.grid import TOP
@@ -67,7 +68,8 @@ def spots_of(visible: VisibleEvents, lines: Sequence[Line]) -> dict[int, Point]:
 
 
 def _spot(visible: VisibleEvents, row: int, line: Line | None) -> Point | None:
-    event, grid = visible.history.rows[row], visible.grid
+    event = visible.history.rows[row]
+    grid = visible.grid
     if event.kind == "lose":
         return None if line is None else line.tip
     if event.kind in _ON_ARROW:
@@ -96,7 +98,8 @@ def draw_point(
     visible: VisibleEvents, at: Point, rows: Sequence[int], labels: Labels
 ) -> list[Shape]:
     """Return the mark of the events at one point, and keep the labels off it."""
-    focus, events = visible.focus, visible.history.rows
+    focus = visible.focus
+    events = visible.history.rows
     # The bar of an operation says itself that it is wrong.
     blamable = [row for row in rows if events[row].kind not in ("invoke", "respond")]
     shapes, reach = _mark(visible, at, rows)
@@ -120,13 +123,27 @@ def _mark(visible: VisibleEvents, at: Point, rows: Sequence[int]) -> tuple[list[
     events = [event for event in events if event.kind not in _UNMARKED]
     if not events:
         return [], 0.0
-    (x, y), size = at, visible.radius
+    (x, y) = at
+    size = visible.radius
     kinds = {event.kind for event in events}
     if "crash" in kinds:
         return cross(at, 1.4 * size, "bad"), 1.4 * size
+    if kinds == {"idle"}:
+        bars = ((x + side, y - 0.3, x + side, y + 0.3) for side in (-0.14, 0.14))
+        return [Shape("line", ends, "muted", width=0.14) for ends in bars], 0.35
     if any(event.by_person and event.kind in _OF_DEVICE for event in events):
         return [Shape("disc", (x, y, size + 0.1), "text", "lit", width=0.15)], size + 0.18
 
+    return _colored_mark(visible, at, events)
+
+
+def _colored_mark(
+    visible: VisibleEvents, at: Point, events: Sequence[EventRow]
+) -> tuple[list[Shape], float]:
+    """Return a mark in the color of its device: by relation to the selected event, or by kind."""
+    (x, y) = at
+    size = visible.radius
+    kinds = {event.kind for event in events}
     is_on_arrow = kinds <= _ON_ARROW
     ink = "bad" if kinds & _BAD else ink_of(events[0].source if is_on_arrow else events[0].device)
     relations = {visible.relation(event.row) for event in events}
@@ -142,7 +159,7 @@ def _mark(visible: VisibleEvents, at: Point, rows: Sequence[int]) -> tuple[list[
     if kinds <= _STROKES:
         return [Shape("line", (x, y - 1.5 * size, x, y + 1.5 * size), ink)], 1.5 * size
     is_broadcast = sum(event.kind == "send" for event in events) > 1
-    if visible.current in rows:
+    if any(event.row == visible.current for event in events):
         size *= 1.15
     elif not is_broadcast and SELECTED not in relations:
         size *= 0.6
@@ -151,7 +168,8 @@ def _mark(visible: VisibleEvents, at: Point, rows: Sequence[int]) -> tuple[list[
 
 def bars_of(visible: VisibleEvents) -> list[Bar]:
     """Return the operations in view."""
-    grid, bars = visible.grid, []
+    grid = visible.grid
+    bars = []
     for span in visible.spans:
         if span.kind != "operation" or grid.axis.is_dense:
             continue
@@ -170,8 +188,10 @@ def draw_bar(bar: Bar) -> Shape:
     width = 0.25 if bar.is_wrong else 0.13
     if bar.answer is not None:
         return Shape("box", (*bar.box, 0.3), bar.ink, fill, width=width)
-    left, top = bar.box.x, bar.box.y
-    right, bottom = left + bar.box.width, top + bar.box.height
+    left = bar.box.x
+    top = bar.box.y
+    right = left + bar.box.width
+    bottom = top + bar.box.height
     neck = max(left, right - bar.box.height / 2)
     corners = left, top, neck, top, right, (top + bottom) / 2, neck, bottom, left, bottom
     return Shape("polygon", corners, bar.ink, fill, width=width)

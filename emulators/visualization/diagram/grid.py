@@ -92,7 +92,8 @@ class Grid:
         edges = self.left, self.width
         self.axis: ScrollingAxis | FittedAxis
         if fitted is None:
-            zoom, first = viewport.zoom, viewport.first
+            zoom = viewport.zoom
+            first = viewport.first
             self.axis = ScrollingAxis(history, step.rows, edges, zoom, first, step.event)
         else:
             self.axis = FittedAxis(history, fitted, edges)

@@ -20,10 +20,12 @@ LINE = 1.2
 WIDEST = 20.0
 _NARROWEST = 8.0
 _COMFORTABLE = 11.0
-_PER_EXTRA_EM, _PER_EXTRA_LINE = 0.12, 0.7
+_PER_EXTRA_EM = 0.12
+_PER_EXTRA_LINE = 0.7
 _PER_EM_MOVED = 0.3
-_OWN_ARROW = 0.5
-_CUT, _NEEDLESSLY_CUT = 2.0, 12.0
+_MESH_COST = 3.2
+_CUT = 2.0
+_NEEDLESSLY_CUT = 12.0
 """The costs of leaving out all of a text, and of leaving out any of one that could be whole."""
 _PADDING = 0.2
 _CLEARANCE = 0.06
@@ -53,7 +55,7 @@ class Label(NamedTuple):
     """A text that wants one of some `places`, unless that costs `max_cost` or more.
 
     One that has an `anchor` goes anywhere rather than nowhere, with a line that leads back there.
-    It may lie `inside` a box that is taken, and covers the arrow of its `message` at little cost.
+    It may lie `inside` a box that is taken.
     """
 
     text: str
@@ -62,16 +64,14 @@ class Label(NamedTuple):
     max_cost: float = math.inf
     anchor: Point | None = None
     inside: Box | None = None
-    message: int = -1
 
 
 class Obstacle(NamedTuple):
-    """A line from left to right that costs something to cover, such as the arrow of a `message`."""
+    """A line from left to right that costs something to cover."""
 
     tail: Point
     tip: Point
     cost: float
-    message: int = 0
 
 
 class _Form(NamedTuple):
@@ -113,7 +113,8 @@ class Labels:
                 self._lead(distant.box, label.anchor, label.style.outline or label.style.ink)
         if choice is None:
             return None
-        box, style = choice.box, label.style
+        box = choice.box
+        style = label.style
         self.taken.append(box)
         is_plain = style.fill == "surface" and not style.outline
         if style.fill and (choice.covers_lines or not is_plain):
@@ -140,18 +141,23 @@ class Labels:
                 continue
             candidates = self._candidates(form, places, max_cost)
             if candidates and (choice := self._best_of(candidates, form, label, max_cost)):
-                best, max_cost = choice, choice.cost
+                best = choice
+                max_cost = choice.cost
         return best
 
     def _candidates(self, form: _Form, places: Places, max_cost: float) -> list[_Candidate]:
         """Return the upper left corners that are worth a look, moved into the area, with costs."""
-        area, width, height = self.area, form.width, form.height
-        max_x, max_y = area.x + area.width - width, area.y + area.height - height
+        area = self.area
+        width = form.width
+        height = form.height
+        max_x = area.x + area.width - width
+        max_y = area.y + area.height - height
         candidates = []
         for center_x, center_y, place_cost in places(width, height):
             if form.cost + place_cost >= max_cost:
                 continue
-            wanted_x, wanted_y = center_x - width / 2, center_y - height / 2
+            wanted_x = center_x - width / 2
+            wanted_y = center_y - height / 2
             x = max(area.x, min(wanted_x, max_x))
             y = max(area.y, min(wanted_y, max_y))
             moved = abs(x - wanted_x) + abs(y - wanted_y)
@@ -165,7 +171,8 @@ class Labels:
 
         This is the hot path of a frame, so it first narrows the search to what is near.
         """
-        width, height = form.width, form.height
+        width = form.width
+        height = form.height
         xs, ys, _ = zip(*candidates, strict=True)
         surroundings = min(xs), min(ys), max(xs) + width, max(ys) + height
         taken = [box for box in _touching(self.taken, *surroundings) if box is not label.inside]
@@ -182,11 +189,10 @@ class Labels:
             if near is None:
                 near = _crossing(self.obstacles, *surroundings)
             covered = _crossing(near, x, y, x + width, y + height)
-            total = cost
-            for line in covered:
-                total += _OWN_ARROW if line.message == label.message else line.cost
+            total = cost + _cost_of_covering(covered)
             if total < max_cost - _EQUAL:
-                best, max_cost = _Choice(box, form.lines, total, bool(covered)), total
+                best = _Choice(box, form.lines, total, bool(covered))
+                max_cost = total
         return best
 
     def _anywhere(self, anchor: Point) -> Places:
@@ -194,19 +200,28 @@ class Labels:
 
         def places(width: float, height: float) -> Iterator[Place]:
             for across, down in product(range(-4, 5), range(-12, 13)):
-                dx, dy = across * (width / 4 + 0.4), 0.7 * down
+                dx = across * (width / 4 + 0.4)
+                dy = 0.7 * down
                 if area.y <= anchor.y + dy <= area.y + area.height:
                     yield anchor.x + dx, anchor.y + dy, 0.5 * math.hypot(dx, dy)
 
         return places
 
 
+def _cost_of_covering(lines: Sequence[Obstacle]) -> float:
+    """Return what it costs to cover lines. In a mesh of faint ones, a few more do not matter."""
+    faint = sum(line.cost for line in lines if line.cost < 1)
+    return min(faint, _MESH_COST) + sum(line.cost for line in lines if line.cost >= 1)
+
+
 def _touching(
     boxes: Iterable[Box], left: float, top: float, right: float, bottom: float
 ) -> Iterator[Box]:
     """Return the boxes that overlap a rectangle, or come too close to it."""
-    left, right = left - _CLEARANCE, right + _CLEARANCE
-    top, bottom = top - _CLEARANCE, bottom + _CLEARANCE
+    left = left - _CLEARANCE
+    right = right + _CLEARANCE
+    top = top - _CLEARANCE
+    bottom = bottom + _CLEARANCE
     for box in boxes:
         x, y, width, height = box
         if x < right and x + width > left and y < bottom and y + height > top:
@@ -219,7 +234,7 @@ def _crossing(
     """Return the lines that touch a rectangle."""
     crossing = []
     for line in lines:
-        (x, y), (end_x, end_y), _, _ = line
+        (x, y), (end_x, end_y), _ = line
         if x > right or end_x < left:
             continue
         if end_x > x:
@@ -258,17 +273,21 @@ def _forms(text: str, max_width: float, bold: bool) -> list[_Form]:
 
 def along(tail: Point, tip: Point, cost: float = 0.0) -> Places:
     """Return the places beside an arrow, and on it if it is long enough to stay recognizable."""
-    dx, dy = tip.x - tail.x, tip.y - tail.y
+    dx = tip.x - tail.x
+    dy = tip.y - tail.y
     length = math.hypot(dx, dy) or 1.0
 
     def places(width: float, height: float) -> Iterator[Place]:
         if abs(dy) > dx / 2:
-            right, down = width / 2 + 0.3 + height / 2 * dx / abs(dy), 0.0
+            right = width / 2 + 0.3 + height / 2 * dx / abs(dy)
+            down = 0.0
         else:
-            right, down = 0.0, -(height / 2 + 0.2 + min(width, dx) / 2 * abs(dy) / length)
+            right = 0.0
+            down = -(height / 2 + 0.2 + min(width, dx) / 2 * abs(dy) / length)
         sides = (1, -1, 0) if abs(dy) > height + 3 or dx > width + 4 else (1, -1)
         for share, side in product((0.5, 0.35, 0.65, 0.2, 0.8), sides):
-            x, y = tail.x + share * dx + side * right, tail.y + share * dy + side * down
+            x = tail.x + share * dx + side * right
+            y = tail.y + share * dy + side * down
             yield x, y, cost + abs(share - 0.5)
 
     return places

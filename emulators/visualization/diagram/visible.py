@@ -74,7 +74,8 @@ class VisibleEvents:
                 self.operations.setdefault(span.device, []).append(span)
 
     def _rows_in_detail(self) -> Sequence[int]:
-        axis, selected = self.grid.axis, self.choices.row
+        axis = self.grid.axis
+        selected = self.choices.row
         rows = {selected, self.focus.decisive}
         if axis.column >= MIN_LABELLED_COLUMN:
             end = axis.count if selected < 0 else selected + _DETAILED_ROWS // 2

@@ -100,7 +100,8 @@ class SpaceTimeCanvas(QAbstractScrollArea):
             self._comparison = None
         self._is_scrolled = False
         if self._is_unfolded and not focus_of(snapshot.step):
-            self._is_unfolded, self.follow = False, True
+            self._is_unfolded = False
+            self.follow = True
         self._relation = relation_to(self._history, self._session.selected_row)
         self._set_range()
 
@@ -134,7 +135,8 @@ class SpaceTimeCanvas(QAbstractScrollArea):
 
     def _grid(self, first: float | None) -> Grid:
         em = self.em
-        width, height = self.surface.width() / em, self.surface.height() / em
+        width = self.surface.width() / em
+        height = self.surface.height() / em
         lane_ys = {lane: y / em for lane, y in (self._lane_ys or {}).items()}
         viewport = Viewport(width, height, first, self._zoom, self._is_unfolded, lane_ys)
         return grid_of(self._history, self._step, viewport, self._session.selected_device)
@@ -145,7 +147,9 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         return self._across.value() / self._column_pixels
 
     def _set_range(self) -> None:
-        first, follow, bar = self._first, self.follow, self._across
+        first = self._first
+        follow = self.follow
+        bar = self._across
         axis = self._grid(None).axis
         if isinstance(axis, ScrollingAxis):
             self._column_pixels = self.em * axis.column
@@ -194,14 +198,16 @@ class SpaceTimeCanvas(QAbstractScrollArea):
             return
         whole = min(MAX_ZOOM, max(_MIN_ZOOM, self._zoom * axis.zoom_to_fit()))
         if math.isclose(self._zoom, whole):
-            self._is_unfolded, self.follow = False, True
+            self._is_unfolded = False
+            self.follow = True
             whole = 1.0
         self._set_zoom(whole)
 
     def _toggle_fold(self) -> None:
         """Go from the focus of a failure to the whole diagram at that place, or back."""
         if focus := focus_of(self._step):
-            self._is_unfolded, self.follow = not self._is_unfolded, True
+            self._is_unfolded = not self._is_unfolded
+            self.follow = True
             self._set_range()
             self._bring_into_sight(max(focus.rows))
 
@@ -306,7 +312,8 @@ class SpaceTimeCanvas(QAbstractScrollArea):
     def _paint_branches(self, painter: QPainter, comparison: BranchComparison) -> None:
         em = self.em
         self.picture = None
-        width, height = self.surface.width() / em, self.surface.height() / em
+        width = self.surface.width() / em
+        height = self.surface.height() / em
         for shapes, part_height in comparison.drawings(width, height):
             paint(painter, shapes, self._session.theme, self.font(), em)
             painter.translate(0, part_height * em)

@@ -111,7 +111,8 @@ class SpaceTimeView(SpaceTimeCanvas):
         """Open the menu of a message in transit or of a device: under the mouse, or as selected."""
         if event is None or self.is_comparing:
             return
-        session, place = self._session, QPointF(event.pos())
+        session = self._session
+        place = QPointF(event.pos())
         if event.reason() == QContextMenuEvent.Reason.Keyboard:
             index = session.selected_device
             messages = self._in_transit([session.selected_message])
@@ -132,11 +133,13 @@ class SpaceTimeView(SpaceTimeCanvas):
         """Begin to drag the diagram, select a device by its name, or fold or unfold a failure."""
         if event is None or event.button() != Qt.MouseButton.LeftButton:
             return
-        grid, (x, y) = self.grid(), self._point(event.position())
+        grid = self.grid()
+        (x, y) = self._point(event.position())
         if grid.strip and Box(x, y, 0, 0).is_inside(grid.strip_box.grown(0.3)):
             self._toggle_fold()
         elif x >= grid.left:
-            self._pressed, self._panned = event.position(), False
+            self._pressed = event.position()
+            self._panned = False
         elif grid.device(y) >= 0:
             self._session.select_device(grid.device(y))
 
@@ -170,7 +173,8 @@ class SpaceTimeView(SpaceTimeCanvas):
 
     def _click(self, place: QPointF) -> None:
         """Select the next event at a position. At a message ask why, unless a click follows."""
-        rows, selected = self._rows_at(place), self._session.selected_row
+        rows = self._rows_at(place)
+        selected = self._session.selected_row
         self._clicked = self._message_at(place)
         if self._clicked:
             self._single_click.start(QApplication.doubleClickInterval())
@@ -226,7 +230,8 @@ class SpaceTimeView(SpaceTimeCanvas):
 
     def _select_next(self, step: int) -> None:
         """Select the next or previous event in the diagram."""
-        grid, here = self.grid(), self._session.selected_row
+        grid = self.grid()
+        here = self._session.selected_row
         rows = grid.axis.rows if grid.is_fitted else range(len(self._history))
         for row in rows[::step]:
             is_beyond = here < 0 or (row - here) * step > 0

@@ -4,6 +4,7 @@ import itertools
 
 import pytest
 
+from emulators.export.svg_diagram import svg_of
 from emulators.visualization.description import Focus
 from emulators.visualization.diagram.grid import grid_of
 from emulators.visualization.diagram.layout import Choices, Diagram
@@ -164,6 +165,10 @@ def test_later_events_change_nothing_in_the_picture_of_a_step(told):
     for step in told.steps[::3]:
         knowing = Diagram(history, step, grid_of(history, step, HALL), Choices())
         assert knowing.shapes == drawn(told, step.number).shapes
+
+
+def test_an_export_without_events_has_only_lanes():
+    assert ">1</text>" in svg_of(LIE, [])
 
 
 def test_a_selection_moves_no_event():

@@ -87,6 +87,6 @@ def test_crowds_failures_and_actions_are_legible(story, viewport, causes):
 def test_the_search_for_defects_notices_a_broken_placement(monkeypatch, constant, broken, defect):
     monkeypatch.setattr(labels, constant, broken)
     monkeypatch.setattr(labels, "_forms", labels._forms.__wrapped__)
-    diagrams = (diagram for _, _, diagram in diagrams_of(5, NARROW, is_aligned=True))
+    diagrams = (diagram for number in LECTURES for *_, diagram in diagrams_of(number, NARROW, True))
     found = (defects(diagram.shapes, NARROW.width, NARROW.height) for diagram in diagrams)
     assert any(defect in text for texts in found for text in texts)
