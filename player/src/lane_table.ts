@@ -86,7 +86,8 @@ export class LaneTable {
       bottom -= LEGEND_HEIGHT;
       sheet.put(board.legend, DISC_MARGIN, bottom + EDGE);
     }
-    return board.is_focused ? min(bottom, height - EDGE - min(spare, STRIP_HEIGHT)) : bottom;
+    const hasStrip = board.is_focused && spare >= STRIP_HEIGHT + board.order.length * COMFORTABLE_AIR;
+    return hasStrip ? min(bottom, height - EDGE - STRIP_HEIGHT) : bottom;
   }
 
   private putHeadings(): void {

@@ -12,6 +12,7 @@ import { ringOf } from "./timer_rings";
 
 const [FEW, WHOLE, EDGE, PANEL, WIDE_PANEL, LARGE, PILL] = [6, 3, 0.3, 3.9, 14, 39, 1.9];
 const [ABOVE_ROW, MOST_AIR, DIVIDER, HEAL, NEARER, WIDEST_GUTTER] = [2.6, 4, 1.9, 3.6, 0.5, 23];
+const TALL_CARD = 3;
 const ZERO: Tile = { width: 2.2, height: 1.2, shapes: [{ kind: "text", at: [1.1, 0.6], ink: "muted", text: "id 0", anchor: "middle" }] };
 
 export function emOf(width: number, height: number, least: number): number {
@@ -219,8 +220,12 @@ export class NetworkPicture {
       this.sheet.write(rows, box, share < 0.4 ? 0 : share > 0.6 ? 1 : 0.5, index);
       return true;
     };
-    const whole = (rivals: Point[]) => ([[atHome.slice(0, WHOLE), lines], [atHome, []]] as [Rows[], Line[]][]).some(([first, avoided]) =>
-      sides.some((side, at) => (at ? ways.slice(0, WHOLE) : first).some((rows) => put(rows, side, avoided, rivals))));
+    const isTall = (ways[0]?.length ?? 0) >= TALL_CARD && !this.front.includes(index);
+    const shortened = isTall ? ways.slice(WHOLE, WHOLE + 2) : [];
+    const onAnySide = (atOwnSide: Rows[], elsewhere: Rows[], avoided: Line[], rivals: Point[]) =>
+      sides.some((side, at) => (at ? elsewhere : atOwnSide).some((rows) => put(rows, side, avoided, rivals)));
+    const whole = (rivals: Point[]) => onAnySide(atHome.slice(0, WHOLE), ways.slice(0, WHOLE), lines, rivals) ||
+      onAnySide(shortened, shortened, lines, rivals) || onAnySide(atHome, ways.slice(0, WHOLE), [], rivals);
     const others = this.centers.filter((other) => other !== center);
     if ((others.length < FEW && whole(others)) || whole([])) return;
     ways.slice(WHOLE).some((rows) => sides.some((side) => put(rows, side)));

@@ -145,8 +145,8 @@ class LaneTable(DevicePicture):
         if board.legend and spare >= _LEGEND_HEIGHT and board.legend.width + 1 <= self.width:
             bottom -= _LEGEND_HEIGHT
             sheet.put(board.legend, _DISC_MARGIN, bottom + _EDGE)
-        if board.is_focused:
-            bottom = min(bottom, height - _EDGE - min(spare, _STRIP_HEIGHT))
+        if board.is_focused and spare >= _STRIP_HEIGHT + len(board.order) * _COMFORTABLE_AIR:
+            bottom = min(bottom, height - _EDGE - _STRIP_HEIGHT)
         return bottom
 
     def _place_rows(self, bottom: float) -> float:

@@ -48,6 +48,8 @@ _GUTTER, _WIDEST_GUTTER = 12, 23
 """The room before a column, for discs, arcs and messages: what is enough, and the most."""
 _NEARER = 0.5
 """How much nearer a card is to its own device than to any other."""
+_TALL_CARD = 3
+"""The lines of text from which on a card is tall."""
 _NO_TABLE = 100
 """What is `folded` if a table has no room at all."""
 _DIVIDER = 1.9
@@ -345,12 +347,16 @@ class NetworkPicture(DevicePicture):
         """Put a card where it covers no line; or else on its own side, on any side, or folded.
 
         Return the way in which it is shown. Among few devices, a place that is about as near to
-        another one comes last before folding.
+        another one comes last before folding. A tall card that is not in front rather folds one
+        mark than covers a line.
         """
         center = self.centers[index]
+        is_tall = bool(ways) and len(ways[0]) >= _TALL_CARD and index not in self._front
+        shortened = ways[WHOLE : WHOLE + 2] if is_tall else ()  # in both widths
         whole = [
             *itertools.product(at_home[:WHOLE], sides[:1], [lines]),
             *((rows, side, lines) for side in sides[1:] for rows in ways[:WHOLE]),
+            *((rows, side, lines) for side in sides for rows in shortened),
             *itertools.product(at_home, sides[:1], [()]),
             *((rows, side, ()) for side in sides[1:] for rows in ways[:WHOLE]),
         ]

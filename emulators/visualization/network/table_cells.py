@@ -125,15 +125,21 @@ def cells_tile(mark: Mark, layout: CellLayout, room: float, is_focused: bool) ->
 
 @lru_cache(maxsize=512)
 def cells_heading(name: str, layout: CellLayout, room: float, conflict: int | None) -> Tile:
-    """Return the name of a log, followed by the indices of those cells that it leaves room for."""
+    """Return the name of a log, followed by the indices of its cells.
+
+    If the name covers the first index, the others would puzzle, so only a conflict has one.
+    """
     title = words(fitted(name, room - _MARGIN), "muted")
     shapes = list(shifted(title.shapes, _MARGIN, 0))
     free = _MARGIN + title.width + 0.3
+    has_all_so_far = True
     for index, left, width in zip(layout.indices, layout.lefts, layout.widths, strict=False):
         is_conflict = index == conflict
         number = words(str(index + 1), "bad" if is_conflict else "muted", is_conflict, "middle")
         x = max(free, left + (width - number.width) / 2)
-        if x + number.width <= left + width:
+        if x + number.width > left + width:
+            has_all_so_far = False
+        elif has_all_so_far or is_conflict:
             shapes += shifted(number.shapes, x, 0)
     return Tile(_MARGIN + title.width, LINE, tuple(shapes))
 

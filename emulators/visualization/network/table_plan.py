@@ -21,7 +21,7 @@ NAMES = ColumnKey("names")
 """The column of names, where rows are too low to have them above the statuses."""
 NOTES = ColumnKey("notes")
 
-_WIDTHS = (44.0, 35.0, 29.5, 24.5, 20.0, 14.0)
+_WIDTHS = (44.0, 35.0, 29.5, 24.5, 21.5, 18.5, 14.0)
 """The widths for which a table is planned."""
 _PAGE_FRAMES = ((35.0, 2), (35.0, 1), (22.5, 1))
 """The room for a table in a usual page, above state and code, and beside an answer."""

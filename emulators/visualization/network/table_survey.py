@@ -234,10 +234,10 @@ def _demand_of_cells(mark: Mark, lines: int, with_spare_room: bool) -> Demand:
     # Counts are measured as two digits at least, so that the column does not grow with them.
     folded_start = room_for_folded_start(max(10, length))
     folded_end = room_for(f"+{max(10, length)}")
-    wanted = min(count, MOST_COLUMNS) * pitch
+    wanted = min(count, MOST_COLUMNS) * pitch + CELL_GAP / 2
     if length > MOST_COLUMNS:
         wanted += folded_start + folded_end
     if mark.replaced and not with_spare_room:
         wanted += _ROOM_FOR_REPLACED
     least = pitch + room_for_folded_start(length) + room_for(f"+{length}")
-    return Demand(min(least, wanted), wanted)
+    return Demand(min(least, max(1, length) * pitch), wanted)

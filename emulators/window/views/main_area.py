@@ -95,7 +95,7 @@ class MainArea(QSplitter):
         questions.changed.connect(self._on_answer)
         session.code_toggled.connect(self._on_code_toggled)
         network.laid_out.connect(self._placing.start)
-        why.more.toggled.connect(lambda on: self.make_room())
+        why.more.toggled.connect(self._on_answer_enlarged)
         why.laid_out.connect(self._fitting.start)
 
     def show_lecture_view(self, on: bool) -> None:
@@ -217,6 +217,11 @@ class MainArea(QSplitter):
             self.show_side(True)
         else:
             self.make_room()
+
+    def _on_answer_enlarged(self, on: bool) -> None:
+        if on:  # The pictures are about to go, and may have the keyboard.
+            self._why.steps.setFocus()
+        self.make_room()
 
     def _on_crowded(self) -> None:
         if not self._is_crowded:

@@ -28,7 +28,7 @@ _HANDLE = 8
 _PADDING = 4
 _CORNER = 10
 _LEAST_NETWORK_WIDTH = 160
-_BESIDE_PANE = 0.85
+_BESIDE_PANE = 0.88
 """A pane of text needs more width than the diagram, so beside one a table is this much narrower."""
 
 

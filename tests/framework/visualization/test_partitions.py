@@ -148,10 +148,11 @@ def test_the_rings_of_neighbors_do_not_touch(height):
 def test_messages_that_are_lost_at_one_place_share_a_cross():
     rows = [
         EventRow(at, "lose", 0, 0, 1, "Hi", 0, at + 1, *ends)
-        for at, ends in enumerate([(0, 3), (4, 1)])
+        for at, ends in enumerate([(0, 3), (4, 0)])
     ]
     step = parted(replace(step_of([LOG] * 5, "column"), rows=2), ((0, 1), (2, 3, 4)))
-    assert len(shapes(picture_of(step, rows, size=(20.5, 27.0)), kind="line", width=0.28)) == 2
+    narrow = Boards().of(step, rows, 0).tables[0].size[0] + 6.11  # All arcs run close together.
+    assert len(shapes(picture_of(step, rows, size=(narrow, 27.0)), kind="line", width=0.28)) == 2
 
 
 def test_the_diagram_says_what_the_person_has_done():

@@ -121,7 +121,7 @@ def test_a_click_delivers_a_message_and_the_menus_offer_what_can_be_done(at):
         choose(shown, text, device(shown, 3))
         last = next(event for event in reversed(session.events) if event.kind != "lose")
         assert (last.kind, last.device) == (kind, 3)
-    choose(shown, "Only its steps", device(shown, 3))
+    choose(shown, "Stop only at its messages", device(shown, 3))
     assert session.step_filter.device == 3
 
 
