@@ -105,7 +105,7 @@ test("in a wide page, each lane of the diagram continues the row of its device",
   assert.ok(Math.abs(table.x + table.width - diagram.x) < 1);
   const middlesOf = (selector: string) => page.locator(selector).evaluateAll((elements) =>
     elements.map((element) => element.getBoundingClientRect()).map(({ top, bottom }) => (top + bottom) / 2));
-  const rows = await middlesOf("#network .device > circle:last-of-type");
+  const rows = await middlesOf("#network .device > circle:first-of-type");
   const lanes = await middlesOf("#spacetime polyline");
   assert.equal(rows.length, 3);
   for (const row of rows) assert.ok(lanes.some((lane) => Math.abs(lane - row) < 1));
