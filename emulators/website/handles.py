@@ -104,7 +104,8 @@ class Handle(msgspec.Struct):
     def config(self) -> RunConfig:
         """Return the run in single steps, which goes on where its recording was cut off."""
         config = self.original()
-        plan, attack = config.plan, config.attack
+        plan = config.plan
+        attack = config.attack
         if attack is not None and not attack.stays_open:  # else nothing would end it
             attack = attack._replace(end=None)
         in_steps = replace(
@@ -132,10 +133,11 @@ def handle_of(recording: Path, checks: Sequence[str], exercises: Path | None = N
         return ""
     deeds = [Deed(action, action.step) for action in config.actions]
     folder = None if exercises is None else str(exercises)
-    return str(Handle(header, [*checks], folder, [*config.decisions], deeds))
+    return str(Handle(header, list(checks), folder, list(config.decisions), deeds))
 
 
 def live_handle(config: RunConfig) -> Handle:
     """Return the handle of a run that is live from its beginning."""
-    header, deeds = build_header(ensure_seed(config)[0]), [Deed(Action(0, "live"), 0)]
-    return Handle(header, [*config.checks], str(config.exercises), [], deeds)
+    header = build_header(ensure_seed(config)[0])
+    deeds = [Deed(Action(0, "live"), 0)]
+    return Handle(header, list(config.checks), str(config.exercises), [], deeds)

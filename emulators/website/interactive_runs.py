@@ -141,7 +141,8 @@ def _outcome(
 
 def _effect(deed: Deed, rows: Sequence[EventRow]) -> tuple[str, int]:
     """Return in words what was done, and the step to open at; `rows` begin with the action."""
-    action, first = deed.action, rows[0]
+    action = deed.action
+    first = rows[0]
     if action.kind not in _TO_MESSAGE or not action.subject or action.details:
         return _in_words(action, rows), deed.shown
     message = f"“{first.text}” from device {first.source} to device {first.destination}"

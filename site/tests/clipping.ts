@@ -3,7 +3,7 @@
 import type { Frame, Page } from "playwright-core";
 
 /** What is meant to scroll: long documents, the editor, and lists that grow with a run. */
-const SCROLLING = ".cm-editor, #text, dialog.page, .whole-task #task-body, #output, #answer, #choices, #events, .lines, svg";
+const SCROLLING = ".cm-editor, #text, dialog.page, .whole-task #task-body, #output, #table, #answer, #choices, #events, .lines, svg";
 
 /** Return the beginning of each button and text that the window or a box around it cuts. */
 export function cutIn(page: Page | Frame): Promise<string[]> {

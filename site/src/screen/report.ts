@@ -64,14 +64,26 @@ export function showChain(text: string): void {
 
 export function showTable(table: Table | null, run: (request: WithOptions) => void): void {
   get("table").hidden = !table;
+  get("table").classList.remove("folded");
   if (!table) return get("table").replaceChildren();
+  // Only a low screen shows this button, and folds the table: it has room for the table or for the picture.
+  const toggle = make("button", { id: "fold-table", onclick: () => fold(!get("table").classList.contains("folded")) }, "Show the picture");
+  const fold = (isFolded: boolean) => {
+    get("table").classList.toggle("folded", isFolded);
+    toggle.textContent = isFolded ? "Show the table" : "Show the picture";
+    if (toggle.offsetParent) toggle.focus();
+  };
+  const showRunOf = (request: WithOptions) => {
+    fold(true);
+    run(request);
+  };
   const rows = table.rows.map(({ cells: [first = "", ...others], tone, request }) => {
     const name = `${SIGNS[tone]} ${first}`;
-    const head = request ? make("button", { className: "plain", title: "Show an example run", onclick: () => run(request) }, name) : name;
+    const head = request ? make("button", { className: "plain", title: "Show an example run", onclick: () => showRunOf(request) }, name) : name;
     const row = make("tr", {}, make("th", { scope: "row" }, head), ...others.map((cell) => make("td", {}, cell)));
     row.dataset.tone = tone;
     return row;
   });
   const head = make("tr", {}, ...table.columns.map((column) => make("th", { scope: "col" }, column)));
-  get("table").replaceChildren(make("table", {}, make("thead", {}, head), make("tbody", {}, ...rows)));
+  get("table").replaceChildren(make("table", {}, make("thead", {}, head), make("tbody", {}, ...rows)), toggle);
 }
