@@ -18,7 +18,7 @@ from emulators.visualization.history import CROWD
 from emulators.visualization.network.cards import disc_of
 from emulators.visualization.network.column_table import ColumnTables
 from emulators.visualization.network.mark_table import Table
-from emulators.visualization.network.mark_tiles import legend_of_cells
+from emulators.visualization.network.mark_tiles import legend_of_cells, length_of
 from emulators.visualization.network.score_tile import tile_of_score
 from emulators.visualization.partitions import Groups, partition_of
 from emulators.visualization.tiles import Tile
@@ -118,7 +118,11 @@ class LaneBoards:
     def _remember_footer(self, step: Step) -> None:
         if step.score:
             self._score_width = max(self._score_width, tile_of_score(step.score).width)
-        if self._legend is None:
-            marks = (mark for view in step.devices for mark in view.marks)
-            log = next((mark for mark in marks if mark.kind == "cells" and mark.numbers), None)
-            self._legend = legend_of_cells(log.final) if log else None
+        if self._legend is not None and self._legend.shapes:
+            return
+        marks = (mark for view in step.devices for mark in view.marks)
+        for log in (mark for mark in marks if mark.kind == "cells" and mark.numbers):
+            if log.numbers[0] < length_of(log):
+                self._legend = legend_of_cells(log.final)
+                return
+            self._legend = Tile()  # It keeps the room free until some entry is not final yet.

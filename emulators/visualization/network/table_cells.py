@@ -135,9 +135,11 @@ def cells_heading(name: str, layout: CellLayout, room: float, conflict: int | No
     has_all_so_far = True
     for index, left, width in zip(layout.indices, layout.lefts, layout.widths, strict=False):
         is_conflict = index == conflict
-        number = words(str(index + 1), "bad" if is_conflict else "muted", is_conflict, "middle")
+        # Directly after the name, a bare number would read like a count.
+        text = str(index + 1) if layout.indices.start else f"[{index + 1}]"
+        number = words(text, "bad" if is_conflict else "muted", is_conflict, "middle")
         x = max(free, left + (width - number.width) / 2)
-        if x + number.width > left + width:
+        if x + number.width > left + width + CELL_GAP / 2:
             has_all_so_far = False
         elif has_all_so_far or is_conflict:
             shapes += shifted(number.shapes, x, 0)

@@ -6,6 +6,8 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from emulators.visualization.description import DeviceView, Mark, Step
 from emulators.visualization.marks import NO_VALUE, value_in_words
 from emulators.visualization.network.cards import ALARMS
@@ -149,6 +151,9 @@ def _drawn(status: Status, width: float) -> Tile:
 @lru_cache(maxsize=4096)
 def value_tile(mark: Mark, width: float, lines: int, company: Company) -> Tile:
     """Return a mark that has no cells as it stands under its heading."""
+    if mark.kind == "values":  # One highlight covers all of its lines.
+        parts = parts_of(replace(mark, changed=False), width, company, lines)
+        return with_area(lit(below(parts, 0.5, _LINE_GAP), mark.changed, rim=0.2), mark)
     parts = parts_of(mark, width, company, lines)
     if mark.kind == "pips" and lines == 1:
         parts = parts[-1:]  # "2 of 3" says it all
