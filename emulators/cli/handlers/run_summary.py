@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from emulators.base.errors import format_grouped_failures
@@ -13,6 +14,9 @@ from emulators.runs.config import OWN_CLOCKS_LABEL, REAL_PROCESS_TYPES, RunConfi
 from emulators.runs.verdict import untouched_parts
 
 if TYPE_CHECKING:
+    from collections.abc import Iterable
+
+    from emulators.base.errors import Failure
     from emulators.events.recording_reader import Recorded
 
 _KINDS = {
@@ -40,11 +44,11 @@ def announce(config: RunConfig, recorded: Recorded | None) -> None:
         print(colorize(format_not_implemented(text), "yellow", sys.stdout), flush=True)
 
 
-def print_report(result: RunResult, show_all: bool = False) -> None:
+def print_report(result: RunResult, show_all: bool = False, *, with_code: bool = True) -> None:
     """Print all that comes before the verdict of a run; failures go to standard error.
 
     `show_all` lists every property with what it examined, even if nothing is wrong with it, and
-    tells every failure in full.
+    tells every failure in full. Only a report `with_code` quotes lines of the program.
     """
     print(colorize("Results", "bold", sys.stdout), *result.result_lines(), sep="\n")
     print(colorize("Statistics", "bold", sys.stdout))
@@ -57,11 +61,34 @@ def print_report(result: RunResult, show_all: bool = False) -> None:
     sys.stdout.flush()
     for departure in result.departure_lines():
         print(colorize(departure, "red", sys.stderr), file=sys.stderr)
-    for warning in format_grouped_failures(result.run.emulator.warnings):
+    warnings = result.run.emulator.warnings
+    for warning in format_grouped_failures(warnings) if with_code else _headlines(warnings):
         print(f"\n{warning}", file=sys.stderr)
     for line in [*result.why_without_end(), *result.limit_lines()]:
         print(line, flush=True)
-    _print_failures(result, show_all)
+    if with_code:
+        _print_failures(result, show_all)
+    else:
+        _print_failures_without_code(result)
+
+
+def _headlines(failures: Iterable[Failure]) -> list[str]:
+    return list(dict.fromkeys(failure.headline for failure in failures))
+
+
+def _print_failures_without_code(result: RunResult) -> None:
+    """Print the violations and the failures, with the steps that lead to them."""
+    chain_of_failure: list[str] = []
+    for cause in result.causes:
+        why = cause.why.without_code()
+        if cause.failure is None:
+            print("", *replace(cause, why=why).lines(result.run), sep="\n", flush=True)
+        else:
+            chain_of_failure = [f"  {line}".rstrip() for line in why.text()]
+    # Below its headline, the report of a failure quotes the program.
+    headlines = [result.run.name_devices_in(line) for line in _headlines(result.failures)]
+    for line in [*headlines[:1], *chain_of_failure, *headlines[1:], *result.how_to_repeat()]:
+        print(line, file=sys.stderr, flush=True)
 
 
 def _print_failures(result: RunResult, show_all: bool) -> None:

@@ -157,6 +157,12 @@ COMMANDS = {
             lambda walk, text: walk.why(text),
             "why 1 routing_table[5]",
         ),
+        Command(
+            "code",
+            "",
+            "show or hide the program's code; that of a reference solution is hidden at first",
+            lambda walk, text: walk.switch_code(),
+        ),
         *(Command(*fields) for fields in step_bookmarks.COMMANDS),
         Command(
             "save",

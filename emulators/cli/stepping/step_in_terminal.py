@@ -79,7 +79,7 @@ def run_in_terminal(options: argparse.Namespace, configure: Callable[[], RunConf
             result = RunResult(ended, is_replay=bool(options.replay))
             result.explain = None if repetition is None else partial(explain, repetition)
             if not options.json:
-                run_summary.print_report(result, options.show_all)
+                run_summary.print_report(result, options.show_all, with_code=walk.teller.shows_code)
             with redirect_output(stdout if options.json else sys.stdout):
                 conclude(result, options)
             return result

@@ -370,6 +370,11 @@ class Walk:
         with self._progress():
             self.teller.tell_state(device)
 
+    def switch_code(self) -> None:
+        """Show the lines of the program from now on, or hide them."""
+        self.teller.shows_code = not self.teller.shows_code
+        print("The code is shown" if self.teller.shows_code else "The code is hidden")
+
     def why(self, question: str) -> None:
         """Go to the step that has made something so, and print the lines that have done it."""
         with self._progress():

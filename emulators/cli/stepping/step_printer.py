@@ -15,6 +15,7 @@ from emulators.cli.stepping.step_text import (
 )
 from emulators.events.wording import WORDINGS
 from emulators.inspection.source import cached_source_lines
+from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Stepper
 from emulators.visualization.description import NOBODY, Failure, KeyMoment, Part, Step
@@ -25,16 +26,19 @@ from emulators.visualization.step_filter import StepFilter
 from emulators.visualization.why_questions.inquiry import Inquiry
 
 _CONTEXT = 2
+CODE_IS_HIDDEN = "(the code is hidden; the command code shows it)"
 
 
 class Teller:
     """Tells the steps of a run that its `filter` lets through.
 
     It looks at a copy of the run, which begins only when something is asked.
+    The lines of a reference solution are left out until the user switches `shows_code` on.
     """
 
     def __init__(self, config: RunConfig, stepper: Stepper) -> None:
         self.filter = StepFilter()
+        self.shows_code = not runs_reference_solution(config)
         self._told_moment: KeyMoment | None = None
         self._config, self._stepper, self._lookahead = config, stepper, Lookahead()
         self.inquiry = Inquiry(config, stepper, self._lookahead)
@@ -100,8 +104,11 @@ class Teller:
         else:
             file = self._lookahead.files[view.place.file]
             print(f"{who} is at {display_path(file)}, line {view.place.line}")
-            for line in _in_context(file, view.place.line):
-                print(line)
+            if self.shows_code:
+                for line in _in_context(file, view.place.line):
+                    print(line)
+            else:
+                print(f"  {CODE_IS_HIDDEN}")
         if marks := marks_in_words(view):
             print(f"  shows: {marks}")
         for line in state_lines(view, names_of(views)):

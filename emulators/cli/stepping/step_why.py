@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from emulators.base.errors import UsageError
-from emulators.cli.stepping.step_printer import Teller, failure_in_words
+from emulators.cli.stepping.step_printer import CODE_IS_HIDDEN, Teller, failure_in_words
 from emulators.cli.stepping.step_text import headline
 from emulators.explanation.answer import Why
 from emulators.runs.stepping.stepper import Stepper
@@ -41,9 +41,15 @@ class Answers:
                 stepper.go_to(why.step)
             lines = [headline(teller.step())]
         self._last, self._place = why, () if why.problem else self._here
-        ways = [f"why again follows message {why.message} to its sender"] * bool(why.message)
-        ways += [f"goto {before} returns"] * (stepper.position != before)
-        return [*lines, *_indented(why), *[f"({'; '.join(ways)})"] * bool(ways)]
+        lines += self._format(why)
+        hints = []
+        if why.message:
+            hints.append(f"why again follows message {why.message} to its sender")
+        if stepper.position != before:
+            hints.append(f"goto {before} returns")
+        if hints:
+            lines.append(f"({'; '.join(hints)})")
+        return lines
 
     def failure_with_output(self) -> list[str]:
         """Return the explanation of the failure if its steps have printed something, else nothing.
@@ -53,7 +59,12 @@ class Answers:
         if not self._teller.has_output:
             return []
         why = self._teller.inquiry.answer(None)
-        return _indented(why) if any(step.printed for step in why.steps) else []
+        return self._format(why) if any(step.printed for step in why.steps) else []
+
+    def _format(self, why: Why) -> list[str]:
+        if self._teller.shows_code or not why.lines:
+            return _indented(why)
+        return [*_indented(why.without_code()), f"  {CODE_IS_HIDDEN}"]
 
 
 def _indented(why: Why) -> list[str]:
