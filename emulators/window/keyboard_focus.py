@@ -9,7 +9,7 @@ from PyQt6.QtCore import QEvent, QObject, QPoint, QRect, Qt
 from PyQt6.QtGui import QPainter, QPaintEvent, QRegion
 from PyQt6.QtWidgets import QApplication, QLayout, QLineEdit, QTabBar, QWidget
 
-from emulators.window.widgets.basic import FOCUS_MARK_WIDTH, FlatButton, paint_focus_mark
+from emulators.window.widgets.basic import FOCUS_MARK_WIDTH, FlatButton, paint_focus_mark, signal
 
 _MOVES = (QEvent.Type.Move, QEvent.Type.Resize)
 
@@ -64,6 +64,9 @@ class KeyboardFocus(QObject):
     The focus rests on `home`. It is marked once the keyboard has moved it, so that a class which
     watches somebody use the mouse does not see a ring around the picture.
     """
+
+    button_focused = signal(bool)
+    """Tells whether the focus is on a button, whenever it moves."""
 
     def __init__(self, window: QWidget, regions: Sequence[QWidget], home: QWidget) -> None:
         super().__init__(window)
@@ -144,8 +147,8 @@ class KeyboardFocus(QObject):
         if new is not None and new.window() is not self._window:
             return
         self._restore_name()
-        # Qt passes the focus on when a widget is hidden or disabled. If a button got it that way,
-        # Space would press the button instead of taking a step.
+        # Qt passes the focus on when a widget is hidden or disabled. A button that got it that way
+        # would be marked, although nobody has chosen it.
         has_slipped = old is not None and not (old.isVisible() and old.isEnabled())
         if new is None or (has_slipped and isinstance(new, FlatButton)):
             self._home.setFocus()
@@ -156,8 +159,9 @@ class KeyboardFocus(QObject):
 
     def _update_mark(self) -> None:
         focus = self._window.focusWidget()
-        has_own_mark = isinstance(focus, FlatButton)
-        self.ring.surround(focus if self._is_marked and not has_own_mark else None)
+        is_button = isinstance(focus, FlatButton)  # which paints its own mark
+        self.ring.surround(focus if self._is_marked and not is_button else None)
+        self.button_focused.emit(is_button)
 
     def _takes_focus(self, widget: QWidget) -> bool:
         if isinstance(widget, QTabBar) and widget.count() < 2:

@@ -147,6 +147,7 @@ class MainWindow(QMainWindow):
         self.files.renamed.connect(self._name_window)
         self.notices.said.connect(self.keyboard.announce)
         self.notices.busy_text_changed.connect(self.footer.show_busy)
+        self.keyboard.button_focused.connect(self.footer.explain_button_keys)
         self.actions_table.refused_key_pressed.connect(self._on_refused_key)
         self.headline.double_clicked.connect(self.editor.begin)
         self.editor.toggled.connect(self._on_editor_toggled)

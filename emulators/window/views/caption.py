@@ -11,8 +11,10 @@ from emulators.runs.stepping.bookmarks import Bookmark
 from emulators.window.model.session import Session
 from emulators.window.model.snapshot import Snapshot
 from emulators.window.views.headline_text import STAR
-from emulators.window.widgets.basic import FlatButton, LineEdit, describe_widget, signal
+from emulators.window.widgets.basic import FlatButton, LineEdit, claim_keys, describe_widget, signal
 from emulators.window.widgets.theme import MARGIN
+
+_KEYS_OF_A_FORM = (Qt.Key.Key_Space, Qt.Key.Key_Tab, Qt.Key.Key_Return, Qt.Key.Key_Enter)
 
 
 class CaptionEditor(QWidget):
@@ -35,6 +37,8 @@ class CaptionEditor(QWidget):
         self.done.clicked.connect(self.finish)
         self.removal = FlatButton("Remove", "Remove the bookmark from this step", self)
         self.removal.clicked.connect(self.remove)
+        for button in (self.done, self.removal):
+            button.installEventFilter(self)
         layout = QHBoxLayout(self)
         layout.setContentsMargins(MARGIN, 0, MARGIN, 0)
         parts = (
@@ -121,6 +125,8 @@ class CaptionEditor(QWidget):
 
     def eventFilter(self, field: QObject | None, event: QEvent | None) -> bool:  # noqa: N802
         """Close the fields with Escape, and keep their text when the keyboard goes elsewhere."""
+        if claim_keys(event, _KEYS_OF_A_FORM):  # even on a button, they must not move the run
+            return True
         is_key = isinstance(event, QKeyEvent) and event.type() == QEvent.Type.KeyPress
         if is_key and isinstance(event, QKeyEvent) and event.key() == Qt.Key.Key_Escape:
             self._close()

@@ -24,6 +24,7 @@ _LEFT_BUTTONS = {"back": "◀ Back", "step": "Next ▶", "change": "Next change"
 _RIGHT_BUTTONS = {"why": "Why?", "undo": "Undo"}
 _ONLY_IN_FULL_VIEW = ("change", "why")
 _PAUSE = "Pause"
+_BUTTON_KEYS = ("Shift+Return presses the button; ← and → move on", "Shift+Return presses it")
 _GAP = 6
 
 
@@ -63,6 +64,7 @@ class Footer(QWidget):
         self._actions = actions
         self._is_lecture_view = False
         self._busy_text = ""
+        self._is_button_focused = False
         self.timeline = TimelineRow(session, self)
         self.slider = self.timeline.slider
         self.label = self.timeline.label
@@ -93,6 +95,11 @@ class Footer(QWidget):
     def show_busy(self, text: str) -> None:
         """Say what the run is busy with, in place of the hint. An empty text ends that."""
         self._busy_text = text
+        self._update_hint()
+
+    def explain_button_keys(self, on: bool) -> None:
+        """Say in place of the hint how the keyboard presses a button, or stop saying it."""
+        self._is_button_focused = on
         self._update_hint()
 
     def ask_until(self) -> None:
@@ -182,6 +189,8 @@ class Footer(QWidget):
         snapshot = self.session.snapshot
         if self._busy_text:
             self.hint.offer((self._busy_text, "Working …"))
+        elif self._is_button_focused:
+            self.hint.offer(_BUTTON_KEYS)
         elif snapshot is not None:
             self.hint.offer(_hint_wordings(self.session, snapshot, self._is_lecture_view))
 

@@ -1,6 +1,6 @@
-"""Lets the keyboard reach the links of a text: Up and Down select one, and Return follows it.
+"""Lets the keyboard reach the links of a text: Up and Down select one, Shift+Return follows it.
 
-Qt would use Tab for that, but Tab is the window's key for the messages in transit.
+Qt would use Tab and Return for that, but those are published keys of the window.
 """
 
 from __future__ import annotations
@@ -46,16 +46,13 @@ class LinkCursor(QObject):
         """Handle the keys, and drop the selection when the view loses the keyboard."""
         if event is not None and event.type() == QEvent.Type.FocusOut:
             self._deselect()
-        if not isinstance(event, QKeyEvent) or event.type() == QEvent.Type.KeyRelease:
+        if not isinstance(event, QKeyEvent) or event.type() != QEvent.Type.KeyPress:
             return False
-        is_press = event.type() == QEvent.Type.KeyPress
         if event.key() in _RETURN_KEYS and self._selected is not None:
-            event.accept()  # otherwise Return would be the window's shortcut, and end the run
-            if is_press:
-                self._view.anchorClicked.emit(QUrl(self._selected.target))
+            self._view.anchorClicked.emit(QUrl(self._selected.target))
             return True
         is_shifted = bool(event.modifiers() & Qt.KeyboardModifier.ShiftModifier)
-        if is_press and event.key() in _DIRECTIONS and not is_shifted:
+        if event.key() in _DIRECTIONS and not is_shifted:
             return self._move(_DIRECTIONS[event.key()])
         return False
 

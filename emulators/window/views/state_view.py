@@ -219,7 +219,7 @@ class StateView(Lines):
 
     def __init__(self) -> None:
         super().__init__(
-            "State", "Attributes and local variables. Up and Down select one, and Return asks why"
+            "State", "Attributes and local variables. Up and Down select one; Shift+Return asks why"
         )
         self._folded: set[Branch] = set()
         self._shown: tuple[DeviceView, Theme, Names] | None = None

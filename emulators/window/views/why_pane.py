@@ -47,7 +47,7 @@ class WhyPane(QWidget):
         self.question.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
         self.question.setWordWrap(True)
         self.steps = Lines(
-            "Answer", "The steps that matter. Up and Down select one; Return goes there"
+            "Answer", "The steps that matter. Up and Down select one; Shift+Return goes there"
         )
         self.reveal = show_code_button(session)
         self.again = FlatButton("Follow the message (Y)", "Ask why that message was sent")

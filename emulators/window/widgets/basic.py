@@ -120,12 +120,12 @@ class Button(QPushButton):
             super().keyPressEvent(event)
 
 
-class FlatButton(QPushButton):
+class FlatButton(Button):
     """Button with round corners. A click leaves the keyboard focus where it is.
 
-    Only F6 or Tab gives it the focus. Space, Return and Tab then have their usual meaning, instead
-    of being keys of the window. One that `is_strong` is dark, and one that `is_lit` shows that
-    something is switched on.
+    Only the keyboard gives it the focus. Space, Return and Tab stay keys of the window even then,
+    so Shift+Return presses it, and the arrow keys move on. One that `is_strong` is dark, and one
+    that `is_lit` shows that something is switched on.
     """
 
     def __init__(self, text: str, tip: str, parent: QWidget | None = None) -> None:
@@ -146,19 +146,6 @@ class FlatButton(QPushButton):
     def minimumSizeHint(self) -> QSize:  # noqa: N802
         """Return the usual size, so that the text is never cut."""
         return self.sizeHint()
-
-    def event(self, event: QEvent | None) -> bool:
-        """Keep Space, Return and Tab from triggering an action of the window."""
-        if claim_keys(event, (Qt.Key.Key_Space, Qt.Key.Key_Tab, *_ENTER)):
-            return True
-        return super().event(event)
-
-    def keyPressEvent(self, event: QKeyEvent | None) -> None:  # noqa: N802
-        """Press the button with Return."""
-        if event is not None and event.key() in _ENTER:
-            self.click()
-        else:
-            super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint the button in the colors of its palette."""

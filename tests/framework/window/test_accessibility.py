@@ -77,18 +77,25 @@ def test_the_focus_is_not_marked_until_the_keyboard_moves_it(shown):
     assert not has_focus_mark(shown, shown.network)
 
 
-def test_tab_moves_among_the_buttons_and_space_presses_the_one_with_the_focus(shown):
+def test_arrows_move_among_the_buttons_and_shift_return_presses_the_one_with_the_focus(shown):
     shown.footer.buttons["back"].setFocus()
-    type_key(shown, Key.Key_Space)
+    type_key(shown, Key.Key_Return, SHIFT)
     assert shown.session.snapshot.position == 2
-    assert type_key(shown, Key.Key_Tab) is shown.footer.buttons["step"]
+    assert type_key(shown, Key.Key_Right) is shown.footer.buttons["step"]
     assert type_key(shown, Key.Key_Escape) is shown.network
+
+
+def test_the_hint_says_how_to_press_a_button_only_while_one_has_the_focus(shown):
+    shown.footer.buttons["back"].setFocus()
+    assert "Shift+Return" in shown.footer.hint.text()
+    type_key(shown, Key.Key_Escape)
+    assert "Shift+Return" not in shown.footer.hint.text()
 
 
 def test_a_button_that_is_disabled_gives_the_focus_back_to_the_picture(shown):
     go_to(shown, 1)
     shown.footer.buttons["back"].setFocus()
-    assert type_key(shown, Key.Key_Return) is shown.network
+    assert type_key(shown, Key.Key_Return, SHIFT) is shown.network
 
 
 def test_a_click_on_a_button_leaves_the_keys_to_the_window(shown):
@@ -99,7 +106,7 @@ def test_a_click_on_a_button_leaves_the_keys_to_the_window(shown):
 
 def test_more_opens_from_the_keyboard(shown):
     shown.footer.more.setFocus()
-    type_key(shown, Key.Key_Return)
+    type_key(shown, Key.Key_Return, SHIFT)
     assert QApplication.activePopupWidget() is shown.footer.more_menu
 
 

@@ -5,7 +5,6 @@ from PyQt6.QtCore import Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QLineEdit, QWidget
 
-from emulators.window.widgets.basic import FlatButton
 from tests.framework.window.walking import go_to, settled, wait
 
 Key = Qt.Key
@@ -20,7 +19,7 @@ def shown(opened):
 
 
 def each_focus(shown):
-    """Give the focus to all that takes it, except fields and buttons; each time at step 3."""
+    """Give the focus to all that takes it, except the text fields; each time at step 3."""
     for panel in shown.panels.panels.values():
         first = panel is shown.panels.transit
         shown.panels.setCurrentWidget(panel)
@@ -30,8 +29,7 @@ def each_focus(shown):
         ):
             shown.panels.setCurrentWidget(panel)
             takes_keys = widget.focusPolicy() != Qt.FocusPolicy.NoFocus and widget.isEnabled()
-            has_own_keys = isinstance(widget, (QLineEdit, FlatButton))
-            if takes_keys and widget.isVisible() and not has_own_keys:
+            if takes_keys and widget.isVisible() and not isinstance(widget, QLineEdit):
                 go_to(shown, 3)
                 widget.setFocus()
                 yield widget
@@ -99,3 +97,17 @@ def test_return_in_a_text_field_is_for_that_field(shown):
     shown.footer.until.setText("step 4")
     type_in(shown, Key.Key_Return)
     assert shown.session.snapshot.position == 4
+
+
+def test_return_finishes_even_while_a_value_is_selected(shown):
+    go_to(shown, 3)
+    shown.inspector.state.setFocus()
+    type_in(shown, Key.Key_Down, Key.Key_Return)
+    assert (shown.session.snapshot.ended, shown.questions.answer) == (True, None)
+
+
+def test_the_buttons_of_a_caption_keep_the_keys_of_a_form(shown):
+    type_in(shown, Key.Key_F2, Key.Key_Tab, Key.Key_Tab, Key.Key_Tab)
+    assert shown.focusWidget() is shown.editor.removal
+    type_in(shown, Key.Key_Return)
+    assert (shown.editor.isVisible(), shown.session.snapshot.position) == (False, 0)

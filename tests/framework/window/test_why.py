@@ -115,8 +115,8 @@ def test_a_value_is_asked_about_with_the_keyboard(at):
     shown.session.select_device(2)
     settled(shown.session)
     shown.inspector.state.setFocus()
-    for key in (Key.Key_Down, Key.Key_Return):
-        QTest.keyClick(shown.inspector.state, key)
+    QTest.keyClick(shown.inspector.state, Key.Key_Down)
+    QTest.keyClick(shown.inspector.state, Key.Key_Return, Qt.KeyboardModifier.ShiftModifier)
     settled(shown.session)
     assert shows(shown, 7, STORES)
 
