@@ -144,6 +144,7 @@ class MainWindow(QMainWindow):
         session.theme_changed.connect(self._fit_fonts)
         # Queued, because the dialog in which the command was typed is still closing.
         session.view_wanted.connect(self._show_view, Qt.ConnectionType.QueuedConnection)
+        self.questions.changed.connect(self._close_lists_without_room)
         self.files.renamed.connect(self._name_window)
         self.notices.said.connect(self.keyboard.announce)
         self.notices.busy_text_changed.connect(self.footer.show_busy)
@@ -229,12 +230,25 @@ class MainWindow(QMainWindow):
     def show_side(self, on: bool) -> None:
         """Show or hide the device details. This never reveals code that is hidden."""
         self.area.show_side(on)
+        self._close_lists_without_room()
 
     def show_lists(self, on: bool) -> None:
         """Show or hide the lists below the pictures."""
         if not on and self.lists.isAncestorOf(self.focusWidget()):
             self.keyboard.go_home()
         self.lists.setVisible(on)
+        if self._has_too_many_panes:
+            self.area.show_side(False)
+
+    def _close_lists_without_room(self) -> None:
+        if self._has_too_many_panes:
+            self._switch_lists(False)
+
+    @property
+    def _has_too_many_panes(self) -> bool:
+        """Whether details, answer and lists are all open, which would outgrow a low screen."""
+        panes = (self.side, self.area.answer, self.lists)
+        return self.height() < _HEIGHT and not any(pane.isHidden() for pane in panes)
 
     def show_panel(self, title: str) -> None:
         """Show one of the lists, or hide it if it is shown."""

@@ -1,6 +1,6 @@
 """No text around the pictures is cut off or covered, at any step of the captioned runs."""
 
-from itertools import combinations
+from itertools import combinations, permutations
 
 import pytest
 from PyQt6.QtCore import QCoreApplication, QPoint, QRect, QSize
@@ -16,6 +16,8 @@ from tests.framework.window.walking import go_to, settled, window
 HALL = QSize(1280, 720)
 SCALED = QSize(960, 540)
 """What a screen of 1920 × 1080 pixels leaves at scale 2."""
+FRAMED = QSize(944, 492)
+"""What is left of that for a window with a border and a title."""
 
 
 def resize(shown, size):
@@ -118,3 +120,24 @@ def test_a_notice_leaves_the_history_free_and_its_picture_is_whole(opened):
     assert not area_of(shown.banner).intersects(area_of(shown.lists))
     assert history.rect().contains(history.miniature.geometry())
     assert history.miniature.rect().contains(history.miniature.pixmap().rect())
+
+
+OPEN_PANE = {
+    "details": lambda shown: shown.show_side(True),
+    "answer": lambda shown: shown.session.ask(1),
+    "lists": lambda shown: shown.show_panel("Events"),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("order", list(permutations(OPEN_PANE)), ids=", ".join)
+def test_a_window_at_scale_2_shows_the_newest_pane_and_stays_on_its_screen(opened, order):
+    shown = opened(checks=("termination",))
+    go_to(shown, 5)
+    resize(shown, FRAMED)
+    panes = {"details": shown.side, "answer": shown.why, "lists": shown.lists}
+    for name in order:
+        OPEN_PANE[name](shown)
+        settled(shown.session)
+        resize(shown, FRAMED)
+        assert panes[name].isVisible()
