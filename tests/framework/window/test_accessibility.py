@@ -3,8 +3,9 @@
 import pytest
 from PyQt6.QtCore import QCoreApplication, QPoint, QRect, Qt
 from PyQt6.QtTest import QTest
-from PyQt6.QtWidgets import QApplication
+from PyQt6.QtWidgets import QApplication, QWidget
 
+from emulators.window.start.start_window import StartWindow
 from tests.framework.window.accessibility import (
     BUTTON,
     MENU_ITEM,
@@ -119,6 +120,21 @@ def test_every_control_has_an_accessible_name(shown):
         for control in shown.keyboard.controls():
             assert any(map(str.isalpha, Accessible.of(control).name)), control
     shown.editor.remove()
+
+
+@pytest.mark.slow
+def test_every_control_of_the_start_window_has_an_accessible_name(app):
+    start = StartWindow()
+    start.show()
+    controls = [
+        widget
+        for widget in start.findChildren(QWidget)
+        if widget.focusPolicy().value & Qt.FocusPolicy.TabFocus.value
+        and widget.focusProxy() is None
+        and widget.window() is start
+    ]
+    assert start.tabs.tabBar() in controls
+    assert [control for control in controls if not Accessible.of(control).name] == []
 
 
 def test_the_tree_of_accessible_objects_has_the_step_the_buttons_and_the_menus(shown):
