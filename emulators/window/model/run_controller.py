@@ -46,8 +46,13 @@ class Walk(Navigation):
 
     def act(self, kind: str, subject: int = 0) -> None:
         """Carry out an action on a message, a device or the network."""
-        numbers = divmod(subject, LINK_BASE) if kind == "cut" else (subject,) * (kind != "swap")
-        self._do(" ".join([kind, *map(str, numbers)]))
+        if kind == "swap":
+            self._do(kind)
+        elif kind == "cut":
+            sender, receiver = divmod(subject, LINK_BASE)
+            self._do(f"cut {sender} {receiver}")
+        else:
+            self._do(f"{kind} {subject}")
 
     def deliver(self, serial: int) -> None:
         """Let a message be the next that is received, and run until it is."""

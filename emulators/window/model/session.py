@@ -248,10 +248,6 @@ class Session(QObject):
         elif self.snapshot.by_hand and not by_hand:
             self.request("restart", False, False)
 
-    def switch_clients(self) -> None:
-        """Change between automatic clients and requests by hand."""
-        self.set_clients(self.snapshot is not None and not self.snapshot.by_hand)
-
     def ask(self, question: Question) -> None:
         """Ask why; the `Questions` of the window take that up."""
         self.asked.emit(question)

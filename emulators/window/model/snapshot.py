@@ -77,7 +77,6 @@ class Snapshot:
     `refusals` says why actions on the whole run are not possible now, by their kinds.
     The clients may be `by_hand`. The run then `is_live` until it is let end, and `is_waiting` if
     only the person can make it go on.
-    A run that `has_work` has automatic clients, or takes requests.
     Play can follow the time of a run that `has_clock`; then `next_time` is that of the next step.
     """
 
@@ -105,7 +104,6 @@ class Snapshot:
     last_action: str = ""
     undone_action: str = ""
     refusals: Mapping[str, str] = field(default_factory=dict)
-    has_work: bool = False
     by_hand: bool = False
     is_live: bool = False
     is_waiting: bool = False

@@ -51,7 +51,7 @@ class SnapshotMaker:
         if stepper.ended:
             self.ends[stepper.branch.number] = stepper.position
         done = [action for action in stepper.branch.actions if action.step <= stepper.position]
-        workload, names = emulator.workload(), names_of(step.devices)
+        names = names_of(step.devices)
         return Snapshot(
             step=step,
             round=emulator.number_of_rounds,
@@ -73,7 +73,6 @@ class SnapshotMaker:
             failure_step=-1 if failure is None else failure.step,
             end=self.ends.get(stepper.branch.number, -1),
             refusals=refusals_of_run(emulator),
-            has_work=bool(workload.requests or workload.waived_properties),
             by_hand=any(action.kind == "live" for action in done),
             is_live=stepper.is_live and not stepper.ended,
             is_waiting=stepper.is_waiting,
