@@ -36,6 +36,12 @@ class Controls:
         self._timers: tuple[RunningTimer, ...] = ()
         self._is_at_request = False
 
+    def note_start(self) -> None:
+        """Look at the devices before the run begins, if a request may start it over."""
+        if self._run.workload().needs_restart:
+            with beside_run(self._run.scheduler):
+                self._refusal_finder.note_start(self._suggest())
+
     def note(self, kind: str) -> None:
         """Take note of an event, after which other values may be suggested."""
         if kind in ("request", "restart", "live", "idle") or self._is_at_request:

@@ -156,6 +156,8 @@ class Narrator(Observer, ProgramRewriter):
                 self.key_moments.watch(run)
         self._batches = Batches(run, self.scene, self._rows, self._layout, self._tracer)
         self._controls = Controls(run, self._layout.picture.hidden_timers)
+        with run.watchdog:
+            self._controls.note_start()
         self.sightings.watch(run)
         run.scheduler.after_step.append(self._after_task)
         if not self._skipped:

@@ -36,6 +36,8 @@ class SuggestedRequest(NamedTuple):
 Suggestions = Mapping[int, Sequence[SuggestedRequest]]
 """The requests of each device, by its index."""
 
+_NOT_AT_START = "the run would start over as a live one, which cannot begin with this"
+
 
 class RefusalFinder:
     """Finds the refusals of the steps of a run. Only devices that have changed are asked again."""
@@ -46,10 +48,19 @@ class RefusalFinder:
         self._by_device: dict[int, tuple[DeviceView, list[Refusal]]] = {}
         self._at_message: list[Refusal] = []
         self._last: tuple[Refusal, ...] = ()
+        self._refused_at_start: set[tuple[int, str]] = set()
 
     @cached_property
     def _workload(self) -> Workload:
         return self._run.workload()
+
+    def note_start(self, suggestions: Suggestions) -> None:
+        """Ask the devices before the run begins. A request that restarts it meets that state."""
+        for index, requests in suggestions.items():
+            device = self._run.ports[index].device
+            for name, request, values in requests:
+                if request.refuses is not None and _ask(request.refuses, device, *values):
+                    self._refused_at_start.add((index, name))
 
     def begin_step(self, device: int) -> None:
         """Ask the acting device in the state in which the user can act on it."""
@@ -97,7 +108,9 @@ class RefusalFinder:
             if goes_live and (reason := obstacles.missing_clock(run, "cannot be live")):
                 yield Refusal(index, action, reason)
             elif goes_live and workload.needs_restart:
-                continue  # the run starts over for it, so the present state does not matter
+                # The run starts over for it, so the present state does not matter.
+                if (index, name) in self._refused_at_start:
+                    yield Refusal(index, action, _NOT_AT_START, about_values=bool(values))
             elif reason := self._obstacle(port, request, uncounted_steps):
                 yield Refusal(index, action, reason)
             elif request.refuses and (reason := _ask(request.refuses, port.device, *values)):

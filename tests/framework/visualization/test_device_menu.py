@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from emulators.base.usage_error import UsageError
 from emulators.runs.run import RunConfig, in_steps
 from emulators.scenarios.actions import Action
 from emulators.visualization.device_menu import offers
@@ -50,3 +51,14 @@ def test_a_request_that_is_over_keeps_its_place_and_says_why():
         stepper.follow()
         begin = offers(lookahead.step(config, stepper, stepper.position), 0)[0]
     assert (begin.title, begin.refusal) == ("Begin the transaction", "the run has already started")
+
+
+def test_a_request_that_restarts_the_run_is_disabled_if_the_start_would_refuse_it():
+    config = RunConfig(2, "TerminatingRip", "stepping", 4, seed=1, exercises=SOLUTIONS)
+    config, stepper = in_steps(config)
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        stepper.go_to(30)
+        send = offers(lookahead.step(config, stepper, 30, hurried=True), 0)[0]
+        with pytest.raises(UsageError, match="no route"):
+            stepper.do(send.line)
+    assert "would start over" in send.refusal
