@@ -11,8 +11,9 @@ On macOS, use Cmd instead of Ctrl. The arrow keys select a device, a message or 
 Shift+Return opens the selected row of a list. In a diagram, press `+` or `-` to zoom, and Home or
 End to scroll. Escape cancels or closes whatever is in progress.
 
-These keys do the same wherever the focus is, except in text fields and forms. So on a button that has
-the focus, Shift+Return presses it, and the arrow keys move on. Shift+Tab moves the focus backward."""
+These keys do the same wherever the focus is, except in text fields and forms. So on a button
+that has the focus, Shift+Return presses it, and the arrow keys move on. Shift+Tab moves the focus
+backward."""
 _TYPING = """\
 In the terminal, press `:` first; Tab completes a command. In the window, press Ctrl+T to type
 a command. [How stepping works](stepping.md) explains rules, questions and conditions."""
