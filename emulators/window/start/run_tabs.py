@@ -42,8 +42,6 @@ class RunTabs(QTabWidget):
         self.setElideMode(Qt.TextElideMode.ElideLeft)
         self.tabCloseRequested.connect(self.close_tab)
         describe_widget(self, "Runs", "The verdict and the output of each run")
-        if (bar := self.tabBar()) is not None:
-            bar.setAccessibleName("Runs")
 
     @property
     def views(self) -> list[RunView]:

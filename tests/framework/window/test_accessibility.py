@@ -5,6 +5,7 @@ from PyQt6.QtCore import QCoreApplication, QPoint, QRect, Qt
 from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QApplication, QWidget
 
+from emulators.window.start.job_process import JobProcess
 from emulators.window.start.start_window import StartWindow
 from tests.framework.window.accessibility import (
     BUTTON,
@@ -123,15 +124,21 @@ def test_every_control_has_an_accessible_name(shown):
 
 
 @pytest.mark.slow
-def test_every_control_of_the_start_window_has_an_accessible_name(app):
+def test_every_control_of_the_start_window_has_an_accessible_name(app, monkeypatch):
+    monkeypatch.setattr(JobProcess, "start", lambda *arguments, **options: None)
     start = StartWindow()
     start.show()
+    # Qt names a tab bar after its current tab, so an empty one must be out of reach.
+    assert not start.tabs.tabBar().isVisible()
+    start.lectures.setCurrentRow(1)
+    start.watch_button.click()
+    start.show_page(start.tabs)
     controls = [
         widget
         for widget in start.findChildren(QWidget)
         if widget.focusPolicy().value & Qt.FocusPolicy.TabFocus.value
         and widget.focusProxy() is None
-        and widget.window() is start
+        and widget.isVisible()
     ]
     assert start.tabs.tabBar() in controls
     assert [control for control in controls if not Accessible.of(control).name] == []
