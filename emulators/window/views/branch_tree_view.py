@@ -34,6 +34,7 @@ from emulators.window.widgets.item_views import TallRows
 from emulators.window.widgets.theme import MARGIN, Theme
 
 _MINIATURE = QSize(260, 170)
+_WIDTH_FOR_MINIATURE = 700
 _ACROSS = 26
 """The width of a miniature, in letters."""
 _ROLE = Qt.ItemDataRole.UserRole
@@ -147,8 +148,9 @@ class HistoryView(QWidget):
         super().showEvent(event)
 
     def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
-        """Fit the small picture into the new height."""
+        """Fit the small picture into the new height, or leave a narrow view to the tree."""
         super().resizeEvent(event)
+        self.miniature.setVisible(self.width() >= _WIDTH_FOR_MINIATURE)
         self.show_miniature(self._here)
 
     def _on_current(self, item: QTreeWidgetItem | None, before: QTreeWidgetItem | None) -> None:

@@ -20,6 +20,7 @@ from PyQt6.QtCore import (
 from PyQt6.QtGui import (
     QColor,
     QFont,
+    QFontMetrics,
     QGuiApplication,
     QKeyEvent,
     QPainter,
@@ -43,7 +44,16 @@ from PyQt6.QtWidgets import (
     QWidget,
 )
 
-from emulators.window.widgets.theme import MARGIN, Theme, as_tooltip, blend, pen, text_width
+from emulators.window.widgets.theme import (
+    LEAST_TYPE,
+    MARGIN,
+    Theme,
+    as_tooltip,
+    blend,
+    pen,
+    sized,
+    text_width,
+)
 
 
 def describe_widget(widget: QWidget, name: str, description: str) -> None:
@@ -72,6 +82,8 @@ _FRAME = QSize(16, 48)
 _ENTER = (Qt.Key.Key_Return, Qt.Key.Key_Enter)
 FOCUS_MARK_WIDTH = 3
 _TAB = 4
+_TAB_PADDING = 16
+_LONGEST_PREPOSITION = 2
 _MOST_LINES = 5
 """Lines of a banner below its first one."""
 
@@ -206,24 +218,30 @@ class TextTabs(QTabWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        bar = _TextTabBar()
-        bar.setAccessibleName("Tabs")
-        self.setTabBar(bar)
+        self.setTabBar(_TextTabBar())
         self.setDocumentMode(True)
         self.setUsesScrollButtons(False)
+
+    def event(self, event: QEvent | None) -> bool:
+        """Give the tabs the smallest legible type if they have no room in larger type."""
+        if changes_room(event) and isinstance(bar := self.tabBar(), _TextTabBar):
+            font = self.font()
+            fits = bar.least_width(font) <= self.width()
+            bar.setFont(font if fits else sized(font, LEAST_TYPE))
+        return super().event(event)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         """Paint no frame."""
 
 
 class _TextTabBar(QTabBar):
-    """A tab without room for its title shows the first word of that, and is never cut."""
+    """A tab without room for its title shows one word of that, and is never cut."""
 
     def tabSizeHint(self, index: int) -> QSize:  # noqa: N802
         return self._size_for(self.tabText(index))
 
     def minimumTabSizeHint(self, index: int) -> QSize:  # noqa: N802
-        return self._size_for(self._first_word(index))
+        return self._size_for(self._short_title(index))
 
     def tabLayoutChange(self) -> None:  # noqa: N802
         if self.expanding():
@@ -233,14 +251,23 @@ class _TextTabBar(QTabBar):
         """Return as much of the title of a tab as it shows."""
         title = self.tabText(index)
         fits = self._size_for(title).width() <= self.tabRect(index).width()
-        return title if fits else self._first_word(index)
+        return title if fits else self._short_title(index)
 
-    def _first_word(self, index: int) -> str:
-        return self.tabText(index).partition(" ")[0].rstrip(",")
+    def least_width(self, font: QFont) -> int:
+        """Return the width that the short titles of all tabs need in a font."""
+        words = map(self._short_title, range(self.count()))
+        return sum(QFontMetrics(font).horizontalAdvance(word) + _TAB_PADDING for word in words)
+
+    def _short_title(self, index: int) -> str:
+        """Return the first word of a title, or "Transit" for "In transit"."""
+        first, *others = self.tabText(index).split(" ")
+        if others and len(first) <= _LONGEST_PREPOSITION:
+            return others[0].capitalize()
+        return first.rstrip(",")
 
     def _size_for(self, text: str) -> QSize:
         metrics = self.fontMetrics()
-        return QSize(metrics.horizontalAdvance(text) + 20, metrics.height() + 5)
+        return QSize(metrics.horizontalAdvance(text) + _TAB_PADDING, metrics.height() + 5)
 
     def paintEvent(self, event: QPaintEvent | None) -> None:  # noqa: N802
         colors = self.palette()

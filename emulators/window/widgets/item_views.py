@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from PyQt6.QtCore import QAbstractItemModel, QEvent, QItemSelection, QModelIndex, QSize, Qt
-from PyQt6.QtGui import QContextMenuEvent, QKeyEvent
+from PyQt6.QtGui import QContextMenuEvent, QKeyEvent, QResizeEvent
 from PyQt6.QtWidgets import (
     QAbstractItemView,
     QFrame,
@@ -23,6 +23,8 @@ _ROW = 1.35
 """The height of a row, in lines of text."""
 _LEAST_LAST = 3
 """How wide the last column is at least, in lines."""
+_NARROW = 36
+"""The width, in lines, below which columns have no room to spare for texts that may come."""
 _ENDS = (Qt.Key.Key_Home, Qt.Key.Key_End)
 
 
@@ -68,6 +70,7 @@ class TableView(QTableView):
         assert across is not None
         assert down is not None
         across.setStretchLastSection(True)
+        across.setResizeContentsPrecision(0)  # only the visible rows are measured
         across.setDefaultAlignment(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
         down.setSectionResizeMode(QHeaderView.ResizeMode.Fixed)
         down.hide()
@@ -98,6 +101,19 @@ class TableView(QTableView):
         for column, text in (*enumerate(self._widest), *self._links.items()):
             self.setColumnWidth(column, metrics.horizontalAdvance(text) + metrics.height())
         self.setColumnWidth(len(self._widest), _LEAST_LAST * metrics.height())
+
+    def resizeEvent(self, event: QResizeEvent | None) -> None:  # noqa: N802
+        """In a narrow table, fit the columns to their present texts, so that the last is seen."""
+        super().resizeEvent(event)
+        across = self.horizontalHeader()
+        assert across is not None
+        modes = QHeaderView.ResizeMode
+        is_narrow = self.width() < _NARROW * self.fontMetrics().height()
+        mode = modes.ResizeToContents if is_narrow else modes.Interactive
+        if self._widest and mode != across.sectionResizeMode(0):
+            for column in (*range(len(self._widest)), *self._links):
+                across.setSectionResizeMode(column, mode)
+            self.fit()
 
     def changeEvent(self, event: QEvent | None) -> None:  # noqa: N802
         """Adapt the columns when the font changes."""

@@ -141,3 +141,17 @@ def test_a_window_at_scale_2_shows_the_newest_pane_and_stays_on_its_screen(opene
         settled(shown.session)
         resize(shown, FRAMED)
         assert panes[name].isVisible()
+
+
+@pytest.mark.slow
+def test_narrow_lists_show_the_branches_and_the_texts_of_messages(opened):
+    shown = opened()
+    go_to(shown, 2)
+    resize(shown, FRAMED)
+    shown.show_panel("History")
+    resize(shown, FRAMED)
+    tree = shown.panels.history.tree
+    assert tree.columnWidth(0) < tree.width()
+    shown.show_queue()
+    resize(shown, FRAMED)
+    assert shown.panels.transit.horizontalScrollBar().maximum() == 0
