@@ -6,7 +6,8 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT))
+# This folder must leave the path, or its lectures.py would hide the lectures of the course.
+sys.path[0] = str(ROOT)
 
 from emulators.bootstrap.dependencies import ensure
 
