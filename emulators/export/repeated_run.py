@@ -16,6 +16,7 @@ from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.recording_header import with_recorded_checks, with_recorded_violation
 from emulators.runs.recording_reader import raise_if_damaged, read_recording
+from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.runs.run import Result, config_of, prepared
 from emulators.simulation.garbage_collection import rare_garbage_collection
 from emulators.stand_ins.loader import ProgramCode
@@ -78,6 +79,8 @@ def repeated(
     that has run before, whatever its files say by now.
     """
     recorder = RunRecorder(most=most, explains=True)
+    if runs_reference_solution(config):
+        recorder.quote_no_conditions()
     if not for_page:
         recorder.leave_out_devices()
     if for_text:

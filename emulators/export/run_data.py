@@ -97,6 +97,10 @@ class RunRecorder(Observer, ProgramRewriter):
             lambda file: Path(file).resolve() in shown or Path(file).parent.resolve() in shown
         )
 
+    def quote_no_conditions(self) -> None:
+        """Give only the reasons for which the lecture has words."""
+        self._narrator.may_quote_code = False
+
     def name_no_attributes(self) -> None:
         """Keep the names of the program's attributes out of the sentences."""
         self._narrator.names_attributes = False

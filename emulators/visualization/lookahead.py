@@ -22,6 +22,7 @@ from emulators.base.usage_error import UsageError
 from emulators.events.model import Trace, is_step_event
 from emulators.runs.config import RunConfig
 from emulators.runs.prepared_run import Result, Run
+from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stand_ins.output_capture import listening_to_output, suppress_output
@@ -193,6 +194,7 @@ class Lookahead:
             self._end_copy()
             self._begin_at(stepper, number - before)
             narrator = Narrator(self.student_calls)
+            narrator.may_quote_code = not runs_reference_solution(config)
             narrator.wanted = lambda step: step >= self._first_seen
             emulator = stepper.new_emulator(narrator)
             self._narrator, self._emulator = narrator, emulator

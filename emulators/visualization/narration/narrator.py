@@ -80,7 +80,8 @@ class Narrator(Observer, ProgramRewriter):
 
     Unless it only hears of the events afterward, it `traces` the steps that are seen closely. That
     tells the effects of messages apart, and gives reasons if it `explains`. Only if it
-    `names_attributes` does a sentence say which of them have changed.
+    `names_attributes` does a sentence say which of them have changed, and only if it
+    `may_quote_code` is a condition of the program ever shown as a reason.
     """
 
     def __init__(
@@ -96,6 +97,7 @@ class Narrator(Observer, ProgramRewriter):
         self.closely: Callable[[int], bool] = lambda number: True
         self.roughly: Callable[[int], bool] = lambda number: False
         self.names_attributes = True
+        self.may_quote_code = True
         self._explains = explains
         self._traces = traces
         self._skipped = skipped
@@ -391,7 +393,7 @@ class Narrator(Observer, ProgramRewriter):
         if self._explains:
             if self._reasons is None:
                 self._reasons = ReasonFinder(
-                    tracer, tracer.effects, self._layout, self.looks.is_shown
+                    tracer, tracer.effects, self._layout, self.looks.is_shown, self.may_quote_code
                 )
             self._reasons.receives(event.step, cause, frames)
 

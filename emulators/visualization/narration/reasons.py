@@ -44,7 +44,8 @@ class Silence(NamedTuple):
 class ReasonFinder:
     """Finds the reasons for the messages that one device receives, from the first until it waits.
 
-    Only conditions in a file that `is_shown` are used.
+    Only conditions in a file that `is_shown` are used. Unless it `may_quote_code`, a condition is
+    no reason if the lecture has no words for it.
     """
 
     def __init__(
@@ -53,11 +54,13 @@ class ReasonFinder:
         effects: Effects,
         layout: LectureLayout,
         is_shown: Callable[[str], bool],
+        may_quote_code: bool,
     ) -> None:
         self._history = history
         self._effects = effects
         self._layout = layout
         self._is_shown = is_shown
+        self._may_quote_code = may_quote_code
         self._start = len(history.executions)
         self._traced_since = self._start
         """The first execution since the tracer last woke up. Between earlier ones are gaps."""
@@ -226,7 +229,10 @@ class ReasonFinder:
     def _format(self, test: Execution) -> Reason:
         if test.cause.device is None or not self._is_shown(test.statement.function.file):
             return NO_REASON
-        return format_reason(facts_of(test), test.cause.device, self._layout)
+        reason = format_reason(facts_of(test), test.cause.device, self._layout)
+        if reason.quotes_code and not self._may_quote_code:
+            return NO_REASON
+        return reason
 
 
 def _sender(cause: Cause) -> int:

@@ -13,6 +13,7 @@ from emulators.runs.run import RunConfig, in_steps, prepared
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.narration import receive_batch, step_tracer
 from tests.framework.export.told_runs import words
+from tests.running import SOLUTIONS
 
 NO_ANSWER = "Device 1 does not answer Ask(term=3)"
 PROGRAM = """
@@ -265,3 +266,19 @@ def test_an_endless_recursion_is_shown_as_it_fails_in_a_plain_run(program):
     with prepared(config, quiet=True) as run:
         (failure,) = run.go().failures
     assert failure.problem in run_again(config)[0]["end"]["text"]
+
+
+@pytest.mark.parametrize("is_reference", [False, True])
+def test_a_condition_of_a_reference_solution_is_never_quoted(tmp_path, is_reference):
+    source = (SOLUTIONS / "exercise2.py").read_text(encoding="utf-8")
+    if not is_reference:
+        source += "# My own work.\n"
+    (tmp_path / "exercise2.py").write_text(source, encoding="utf-8")
+    config = RunConfig(2, "TerminatingRip", "async", 3, seed=2, exercises=tmp_path)
+    data, _ = run_again(config, for_text=False, with_code=False)
+    config, stepper = in_steps(config)
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        steps = [lookahead.step(config, stepper, number) for number in range(30)]
+    texts = [words(step.sentence) + words(step.above) for step in steps]
+    assert any("reports == " in text for text in texts) != is_reference
+    assert ("Because reports == " in str(data)) != is_reference
