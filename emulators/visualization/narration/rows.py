@@ -140,6 +140,8 @@ class EventRows:
             marks = self._looks.marks_of_message(open_envelope(envelope)) if has_marks else ()
         except (Exception, Unresponsive) as error:
             return f"<{kind.__name__}: {error}>", ()
+        if not any(map(str.isalpha, text)):  # "sends 0 to device 1" does not say what is sent
+            text = f"{kind.__name__.removesuffix('Message') or kind.__name__} {text}"
         return text, marks
 
     def _note_miners(self, envelope: RawEnvelope) -> None:
