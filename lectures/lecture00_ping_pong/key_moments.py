@@ -4,8 +4,16 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
+from typing import NamedTuple
 
-from emulators.api.lectures import Event, KeyMoments, Turn
+from emulators.api.lectures import Envelope, Event, KeyMoments, Turn
+
+
+class _Route(NamedTuple):
+    """Where a ping has started, and how many hops it has made when it arrives."""
+
+    origin: int
+    hops: int
 
 
 class PingMoments(KeyMoments):
@@ -15,8 +23,8 @@ class PingMoments(KeyMoments):
         self._pinged: defaultdict[int, set[int]] = defaultdict(set)
         self._unanswered: defaultdict[int, set[int]] = defaultdict(set)
         self._reached: set[tuple[int, int]] = set()  # sender and receiver of pings that arrived
-        self._hops: dict[int, tuple[int, int]] = {}
-        """For each device: where the ping that it got has started, and how many hops it took."""
+        self._arrived: dict[int, _Route] = {}  # the last ping of each device
+        self._in_transit: dict[int, _Route] = {}  # by the serial number of a ping
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
         """Follow the pings and pongs of a turn."""
@@ -26,22 +34,31 @@ class PingMoments(KeyMoments):
             envelope = event.envelope
             is_ping = envelope.field("is_ping")
             if event.kind == "send" and is_ping:
-                self._pinged[turn.actor].add(envelope.destination)
-                self._unanswered[turn.actor].add(envelope.destination)
+                self._send_ping(turn.actor, envelope)
             elif event.kind == "receive":
                 receive = self._receive_ping if is_ping else self._receive_pong
-                if sentence := receive(turn.actor, envelope.sender):
+                if sentence := receive(turn.actor, envelope):
                     yield event, sentence
 
-    def _receive_ping(self, device: int, sender: int) -> str:
-        self._reached.add((sender, device))
-        origin, hops = self._hops.get(sender, (sender, 0))
-        if origin == device:
-            return f"the ping is back at device {device}, after {hops + 1} hops" if hops else ""
-        self._hops[device] = (origin, hops + 1)
+    def _send_ping(self, device: int, ping: Envelope) -> None:
+        self._pinged[device].add(ping.destination)
+        self._unanswered[device].add(ping.destination)
+        origin, hops = self._arrived.get(device, _Route(device, 0))
+        self._in_transit[ping.serial] = _Route(origin, hops + 1)
+
+    def _receive_ping(self, device: int, ping: Envelope) -> str:
+        self._reached.add((ping.sender, device))
+        route = self._in_transit.pop(ping.serial, None)
+        if route is None:
+            return ""
+        if route.origin != device:
+            self._arrived[device] = route
+        elif route.hops > 1:
+            return f"the ping is back at device {device}, after {route.hops} hops"
         return ""
 
-    def _receive_pong(self, device: int, sender: int) -> str:
+    def _receive_pong(self, device: int, pong: Envelope) -> str:
+        sender = pong.sender
         unanswered = self._unanswered[device]
         if sender not in unanswered or (device, sender) not in self._reached:
             return ""

@@ -58,7 +58,7 @@ class _Stamps:
     def _add(self, event: Event) -> bool:
         """Add an event. Return whether its message is concurrent with the device's last event."""
         own = self._past_of_device[event.device]
-        carried = self._past_of_message.get(event.envelope.serial, 0)
+        carried = self._past_of_message.pop(event.envelope.serial, 0)
         both = own | carried
         self._past_of_device[event.device] = both | (1 << self._events)
         self._events += 1

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
-from emulators.api.lectures import Event, KeyMoments, Turn, peek
+from emulators.api.lectures import Event, KeyMoments, Turn, peek, words
 
 Moments = Iterator[tuple[Event, str]]
 
@@ -37,6 +38,7 @@ class MutexMoments(KeyMoments):
         self._askers: list[int] = []  # that wait for the token, in the order of their requests
         self._token_queue: list[int] = []  # as the token was last sent
         self._has_heard_larger: set[int] = set()  # in a bully election
+        self._voting = _Voting()
 
     def read(self, device: Any) -> _State:
         """Return a device's queue, and whether it leads."""
@@ -53,6 +55,8 @@ class MutexMoments(KeyMoments):
     def _choose_describer(self, device: object) -> Callable[[Turn], Moments]:
         if peek.is_a(device, "SuzukiKasami"):
             return self._describe_token
+        if peek.is_a(device, "Maekawa"):
+            return self._voting.describe
         if peek.is_a(device, "Coordinator"):
             return _describe_grant
         if peek.is_a(device, "ChangRoberts"):
@@ -100,6 +104,57 @@ class MutexMoments(KeyMoments):
             yield turn.last, f"device {actor} becomes the leader: it has the largest index"
         elif actor not in self._has_heard_larger:
             yield turn.last, f"device {actor} becomes the leader: no larger device has answered"
+
+
+class _Voting:
+    """Follows the votes of Maekawa's algorithm, to find devices that wait for each other."""
+
+    def __init__(self) -> None:
+        self._holders: dict[int, int] = {}  # by voter: who has its vote, and has not entered yet
+        self._queues: dict[int, list[int]] = {}  # by voter
+        self._is_stuck = False  # as the last key moment says
+
+    def describe(self, turn: Turn) -> Moments:
+        voter = turn.actor
+        self._queues[voter] = turn.after.waiting
+        grants = _of_type(turn.sent(), "GRANT")
+        if grants:
+            self._holders[voter] = grants[-1].envelope.destination
+        if turn.of_kind("enter") or turn.of_kind("crash"):
+            self._is_stuck = False
+            holders = self._holders.items()
+            self._holders = {other: holder for other, holder in holders if holder != turn.actor}
+            yield from _describe_entry(turn)
+            return
+
+        changes = grants or _of_type(turn.received(), "REQUEST")
+        if not changes or self._is_stuck or voter not in self._holders:
+            return
+        if circle := self._circle_through(voter):
+            self._is_stuck = True
+            # It is not called a deadlock, because a student's voters may ask for their votes back.
+            other = "the other" if len(circle) == 2 else "another of them"
+            yield changes[-1], f"{words.devices(circle)} each wait for a vote that {other} has"
+
+    def _circle_through(self, voter: int) -> list[int]:
+        """Return devices that wait for each other, one of them for the vote of this voter."""
+        holder = self._holders[voter]
+        chains = deque([[waiter] for waiter in self._queues[voter] if waiter != holder])
+        visited = set(self._queues[voter])
+        while chains:
+            chain = chains.popleft()
+            for waiter in self._waiting_for(chain[-1]):
+                if waiter == holder:
+                    return sorted([*chain, holder])
+                if waiter not in visited:
+                    visited.add(waiter)
+                    chains.append([*chain, waiter])
+        return []
+
+    def _waiting_for(self, device: int) -> Iterator[int]:
+        for voter, holder in self._holders.items():
+            if holder == device:
+                yield from self._queues[voter]
 
 
 def _describe_ring_election(turn: Turn) -> Moments:

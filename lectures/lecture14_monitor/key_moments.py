@@ -22,6 +22,7 @@ class MonitorMoments(KeyMoments):
 
     def __init__(self) -> None:
         self._in_transit: dict[int, _Monitor] = {}  # by the serial number of the token's message
+        self._last_task: tuple[int, _Monitor] | None = None  # its device, and the state it left
 
     def read(self, device: Any) -> _Monitor:
         """Return a device's copy of the state, and how often its predicate has been false."""
@@ -33,10 +34,14 @@ class MonitorMoments(KeyMoments):
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
         """Report what a device does when the token arrives."""
+        if peek.is_a(turn.device, "SafeMonitorDevice") and not turn.received("MonitorToken"):
+            yield from self._describe_safe_monitor(turn)
+        if turn.of_kind("enter"):
+            self._last_task = (turn.actor, turn.after)
         for event in turn.received("MonitorToken"):
             brought = self._in_transit.pop(event.envelope.serial, None)
             if turn.after.false_predicates > turn.before.false_predicates:
-                yield event, f"device {turn.actor} has the token, but must wait: {_obstacle(turn)}"
+                yield event, _describe_wait(turn)
             elif brought is not None and turn.of_kind("enter"):
                 sentence = _describe_task(turn, brought, event.envelope.sender)
                 if sentence:
@@ -44,6 +49,28 @@ class MonitorMoments(KeyMoments):
         for event in turn.sent("MonitorToken"):
             if _carries(event.envelope.field("state"), turn.after):
                 self._in_transit[event.envelope.serial] = turn.after
+
+    def _describe_safe_monitor(self, turn: Turn) -> Iterator[tuple[Event, str]]:
+        """Compare a task with the one before it, because the token may have any form here."""
+        entries = turn.of_kind("enter")
+        if turn.after.false_predicates > turn.before.false_predicates and not entries:
+            yield turn.last, _describe_wait(turn)
+        if not entries or self._last_task is None:
+            return
+        previous, left = self._last_task
+        if previous == turn.actor:
+            return
+        counter = turn.after.counter
+        follows_on = left.counter is None or counter == left.counter + 1
+        if counter is not None and counter == left.counter:
+            again = f"device {turn.actor} makes the count {counter} again"
+            yield entries[0], f"{again}: the update of device {previous} is lost"
+        elif follows_on and (sentence := _describe_task(turn, left, previous)):
+            yield entries[0], sentence
+
+
+def _describe_wait(turn: Turn) -> str:
+    return f"device {turn.actor} has the token, but must wait: {_obstacle(turn)}"
 
 
 def _carries(data: object, monitor: _Monitor) -> bool:

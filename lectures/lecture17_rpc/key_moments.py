@@ -79,6 +79,8 @@ class RpcMoments(KeyMoments):
         announcements = turn.sent("ViewIs")
         if old is None or new is None or old == new or not announcements:
             return
+        if any(ping.envelope.sender == old for ping in turn.received("Ping")):
+            return  # so silence is not the reason
         silence = turn.last.seconds - self._last_pings.get(old, 0.0)
         reason = f"no ping from device {old} for {silence:.1f} s"
         yield announcements[-1], f"device {new} becomes the primary: {reason}"

@@ -14,11 +14,12 @@ Moments = Iterator[tuple[Event, str]]
 
 
 class _Server(NamedTuple):
-    """The state of a server. The committed part of its log is left out, since it keeps growing."""
+    """The state of a server. Most committed entries are left out, since they keep growing."""
 
     is_leader: bool
     term: int
     commit_index: int
+    last_committed: Entry | None
     uncommitted: list[Any]
 
 
@@ -46,7 +47,9 @@ def _read_server(device: object) -> _Server | None:
     role = peek.attribute(device, "role")
     is_leader = str(getattr(role, "name", role)).lower() == "leader"
     commit_index = peek.attribute(device, "commit_index", int) or 0
-    return _Server(is_leader, term, commit_index, _entries_after(device, commit_index))
+    last_committed = _entry_at(device, commit_index)
+    uncommitted = _entries_after(device, commit_index)
+    return _Server(is_leader, term, commit_index, last_committed, uncommitted)
 
 
 class RaftMoments(KeyMoments):
@@ -72,7 +75,9 @@ class RaftMoments(KeyMoments):
             return
         yield from self._describe_election(turn)
         yield from self._describe_commit(turn)
+        yield from _describe_hasty_commit(turn)
         yield from self._describe_overwriting(turn)
+        yield from _describe_lost_commit(turn)
 
     def _describe_election(self, turn: Turn) -> Moments:
         before = turn.before
@@ -81,22 +86,25 @@ class RaftMoments(KeyMoments):
         for vote in turn.received("Vote"):
             if vote.envelope.field("granted") and vote.envelope.field("term") == after.term:
                 self._voters[turn.actor, after.term].add(vote.envelope.sender)
-        if not receipts or before.is_leader == after.is_leader:
+        if before.is_leader == after.is_leader:
             return
         if after.is_leader:
-            yield receipts[-1], self._explain_victory(turn)
-        elif after.term > before.term:
+            yield receipts[-1] if receipts else turn.events[0], self._explain_victory(turn)
+        elif receipts and after.term > before.term:
             reason = f"it led term {before.term}, and now sees term {after.term}"
             yield receipts[-1], f"device {turn.actor} steps down: {reason}"
 
     def _explain_victory(self, turn: Turn) -> str:
         term = turn.after.term
-        wins = f"device {turn.actor} wins term {term}"
+        votes = len(self._voters[turn.actor, term] | {turn.actor})
+        is_elected = votes > 1 or bool(turn.received("Vote")) or not turn.device.others
+        wins = f"device {turn.actor} {'wins' if is_elected else 'claims'} term {term}"
         for index in turn.device.others:
             rival = _read_server(turn.devices[index])
             if rival and rival.is_leader and rival.term < term and index not in turn.crashed:
                 return f"{wins}, but device {index} still acts as leader of term {rival.term}"
-        votes = len(self._voters[turn.actor, term] | {turn.actor})
+        if not is_elected:
+            return f"{wins} and leads, although no other server has voted for it"
         return f"{wins} with the votes of {votes} of {len(turn.device.servers)} servers"
 
     def _describe_commit(self, turn: Turn) -> Moments:
@@ -155,3 +163,30 @@ class RaftMoments(KeyMoments):
             if reachable == len(servers) // 2 and copies <= reachable:
                 reaches = f"it reaches only {reachable} of {len(servers)} servers"
                 yield loss, f"device {sender} cannot commit {entry} for now: {reaches}"
+
+
+def _describe_hasty_commit(turn: Turn) -> Moments:
+    """Say that a leader commits an entry in the very turn in which it appends it."""
+    previous_length = turn.before.commit_index + len(turn.before.uncommitted)
+    entry = turn.after.last_committed
+    if entry is None or turn.after.commit_index <= previous_length:
+        return
+    if turn.before.is_leader and turn.after.is_leader and turn.device.others:
+        event = (turn.received() or turn.events)[-1]
+        yield event, f"device {turn.actor} commits {entry} before any other server has it"
+
+
+def _describe_lost_commit(turn: Turn) -> Moments:
+    """Say that the last entry which a server has committed is no longer in its log."""
+    old = turn.before.last_committed
+    index = turn.before.commit_index
+    receipts = turn.received("AppendEntries")
+    is_in_snapshot = index <= (peek.attribute(turn.device, "snapshot_index", int) or 0)
+    if old is None or not receipts or is_in_snapshot:
+        return
+    new = _entry_at(turn.device, index)
+    if new is None:
+        yield receipts[-1], f"device {turn.actor} drops {old}, although it had committed it"
+    elif new.term != old.term:
+        replaces = f"device {turn.actor} replaces {old} with {new}"
+        yield receipts[-1], f"{replaces}, although it had committed {old}"

@@ -30,6 +30,7 @@ class CommitMoments(KeyMoments):
         self._decision = ""  # the first that the coordinator has sent
         self._has_restarted = False  # the coordinator, since it last sent a decision
         self._blocked_banks: set[int] = set()
+        self._decisions_in_transit: dict[int, int] = {}  # the receivers, by serial number
 
     def read(self, device: Any) -> bool:
         """Return whether a device is a bank whose account is locked."""
@@ -37,12 +38,19 @@ class CommitMoments(KeyMoments):
 
     def describe(self, turn: Turn) -> Moments:
         """Yield the key moments of the coordinator or of a bank."""
+        self._follow_decisions(turn)
         if turn.actor == COORDINATOR:
             yield from self._describe_decision(turn)
-            yield from _describe_crash(turn)
+            yield from self._describe_crash(turn)
         else:
             yield from self._describe_blocking(turn)
             yield from self._describe_release(turn)
+
+    def _follow_decisions(self, turn: Turn) -> None:
+        for send in turn.sent("Decision"):
+            self._decisions_in_transit[send.envelope.serial] = send.envelope.destination
+        for event in turn.received() + turn.of_kind("lose"):
+            self._decisions_in_transit.pop(event.envelope.serial, None)
 
     def _describe_decision(self, turn: Turn) -> Moments:
         if turn.sent("Prepare"):
@@ -83,8 +91,8 @@ class CommitMoments(KeyMoments):
         if not questions or not turn.after or COORDINATOR not in turn.crashed:
             return
         asked = {question.envelope.destination for question in questions} - turn.crashed
-        uncertain = _uncertain_banks(turn)
-        if turn.actor in self._blocked_banks or not asked.issubset(uncertain):
+        uncertain = self._uncertain_banks(turn)
+        if turn.actor in self._blocked_banks or not {turn.actor, *asked}.issubset(uncertain):
             return
         self._blocked_banks.update(uncertain)
         if len(uncertain) == 1:
@@ -107,19 +115,18 @@ class CommitMoments(KeyMoments):
                 reason = f"device {sender} tells it to {outcome}"
                 yield decision, f"device {turn.actor} need not wait for the coordinator: {reason}"
 
+    def _describe_crash(self, turn: Turn) -> Moments:
+        for crash in turn.of_kind("crash"):
+            if uncertain := self._uncertain_banks(turn):
+                verb = "is" if len(uncertain) == 1 else "are"
+                banks = _name_banks(uncertain, turn)
+                yield crash, f"the coordinator crashes: {banks} {verb} uncertain and must wait"
 
-def _uncertain_banks(turn: Turn) -> list[int]:
-    """Return the banks that are up, have voted yes, and do not know the decision."""
-    return [
-        index
-        for index, device in enumerate(turn.devices)
-        if _is_uncertain(device) and index not in turn.crashed
-    ]
-
-
-def _describe_crash(turn: Turn) -> Moments:
-    for crash in turn.of_kind("crash"):
-        if uncertain := _uncertain_banks(turn):
-            verb = "is" if len(uncertain) == 1 else "are"
-            banks = _name_banks(uncertain, turn)
-            yield crash, f"the coordinator crashes: {banks} {verb} uncertain and must wait"
+    def _uncertain_banks(self, turn: Turn) -> list[int]:
+        """Return the uncertain banks that are up, and to which no decision is on its way."""
+        excluded = turn.crashed.union(self._decisions_in_transit.values())
+        return [
+            index
+            for index, device in enumerate(turn.devices)
+            if _is_uncertain(device) and index not in excluded
+        ]

@@ -65,7 +65,8 @@ class ReplicaMoments(KeyMoments):
         self._updates: list[_Update] = []
         self._known: defaultdict[int, Knowledge] = defaultdict(frozenset)  # by replica
         self._in_transit: dict[int, Knowledge] = {}  # by the serial of a message
-        self._is_certain = True  # after a crash, nobody knows what a replica has forgotten
+        self._is_certain = True
+        """False after a crash, which loses updates, or a student's message, which may carry any."""
         self._do_all_agree = False  # as the last key moment says
         self._winning_element: Any = None  # of the last add that has won since all agreed
 
@@ -89,7 +90,8 @@ class ReplicaMoments(KeyMoments):
         known_before = self._known[replica]
         for event in turn.events:
             known = self._known[replica]
-            if event.kind == "crash":
+            is_foreign = event.kind == "receive" and not event.envelope.is_a("State")
+            if event.kind == "crash" or is_foreign:
                 self._is_certain = False
             elif event.kind == "invoke":
                 yield from self._describe_operation(event)

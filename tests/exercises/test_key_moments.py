@@ -1,4 +1,4 @@
-"""What lectures 4, 6, 11, 13, 18, 19 and 20 say at their key moments, and when they say nothing."""
+"""What the lectures say at the key moments of live runs, and when they say nothing."""
 
 from contextlib import closing
 
@@ -49,6 +49,21 @@ def test_the_token_says_why_it_overtakes_an_earlier_request():
         "Device 3 gets the token: it has asked, and device 0 is not using it",
         "Device 2 asked first, but device 1 gets the token: its index is lower",
         "Device 2 gets the token: it is first in the token's queue",
+    ]
+
+
+def test_maekawa_names_the_devices_that_wait_for_each_other():
+    requests = ("hold from 0 to 1", "request 0 enter", "request 1 enter", 8, "release", 20)
+    assert key_moments(solved(4, "Maekawa", "sync", 2), *requests) == [
+        "Devices 0 and 1 each wait for a vote that the other has"
+    ]
+
+
+def test_maekawa_finds_no_circle_where_one_device_only_waits_for_another():
+    requests = ("request 0 enter", 12, "request 3 enter", 60)
+    assert key_moments(solved(4, "Maekawa", "sync", 4), *requests) == [
+        "Device 0 enters: it has all 3 votes of its voting set",
+        "Device 3 enters: it has all 3 votes of its voting set",
     ]
 
 
@@ -121,6 +136,26 @@ def test_a_stale_leader_cannot_commit_and_loses_its_entry():
     ]
 
 
+@pytest.mark.slow
+def test_a_log_without_majorities_loses_a_committed_entry():
+    stale = (6, "partition 0", "request 0 submit X", 14)
+    actions = (*stale, "request 1 submit Y", 8, "heal", 16)
+    moments = key_moments(solved(18, "Naive", "async", 5), *actions)
+    assert moments[:3] == [
+        "Server 0 claims term 1 and leads, although no other server has voted for it",
+        "Server 0 commits X before any other server has it",
+        "Server 1 claims term 2, but server 0 still acts as leader of term 1",
+    ]
+    assert moments[-1] == "Server 0 replaces X with Y, although it had committed X"
+
+
+def test_a_bank_is_not_blocked_while_the_decision_is_on_its_way():
+    actions = ("request 0 begin", 9, "hold Decision", 8, "crash 0", 12)
+    assert key_moments(solved(19, "TwoPhaseCommit", "async", 4), *actions) == [
+        "The coordinator decides to commit: every bank has voted yes"
+    ]
+
+
 def test_two_phase_commit_says_why_it_blocks():
     actions = ("request 0 begin", 9, "crash 0", 8, "restart 0", 6)
     assert key_moments(solved(19, "TwoPhaseCommit", "async", 4), *actions) == [
@@ -157,3 +192,14 @@ def test_paxos_suggests_the_value_that_a_device_prefers():
         step = lookahead.step(config, stepper, 0)
     roles = [mark.text for view in step.devices for mark in view.marks if mark.kind == "role"]
     assert roles == [f"prefers {request.values[0]}" for request in step.requests]
+
+
+def test_a_message_whose_label_is_only_a_value_is_named_by_its_class(tmp_path):
+    source = (PROJECT_ROOT / "exercises" / "exercise4.py").read_text(encoding="utf-8")
+    numbered = source.replace("self._type = message_type", "self._type = 0")
+    assert numbered != source
+    (tmp_path / "exercise4.py").write_text(numbered, encoding="utf-8")
+    config, stepper = in_steps(RunConfig(4, "TokenRing", "sync", 3, 1, tmp_path))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        lookahead.step(config, stepper, 3)
+        assert next(row.text for row in lookahead.rows if row.kind == "send") == "Mutex 0"

@@ -50,6 +50,8 @@ def mistake(lecture, name, folder):
         (7, "Bully", 4, "Device 3 becomes the leader: no device is larger"),
         (7, "BullyWithLateFailure", 4, "Device 2 starts again: device 3 answered, but no leader"),
         (14, "MonitorDevice", 3, "brings the count 1 from device 0, and device 1 makes it 2"),
+        (14, "SafeMonitorDevice", 3, "the count 1 from device 0, and device 2 makes it 2"),
+        (14, "SafeBoundedBuffer", 3, "takes item 1: the buffer has come with the token"),
         (14, "ReadersWriters", 3, "must wait: its condition is false"),
     ],
 )
@@ -97,3 +99,29 @@ def test_a_duplicate_from_the_network_is_recognized(algorithm, ending):
 )
 def test_an_unfinished_template_has_no_key_moments(lecture, algorithm, devices):
     assert key_moments(lecture, algorithm, devices, EXERCISES) == []
+
+
+PINGS = """
+from exercises.demo import PingMessage, PingPong
+
+class Ring(PingPong):
+    def run(self):
+        if self.index > 0:
+            self.medium.wait_for_message()
+        self.medium.send(PingMessage(self.index, (self.index + 1) % 3, True))
+        self.medium.wait_for_message(timeout=5)
+
+class AllAtOnce(PingPong):
+    def run(self):
+        self.medium.send(PingMessage(self.index, (self.index + 1) % 3, True))
+        self.medium.wait_for_message()
+"""
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "sentences"),
+    [("Ring", ["The ping is back at device 0, after 3 hops"]), ("AllAtOnce", [])],
+)
+def test_only_a_ping_that_is_passed_on_comes_back(algorithm, sentences, tmp_path):
+    (tmp_path / "demo.py").write_text(PINGS, encoding="utf-8")
+    assert key_moments(0, algorithm, 3, tmp_path) == sentences
