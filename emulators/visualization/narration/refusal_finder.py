@@ -81,10 +81,12 @@ class RefusalFinder:
             refusals = [refusal for refusal in refusals if not refusal.about_values]
         for index in suggestions:
             refusals += self._of_device(views[index])
-        if len(views) <= MOST_INSPECTED:
+        has_ended = bool(self._run.scheduler.stop_reason)
+        # A run that has ended may be closed already, and closing it ends the waits of its devices.
+        if len(views) <= MOST_INSPECTED and not has_ended:
             refusals += self._of_timeouts()
         refusals += self._of_pauses()
-        if self._run.scheduler.stop_reason:  # at the end, an action is taken at the step before
+        if has_ended:  # at the end, an action is taken at the step before
             refusals += [refusal for refusal in self._last if refusal not in refusals]
         if tuple(refusals) != self._last:  # equal steps share one object, which is stored once
             self._last = tuple(refusals)
