@@ -208,7 +208,7 @@ def _describe_condition(reason: Reason) -> Sentence:
 
 
 def _with_receipt(outcome: Sentence, receipt: EventRow, names: Names) -> Sentence:
-    """Turn "Bank 1 aborts" into "Bank 1 receives Abort and aborts", if that fits into a line."""
+    """Turn "Node 1 aborts" into "Node 1 receives Abort and aborts", if that fits into a line."""
     subject, *predicate = outcome
     is_about_receiver = subject.device == receipt.device and plain(predicate).startswith(" ")
     if not is_about_receiver or any(part.is_message for part in outcome):
