@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache
 
 from msgspec import Struct
@@ -120,10 +120,10 @@ def illustrated(story: Story) -> Story:
     starts = [arrow.start for arrow in arrows]
     ends = sorted(arrow.end for arrow in arrows if arrow.end is not None)
     boards, rows, count = Boards(story.steps), story.rows, len(story.steps[-1].devices)
-    labels_of, failing = cache(lines_of_lights), next(filter(is_headline, story.steps), None)
+    failing = next(filter(is_headline, story.steps), None)
     return replace(
         story,
-        labels=tuple(labels_of(step.lights, step.is_end) for step in story.steps),
+        labels=tuple(_indicators(story.steps)),
         headed=failing and headed_by_failure(failing, rows),
         boards=tuple(
             boards.of(
@@ -138,6 +138,16 @@ def illustrated(story: Story) -> Story:
             None if row.source is None else pill_of(row.text, row.marks, count) for row in rows
         ),
     )
+
+
+def _indicators(steps: Iterable[Step]) -> Iterator[list[list[Label]]]:
+    """Yield the wordings of each step's indicator. A failure is too large for a cache key."""
+    cached_lines = cache(lines_of_lights)
+    for step in steps:
+        if step.failure is None:
+            yield cached_lines(step.lights, step.is_end)
+        else:
+            yield lines_of_lights(step.lights, step.is_end, step.failure)
 
 
 def _excerpts(steps: Iterable[Step], files: Mapping[str, str]) -> tuple[Excerpt, ...]:

@@ -5,12 +5,16 @@ import { button, find, make } from "./elements";
 import type { Menu } from "./menu";
 import { SIGNS } from "./names";
 
+export function hasSameIndicator(a: Step, b: Step): boolean {
+  return a.lights === b.lights && a.failure === b.failure && a.is_end === b.is_end;
+}
+
 /** Show the longest of some `wordings` that has room. In the list, a violated property leads to the step of its violation. */
-export function showLights({ lights, is_end }: Step, wordings: Label[][], menu: Menu, go: (step: number) => void): void {
+export function showLights(step: Step, wordings: Label[][], menu: Menu, go: (step: number) => void): void {
   const line = find("#lights");
   const hadFocus = line.contains(document.activeElement);
   const openList = () => {
-    const items = [...lights].sort((a, b) => rank(a) - rank(b)).map((light) => itemOf(light, is_end, go));
+    const items = listedLights(step).map((light) => itemOf(light, step.is_end, go));
     menu.open(line.getBoundingClientRect(), ["Properties"], [make("ul", "", ...items)]);
   };
   const itemOfLabel = ({ text, tone }: Label) => {
@@ -23,6 +27,14 @@ export function showLights({ lights, is_end }: Step, wordings: Label[][], menu: 
     if (line.scrollWidth <= line.clientWidth) break;
   }
   if (hadFocus) line.querySelector("button")?.focus();
+}
+
+/** Return the properties, the worst first. A failure that none of them has noticed, such as an exception, leads the list. */
+function listedLights({ lights, failure }: Step): Light[] {
+  const sorted = [...lights].sort((a, b) => rank(a) - rank(b));
+  if (!failure || sorted[0]?.holds === false) return sorted;
+  const text = failure.sentence.map((part) => part.text).join("");
+  return [{ name: failure.title, title: failure.title, holds: false, step: failure.step, text }, ...sorted];
 }
 
 const rank = ({ holds, outcome }: Light) => (holds === false ? 0 : outcome ? 1 : 2);

@@ -1,12 +1,12 @@
 /** The player: one place in a story, the ways to move it, and what the page shows there. */
 
 import { Clock } from "./clock";
-import { type Caption, type DeviceView, type Light, NOBODY, type Step, type Story } from "./description";
+import { type Caption, type DeviceView, NOBODY, type Step, type Story } from "./description";
 import { showCode, showEvents, showState } from "./details";
 import { find } from "./elements";
 import { Footer } from "./footer";
 import { showCaption, showHeadline, showKeyMoment } from "./headline";
-import { showLights } from "./lights";
+import { hasSameIndicator, showLights } from "./lights";
 import { Menu } from "./menu";
 import { type Clicks, NetworkView, type Target } from "./network";
 import { Run } from "./run";
@@ -45,7 +45,8 @@ export class Player implements Clicks, WhyClicks {
   /** The simulated time that Play has reached, while it follows that. */
   private time: number | null = null;
   protected isAnswered = false;
-  private lights: Light[] | null = null;
+  /** The step for which the indicator was last drawn. */
+  private indicated: Step | null = null;
   /** Whether state and code are unfolded, where somebody has said so: at a failure, and elsewhere. */
   private readonly unfolded = new Map<boolean, boolean>();
 
@@ -238,8 +239,7 @@ export class Player implements Clicks, WhyClicks {
   show(): void {
     const { step, selected, device } = this;
     const together = this.filter.broadcasts;
-    if (step.lights !== this.lights || step.is_end) this.showLights();
-    this.lights = step.is_end ? null : step.lights;
+    if (!this.indicated || !hasSameIndicator(step, this.indicated)) this.showLights();
     this.showWords();
     find("#legend").textContent = step.left_out || [...new Set(step.devices.map((view) => view.legend))].join(" ").trim();
     this.showPosition();
@@ -259,6 +259,7 @@ export class Player implements Clicks, WhyClicks {
   }
 
   showLights(): void {
+    this.indicated = this.step;
     showLights(this.step, this.story.labels[this.at]!, this.menu, (number) => this.goToStep(number));
   }
 

@@ -24,6 +24,15 @@ test("a page opens at its failure", { skip }, async () => {
   assert.ok(await page.isHidden("#failure"));
 });
 
+test("the indicator is red from a failure on, and its list leads with that", { skip }, async () => {
+  await press("Home");
+  assert.equal(await page.locator("#lights .bad").count(), 0);
+  await press("End");
+  await page.click("#lights .bad");
+  assert.match((await page.textContent("#menu li"))!, /^✗ deadlock/);
+  await press("Escape");
+});
+
 test("Space, B, Home and End move through the run", { skip }, async () => {
   await press("Home");
   const first = await sentence();

@@ -72,9 +72,11 @@ def indicator_wordings(
     return _labels([NOTHING_TO_CHECK], NEUTRAL) if lights else []
 
 
-def lines_of(lights: Sequence[Light], has_ended: bool) -> list[list[Label]]:
+def lines_of(
+    lights: Sequence[Light], has_ended: bool, failure: Failure | None = None
+) -> list[list[Label]]:
     """Return the wordings of the indicator as the page of a run takes them: each as a line."""
-    return [[label] for label in indicator_wordings(lights, has_ended)] or [[]]
+    return [[label] for label in indicator_wordings(lights, has_ended, failure)] or [[]]
 
 
 def _describe_violations(violated: Sequence[Light]) -> list[str]:

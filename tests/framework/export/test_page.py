@@ -40,6 +40,13 @@ class Talker(Device):
             else:
                 self.heard.append(self.medium.wait_for_message().text)
 """
+RAISES = """
+from emulators.Device import Device
+
+class Raising(Device):
+    def run(self):
+        return 4711 // self.index
+"""
 SCRIPT = "</script><script>alert(1)</script>"
 HOSTILE = [SCRIPT, "=1+1", "a;b#c: d", "end", "%% --> x", "@SUM(A1)", "{text}"]
 FORMATS = ("html", "svg", "mmd", "log", "csv")
@@ -240,6 +247,14 @@ def test_a_recording_is_exported_by_the_ending_of_the_file(tmp_path):
     ):
         assert command("export", tmp_path / "run.jsonl", "--to", tmp_path / name).status == 0
         assert (tmp_path / name).read_text(encoding="utf-8").startswith(begins)
+
+
+def test_the_indicator_of_a_page_turns_red_at_an_exception(tmp_path):
+    page = tmp_path / "run.html"
+    command(*write_exercise(tmp_path, RAISES), "--algorithm", "Raising", "--html", page)
+    labels = story_at(page).labels
+    assert "bad" not in [label.tone for label in labels[0][0]]
+    assert [(label.text, label.tone) for label in labels[-1][0]] == [("✗ error", "bad")]
 
 
 def test_the_page_of_a_failed_run_says_why_and_keeps_its_lines_as_text(tmp_path):

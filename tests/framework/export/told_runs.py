@@ -67,7 +67,7 @@ def _seen(step, rows, last):
         "sentence": words(step.sentence),
         "detail": step.detail,
         "failure": heading_of(step, failure) + words(failure.sentence) if failure else "",
-        "lights": [label.text for label in lines_of(step.lights, step.is_end)[0]],
+        "lights": [label.text for label in lines_of(step.lights, step.is_end, step.failure)[0]],
     }
 
 
