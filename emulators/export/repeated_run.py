@@ -8,10 +8,8 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from msgspec import structs
-
 from emulators.events.recording_reader import Recorded
-from emulators.export.run_data import MOST_EVENTS, RunRecorder, data_of
+from emulators.export.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.default_checks import with_default_checks
 from emulators.runs.recording_header import with_recorded_checks, with_recorded_violation
@@ -37,10 +35,7 @@ def run_again(
     written as Mermaid, ShiViz or CSV. A page has lines of the program only `with_code`.
     """
     with repeated(config, recorded, for_page, for_text=for_text) as (recorder, result):
-        if with_code or for_text:  # the text formats never have code
-            data = recorder.data(result)
-        else:
-            data = data_of(structs.replace(recorder.story(result), sources=()))
+        data = recorder.data(result, with_code=with_code)
     if for_page and recorded is None:
         data |= _why(recorder, result, replace(config, seed=result.seed), with_code=with_code)
     return data, result.departure
@@ -110,13 +105,14 @@ def recorded_data(
     """Return the data of a recorded run, and where the program diverges from the recording.
 
     Without `checks` it is judged by its promises. The data have its first `most` events.
-    `for_page` and `for_text` are as in `run_again`.
+    `for_page` and `for_text` are as in `run_again`. A reference solution comes without its code.
     """
     replay = replayed(recording, exercises, checks, for_page=for_page, most=most, for_text=for_text)
     with replay as (recorder, result):
-        data = recorder.data(result)
+        with_code = not runs_reference_solution(result.config)
+        data = recorder.data(result, with_code=with_code)
     if for_page:
-        data |= _why(recorder, result, result.config, recording)
+        data |= _why(recorder, result, result.config, recording, with_code)
     return data, result.departure
 
 

@@ -9,6 +9,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
+from msgspec import structs
+
 from emulators.base.outcomes import BAD, GOOD, VIOLATED
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.events.model import Observer, RawEvent
@@ -153,10 +155,17 @@ class RunRecorder(Observer, ProgramRewriter):
         return story_of(result.config.algorithm, about, narrator, findings)
 
     def data(
-        self, result: Result, verdict: RunVerdict | None = None, about: str = ""
+        self,
+        result: Result,
+        verdict: RunVerdict | None = None,
+        about: str = "",
+        *,
+        with_code: bool = True,
     ) -> dict[str, Any]:
-        """Return the run as JSON values."""
+        """Return the run as JSON values. They have lines of the program only `with_code`."""
         story = self.story(result, verdict, about)
+        if not with_code:
+            story = structs.replace(story, sources=())
         data = data_of(story, self._is_playable)
         if self._frozen_texts is not None:
             rows = self._frozen_texts.reword(story.rows)

@@ -257,6 +257,17 @@ def test_the_indicator_of_a_page_turns_red_at_an_exception(tmp_path):
     assert [(label.text, label.tone) for label in labels[-1][0]] == [("✗ error", "bad")]
 
 
+@pytest.mark.parametrize(("folder", "has_code"), [("tests/solutions", False), ("exercises", True)])
+def test_a_page_has_no_code_of_a_reference_solution(tmp_path, folder, has_code):
+    (tmp_path / "course.toml").write_text('title = "Errors"', encoding="utf-8")
+    (tmp_path / folder).mkdir(parents=True)
+    page = tmp_path / "run.html"
+    command(*write_exercise(tmp_path / folder, RAISES), "--algorithm", "Raising", "--html", page)
+    carried = RUN.search(page.read_text("utf-8"))[1]
+    assert json.loads(carried)["why"]["steps"]
+    assert ("4711 // self.index" in carried) == has_code
+
+
 def test_the_page_of_a_failed_run_says_why_and_keeps_its_lines_as_text(tmp_path):
     page = tmp_path / "run.html"
     source = (
