@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.visualization.description import Change, DeviceView, Mark, StateLine, Step
+
+_LONG_COLLECTION = re.compile(r"([\d,]+ entr(?:y|ies)), the last \d+:")
+"""The heading of a collection in a state. It announces entries that a table does not show."""
 
 
 class _Attribute(NamedTuple):
@@ -59,7 +63,9 @@ def _attributes(state: tuple[StateLine, ...], changed: tuple[Change, ...]) -> di
             break
         if line.depth == 0:
             name = line.name
-            attributes[name] = _Attribute(number, line.text, has_just_changed=False)
+            heading = _LONG_COLLECTION.fullmatch(line.text)
+            text = heading[1] if heading else line.text
+            attributes[name] = _Attribute(number, text, has_just_changed=False)
         if number in changed_lines:
             attributes[name] = attributes[name]._replace(has_just_changed=True)
     attributes.pop("", None)  # a line that only counts further attributes

@@ -16,7 +16,7 @@ from emulators.visualization.story import Caption
 from emulators.window.slides import Slide
 from tests.framework.visualization.networks import defects_of, texts
 from tests.framework.window.acting import LEFT, at, device, done, draw, heal, splits
-from tests.framework.window.walking import SOLUTIONS, Heard, go_to, sending, settled, window
+from tests.framework.window.walking import SOLUTIONS, TALK, Heard, go_to, sending, settled, window
 
 
 def laid_out(shown, size=None):
@@ -95,6 +95,29 @@ def test_without_marks_the_table_has_the_attributes_that_change_and_a_click_asks
     QTest.mouseClick(own.network, LEFT, pos=at(own, *area.center))
     settled(own.session)
     assert asked.values == [subjects.Subject(subjects.VALUE, 1, ("heard",))]
+
+
+def test_a_long_list_is_only_counted_in_the_table(opened):
+    shown = opened(TALK.replace("= message.source", "= list(range(80))"))
+    shown.show_lecture_view(True)
+    go_to(shown, 10)
+    assert "80 entries" in texts(laid_out(shown).network.picture)
+
+
+def test_keys_choose_a_message_in_transit_and_open_its_menu_beside_the_table(own):
+    assert own.network.shows_table
+    first, second, *_ = sorted(message.serial for message in own.session.waiting)
+    selected = []
+    for key in (Qt.Key.Key_Down, Qt.Key.Key_Down, Qt.Key.Key_Up):
+        QTest.keyClick(own.network, key)
+        selected.append(own.session.selected_message)
+    assert selected == [first, second, first]
+    QTest.keyClick(own.network, Qt.Key.Key_X)
+    menu = QApplication.activePopupWidget()
+    next(item for item in menu.actions() if item.text() == "Lose").trigger()
+    menu.close()
+    done(own)
+    assert [row.message for row in own.session.events if row.kind == "lose"] == [first]
 
 
 def test_a_students_program_opens_with_its_code_below_both_pictures(own):
