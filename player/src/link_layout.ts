@@ -156,10 +156,10 @@ export class LinkLayout {
     return null;
   }
 
-  private apart(point: Point, size: Point, shifts: number[], lines: Line[], ink: string): Box | null {
+  private apart(points: Point[], size: Point, shifts: number[], lines: Line[], ink: string): Box | null {
     const [{ sheet, table }, reach] = [this, size[0] / 2 + 1];
     const asides = !table ? [0, reach, -reach] : table.is_row ? [0] : [-reach, 0];
-    for (const shift of shifts) for (const aside of asides) {
+    for (const point of points) for (const shift of shifts) for (const aside of asides) {
       const box = movedInto(around([point[0] + aside, point[1] + shift], ...size), sheet.frame);
       if (!sheet.isFree(box, lines) || !this.isClear(tieBetween(point, box))) continue;
       this.tie(point, box, ink);
@@ -221,12 +221,12 @@ export class LinkLayout {
     const sayings = this.pills(row).sayings.filter(({ width }) => this.table || width <= WIDEST_PILL);
     const isColumn = this.table && !this.table.is_row;
     const shares = isColumn ? [] : [share, share - 0.15, share + 0.15];
+    const points = this.table ? [along(way, share)] : [along(way, share), along(way, share / 2)];
     const nearest = isColumn ? [CLOSE, FAR] : [this.table ? ABOVE : CLOSE];
     const tries: [number[], Line[]][] = [...nearest.map((shifts): [number[], Line[]] => [shifts, this.lines]), [FAR, []]];
     const uncut = sayings.filter(({ text }) => isColumn && !text.endsWith("…"));
     for (const ways of [uncut, sayings.slice(uncut.length)]) for (const [shifts, lines] of tries) for (const saying of ways) {
-      const box = this.near(way, shares, GAPS, sizeOf(saying), lines) ??
-        this.apart(along(way, share), sizeOf(saying), shifts, lines, pen.ink!);
+      const box = this.near(way, shares, GAPS, sizeOf(saying), lines) ?? this.apart(points, sizeOf(saying), shifts, lines, pen.ink!);
       if (box) return this.pill(row, saying, box, pen.ink!, way[0]);
     }
     const { whole, taken } = this.sheet;

@@ -268,13 +268,18 @@ class LinkLayout:
         return None
 
     def _apart(
-        self, point: Point, size: Point, shifts: Sequence[float], lines: Sequence[Line], ink: str
+        self,
+        points: Sequence[Point],
+        size: Point,
+        shifts: Sequence[float],
+        lines: Sequence[Line],
+        ink: str,
     ) -> Box | None:
-        """Return a free box at one of some shifts above or below a point, and draw a line to it."""
+        """Return a free box, shifted up or down from one of some points, and draw a line to it."""
         sheet = self._sheet
         reach, table = size.x / 2 + 1, self._table
         asides = (0, reach, -reach) if not table else (0,) if table.is_row else (-reach, 0)
-        for shift, aside in itertools.product(shifts, asides):
+        for point, shift, aside in itertools.product(points, shifts, asides):
             center = Point(point.x + aside, point.y + shift)
             box = Box.around(center, *size).moved_into(sheet.frame)
             if sheet.is_free(box, lines) and self._is_clear(_tie_between(point, box)):
@@ -338,6 +343,8 @@ class LinkLayout:
         sayings = self._pills(link.row).sayings
         is_column = self._table and not self._table.is_row
         shares = () if is_column else (share, share - 0.15, share + 0.15)
+        # A card may be in the way of a line from the middle, so a second one starts further back.
+        points = [way.at(share)] if self._table else [way.at(share), way.at(share / 2)]
         nearest = (_CLOSE, _FAR) if is_column else (_ABOVE,) if self._table else (_CLOSE,)
         tries = [*((shifts, self._lines) for shifts in nearest), (_FAR, [])]
         usable = [said for said in sayings if self._table or said.width <= WIDEST_PILL]
@@ -346,7 +353,7 @@ class LinkLayout:
             for (shifts, lines), saying in itertools.product(tries, ways):
                 size = _size(saying)
                 box = self._near(way, shares, _GAPS, size, lines) or self._apart(
-                    way.at(share), size, shifts, lines, link.pen.ink
+                    points, size, shifts, lines, link.pen.ink
                 )
                 if box:
                     self._pill(link.row, saying, box, link.pen.ink, way.start)

@@ -15,8 +15,11 @@ from emulators.course.layout import LectureLayout
 from emulators.export.run_data import RunRecorder
 from emulators.runs.run import RunConfig, prepared
 from emulators.visualization.description import EventRow, Failure, Focus
+from emulators.visualization.drawing import Shape
 from emulators.visualization.marks import compared, marks_of
-from emulators.visualization.network.link_layout import Flight
+from emulators.visualization.network.layout_canvas import Sheet
+from emulators.visualization.network.link_layout import Flight, LinkLayout
+from emulators.visualization.network.links import Link, pill_of
 from emulators.visualization.shapes import Box, Point
 from emulators.visualization.tiles import wrapped
 from tests.framework.visualization.networks import (
@@ -271,3 +274,14 @@ def test_the_marks_of_a_device_are_nearer_to_it_than_to_its_neighbor(size):
     for area, owner, _ in picture.mark_areas():
         gaps = [math.dist(at, Box(*at, 0, 0).moved_into(area).center) for at in picture.centers]
         assert sorted(gaps)[1] > gaps[owner] + 0.5
+
+
+def test_a_message_under_a_card_is_labeled_in_full_past_that_card():
+    text = "RREP 0→3, seq 1, hops 2"
+    sheet = Sheet(Box(0, 0, 30, 20))
+    sheet.taken += [Box(0, 8, 12, 3.9), Box(12.9, 8, 17, 3.9), Box(0, 14.6, 30, 5.4)]  # cards
+    sheet.taken += [Box(0, 11, 11, 4), Box(17, 11, 13, 4)]  # discs, and what stands beside them
+    centers = [Point(10, 12), Point(17, 12)]
+    layout = LinkLayout(sheet, centers, 1, None, lambda row: pill_of(text, (), 2), ())
+    layout.draw([], [Link(0, 1, Shape("curve", (), "device 0"), "solid")], [], 0)
+    assert [shape.text for piece in sheet.front for shape in piece.shapes if shape.text] == [text]
