@@ -260,7 +260,7 @@ class Sanders(WorkerDevice):
     def appearance(self):
         """A red disc inside, else a square: yellow while waiting, green when idle."""
         return {
-            "values": {"relinquished": self.relinquishes} if self.relinquishes else {},
+            "values": {"gave back": self.relinquishes} if self.relinquishes else {},
             "color": "red" if self.inside else "yellow" if self.waiting else "green",
             "shape": "disc" if self.inside else "square",
         }

@@ -75,7 +75,7 @@ def test_a_device_shows_where_it_is():
         look = shown[device.index]
         assert (look["shape"] == "disc") == device.inside
         assert (look["color"] == "yellow") == device.waiting
-        assert look["values"].get("relinquished", 0) == device.relinquishes
+        assert look["values"].get("gave back", 0) == device.relinquishes
     assert Counter(look["color"] for look in shown.values())["red"] <= 1
 
 
