@@ -11,9 +11,9 @@ import { cutIn } from "./clipping.js";
 import { ENLARGED, PROJECTOR, Student } from "./student.js";
 
 const course: Course = JSON.parse(readFileSync(join(SITE, "course.json"), "utf8"));
-/** Those with the most tasks, the most checks, the longest title, and the longest texts. */
-const CROWDED = [3, 4, 13, 18, 20];
-const lectures = process.env.LECTURES === "all" ? course.lectures.map(({ number }) => number) : CROWDED;
+/** The lectures with the most tasks, the most checks, the longest title, and the longest texts, each at one size. */
+const CROWDED = [{ size: ENLARGED, lectures: [3, 4, 13, 20] }, { size: PROJECTOR, lectures: [18] }];
+const ALL = [ENLARGED, PROJECTOR].map((size) => ({ size, lectures: course.lectures.map(({ number }) => number) }));
 
 const [browser, server] = await Promise.all([launch(), serve({ course: SITE })]);
 after(() => browser.close().finally(server.close));
@@ -22,6 +22,21 @@ const context = await browser.newContext({ viewport: PROJECTOR, reducedMotion: "
 await context.addInitScript("addEventListener('load', () => { if (window === top) document.getElementById('python').hidden = true; })");
 const student = await Student.visit(context, `${server.address}course/`, { python: false });
 const { page } = student;
+
+/** Change the size of the window, and wait until the page has reacted: a late `resize` would close a menu. */
+async function resize(size: typeof PROJECTOR): Promise<void> {
+  await page.setViewportSize(size);
+  await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+}
+
+/** Open a lecture, and wait for its example. Until that is drawn, the example of the lecture before stays. */
+async function openLecture(lecture: number): Promise<void> {
+  if (await page.getAttribute("body", "data-lecture") === String(lecture)) return;
+  const previous = await page.$("#player");
+  await student.goTo(lecture);
+  if (previous) await page.waitForFunction((frame) => !frame.isConnected, previous);
+  await student.player.locator("#sentence:not(:empty)").waitFor();
+}
 
 /** Return what is cut in any task of the lecture at hand, and at any caption of its example. */
 async function cutInLecture(): Promise<string[]> {
@@ -40,18 +55,18 @@ async function cutInLecture(): Promise<string[]> {
   return cut;
 }
 
-for (const size of [PROJECTOR, ENLARGED])
+for (const { size, lectures } of process.env.LECTURES === "all" ? ALL : CROWDED)
   test(`no button and no text is cut at ${size.width} × ${size.height}`, async () => {
-    await page.setViewportSize(size);
+    await resize(size);
     for (const lecture of lectures) {
-      await student.goTo(lecture);
+      await openLecture(lecture);
       assert.deepEqual(await cutInLecture(), [], `lecture ${lecture}`);
     }
   });
 
 test("a long task is folded, and opens whole beside the editor until something is run", async () => {
-  await page.setViewportSize(PROJECTOR);
-  await student.goTo(18);
+  await resize(PROJECTOR);
+  await openLecture(18);
   await page.click("#tasks [data-task='2']");
   assert.ok(await page.isHidden("#checklist"));
   await page.click("#whole-task");
@@ -62,7 +77,7 @@ test("a long task is folded, and opens whole beside the editor until something i
 });
 
 test("the open menus have no barrier that axe knows, and are not cut at scale 2", async () => {
-  await page.setViewportSize(ENLARGED);
+  await resize(ENLARGED);
   const player = await student.playerFrame();
   for (const [part, opener] of [[page, "#run-menu"], [page, "#file-menu"], [player, "#more"], [player, "#lights button"]] as const) {
     await part.press(opener, "Enter");
