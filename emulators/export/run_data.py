@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import replace
 from functools import cache
@@ -52,6 +52,7 @@ class RunRecorder(Observer, ProgramRewriter):
         narrator = self._narrator = Narrator(explains=explains, skipped=skipped, most=most)
         narrator.closely = lambda number: len(narrator.steps) <= MOST_SEEN
         self._result: Result | None = None
+        self._has_beginning = skipped == 0
         self._is_playable = True
         self._frozen_texts: FrozenTexts | None = None
         self._emulator: Simulation | None = None
@@ -77,6 +78,13 @@ class RunRecorder(Observer, ProgramRewriter):
             narrator.roughly = lambda number: len(narrator.steps) <= MOST_OF_A_GAME
         narrator.watch(emulator, picture)
         emulator.before_close.append(self._narrator.scene.keep_looks)
+
+    def begin_with(self, actions: Callable[[], object]) -> None:
+        """Carry out what a person has done before the first step, and show it at step 0."""
+        if self._has_beginning:
+            self._narrator.begin_with(actions)
+        else:
+            actions()
 
     def look_at(self, steps: Collection[int]) -> None:
         """Show marks and states at some steps and just before them, however long the run is."""

@@ -91,6 +91,8 @@ class ActedRun:
     def _look_ahead(self, run: Run, step: int) -> None:
         """Run beyond a step, until the run is idle or `AHEAD` steps are made."""
         emulator = self._emulator
+        # Step 0 must show the run as a live one, or its menus refuse the request that starts it.
+        self._recorder.begin_with(lambda: emulator.advance(0, once=True))
         emulator.advance(step)
         emulator.stop_condition = lambda: emulator.is_idle
         emulator.advance(step + AHEAD)

@@ -41,6 +41,15 @@ def test_undo_makes_a_live_run_an_ordinary_one_again():
 
 
 @pytest.mark.slow
+def test_the_request_that_starts_a_live_run_is_offered_where_it_opens(short_pages):
+    run = do(f"{SOLVED} --lecture 19 --algorithm TwoPhaseCommit --devices 4 --live")
+    step = run["run"]["step"]
+    begin = playing(run).menus[step][0][0]
+    assert (begin.title, begin.refusal) == ("Begin the transaction", "")
+    assert said(act(run, step, begin.line))[1].startswith("You asked coordinator 0 to begin")
+
+
+@pytest.mark.slow
 def test_the_menu_has_the_requests_of_the_lecture_and_each_is_a_step(short_pages):
     run = do(RAFT)
     first, *others = playing(run).menus[5][1]
