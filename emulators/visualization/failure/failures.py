@@ -30,6 +30,8 @@ from emulators.visualization.narration.rows import row_of
 from emulators.visualization.sentences import shown, with_devices
 
 DEADLOCK = "deadlock"
+NO_FAILURE = "no_failure"
+"""The name of the property that an exception violates."""
 _LOST = "{0.text} from device {0.source} " + WORDINGS["lose"].past
 _NUMBERED = re.compile(r"\b\w+ \d+\b")
 _MOST_FOLLOWED = 4

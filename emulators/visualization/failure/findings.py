@@ -36,11 +36,10 @@ from emulators.runs.verdict import (
     verdict_of,
 )
 from emulators.visualization.description import EventRow, Failure, Light, Part, Step
-from emulators.visualization.failure.failures import DEADLOCK, Failures, title_of
+from emulators.visualization.failure.failures import DEADLOCK, NO_FAILURE, Failures, title_of
 from emulators.visualization.narration.narrator import Narrator
 from emulators.visualization.sentences import names_of, sentence_of, shown
 
-_NO_FAILURE = "no_failure"
 _VIOLATION_NOTES = (f"{VIOLATED}: ", f"also {VIOLATED}: ")
 
 
@@ -146,7 +145,7 @@ def _ways(
             ways.append(_Way(step, rank, judgement.violation, partial(tell, step)))
     for error in [error for error in result.failures if not _is_deadlock(error)][:1]:
         step = failures.step_of_error(error)
-        raised = Violation(_NO_FAILURE, "", error.problem)
+        raised = Violation(NO_FAILURE, "", error.problem)
         ways.append(_Way(step, _ERROR, raised, partial(failures.of_error, error, step)))
     if verdict and verdict.tone == BAD and is_deadlocked:
         ways.append(_Way(failures.last, _STUCK, deadlock, failures.of_deadlock))

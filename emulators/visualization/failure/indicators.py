@@ -26,8 +26,8 @@ from emulators.base.outcomes import (
     describe_violated,
     outcome_name,
 )
-from emulators.visualization.description import Failure, Light
-from emulators.visualization.failure.failures import DEADLOCK
+from emulators.visualization.description import ERROR, Failure, Light
+from emulators.visualization.failure.failures import DEADLOCK, NO_FAILURE, title_of
 
 
 class Label(NamedTuple):
@@ -80,9 +80,14 @@ def lines_of(
 
 
 def _describe_violations(violated: Sequence[Light]) -> list[str]:
-    title = violated[0].title
+    first = violated[0]
     others = len(violated) - 1
-    text = title if title == DEADLOCK else describe_violated(title)
+    if first.title == title_of(NO_FAILURE):  # "no failure is violated" would read as good news
+        text = ERROR
+    elif first.title == DEADLOCK:
+        text = DEADLOCK
+    else:
+        text = describe_violated(first.title)
     if others:
         text += f", and {others} more"
     return [text, f"{len(violated)} {VIOLATED}"]

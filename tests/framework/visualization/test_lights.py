@@ -9,6 +9,7 @@ OPEN_SO_FAR = Light("a", "a", None, "")
 HOLDS = Light("b", "b", True, "")
 VIOLATED = Light("safety", "safety", False, "", 7)
 DEADLOCK = Light("deadlock", "deadlock", False, "", 9)
+RAISED = Light("no failure", "no failure", False, "", 3)
 BLOCKED = Light("all decide", "all decide", None, "", outcome="blocked")
 UNJUDGED = Light("termination", "termination", None, "", outcome="not judged")
 IDLE = Light("fairness", "fairness", None, "", outcome="nothing to judge")
@@ -26,6 +27,7 @@ IDLE = Light("fairness", "fairness", None, "", outcome="nothing to judge")
         ([HOLDS, UNJUDGED, BLOCKED], True, "○ all decide: blocked", "open"),
         ([HOLDS, BLOCKED, VIOLATED], False, "✗ safety is violated", "bad"),
         ([HOLDS, DEADLOCK], True, "✗ deadlock", "bad"),
+        ([HOLDS, RAISED], True, "✗ error", "bad"),
     ],
 )
 def test_the_indicator_names_the_worst_outcome(lights, has_ended, text, tone):
