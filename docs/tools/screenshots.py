@@ -10,6 +10,7 @@ import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -22,6 +23,7 @@ from PyQt6.QtWidgets import QWidget
 
 from emulators.course.catalog import using_course
 from emulators.runs.run import RunConfig
+from emulators.scenarios.actions import Action
 from emulators.window.app import application, destroy_windows
 from emulators.window.main_window import MainWindow
 from emulators.window.model.session import Session
@@ -34,7 +36,8 @@ FOLDER = ROOT / "docs" / "pictures"
 FAMILY = "DejaVu Sans"
 SIZE = QSize(1280, 720)
 LARGEST = 150_000
-RUN = RunConfig(4, "SuzukiKasami", "stepping", 5, seed=3, exercises=ROOT / "tests" / "solutions")
+RUN = RunConfig(4, "SuzukiKasami", "stepping", 5, seed=3, exercises=ROOT / "exercises")
+PAXOS = RunConfig(6, "PAXOS", "stepping", 5, seed=1, exercises=ROOT / "tests" / "solutions")
 HASTY_GOSSIP = """from emulators.Device import Device
 from emulators.MessageStub import MessageStub
 
@@ -98,6 +101,22 @@ def window_at(position: int, theme: str, run: RunConfig = RUN) -> Iterator[MainW
     yield window
     window.close()
     window.session.close()
+
+
+def lecture_view() -> None:
+    """Show the key moment of a duel between two proposers, in a live run."""
+    run = replace(PAXOS.for_stepping(), actions=(Action(0, "live"),), operation_steps=True)
+    with window_at(0, "light", run) as window:
+        for request in (
+            ("act_as_typed", "request 0 propose 1"),
+            ("step",),
+            ("act_as_typed", "request 4 propose 4"),
+            ("run_until", "key moment"),
+            ("run_until", "key moment"),
+        ):
+            window.session.request(*request)
+            settle(window.session)
+        write(window, "window-lecture")
 
 
 def stepping() -> None:
@@ -182,6 +201,7 @@ def main() -> None:
         os.environ[VARIABLE] = str(Path(folder) / "settings.ini")
         themes.apply_theme(made, themes.theme("light"))
         start(Path(folder))
+        lecture_view()
         stepping()
         why()
         failure(Path(folder))
