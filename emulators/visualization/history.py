@@ -278,6 +278,11 @@ class EventIndex:
         """Return the arrow of the message that an event is about."""
         return self._of_message.get(self.rows[row].message)
 
+    def arrows_of(self, rows: Iterable[int]) -> Iterator[Arrow]:
+        """Return the arrows of the messages that some events are about, each once."""
+        messages = {self.rows[row].message for row in rows}
+        return filter(None, map(self._of_message.get, messages))
+
     def spans_between(self, first: int, last: int) -> list[Span]:
         """Return the spans that last at some time from one row to another."""
         begin = bisect_left(self.spans, first, key=_start)

@@ -13,7 +13,7 @@ const IN_TRANSIT_OPACITY = 0.45;
 const CONCURRENT_OPACITY = 0.13;
 const MAX_OVERDUE = 24;
 const MANY = 50;
-const MESH = 110;
+const MAX_WITH_HEADS = 110;
 const HAIRLINE = 0.05;
 const ARC = 0.5;
 const CROSS = 0.28;
@@ -90,14 +90,15 @@ function endsOf(visible: VisibleEvents, arrow: Arrow, fate: string, end: number)
   if (fate === "received" && goal) return [tail ?? [goal[0] - 1.5, goal[1] - 1.5 * short], goal];
   if (!tail) return null;
   const [tailX, tailY] = tail;
-  const nextX = grid.axis.x(Math.max(visible.column(arrow.start) + 1, Math.ceil(grid.axis.first)));
   const stubX = Math.max(tailX, grid.left) + Math.min(2, 0.5 * grid.axis.column);
   if (!goal) return [tail, [stubX, tailY + short]];
   const [goalX, goalY] = goal;
   if (grid.y(arrow.source) === grid.y(arrow.destination)) return [tail, [fate === "lost" ? goalX : stubX, tailY - 0.6 * short]];
   const y = goalY - Math.sign(goalY - tailY) * Math.min(short, Math.abs(goalY - tailY) / 2);
   if (fate === "lost") return [tail, [goalX, borderInTheWay(visible, arrow, tailY, goalY) ?? y]];
-  return [tail, [tailX + (nextX - tailX) * (y - tailY) / (goalY - tailY), y]];
+  const nextX = grid.axis.x(visible.column(arrow.start) + 1);
+  const x = tailX + (nextX - tailX) * (y - tailY) / (goalY - tailY);
+  return [tail, [tailX >= grid.left ? x : Math.max(x, stubX), y]];
 }
 
 function borderInTheWay({ grid, partitions }: VisibleEvents, arrow: Arrow, start: number, goal: number): number | undefined {
@@ -129,15 +130,22 @@ const isRelated = ({ relation }: Line) => relation === "past" || relation === "f
 export function drawArrows(visible: VisibleEvents, lines: Line[], labels: Labels): Shape[] {
   const distinct = new Map(lines.map((line) => [[line.tail, line.tip, line.fate, line.relation, line.weight].join(), line]));
   const isCrowded = distinct.size > MANY && !visible.grid.isFitted;
-  return [...distinct.values()].sort((a, b) => a.weight - b.weight).flatMap((line): Shape[] => {
+  const received: Line[] = [];
+  const shapes: Shape[] = [];
+  for (const line of [...distinct.values()].sort((a, b) => a.weight - b.weight)) {
     const isHairline = isCrowded && line.weight === ORDINARY && !isRelated(line);
-    if (isHairline && line.fate === "received" && !line.rise && distinct.size > MESH) {
-      const { tail, tip, opacity } = line;
-      labels.obstacles.push({ tail, tip, cost: opacity / 2 });
-      return [{ kind: "line", at: [...tail, ...tip], ink: inkOf(line.arrow.source), width: HAIRLINE, opacity }];
-    }
-    return drawArrow(visible, line, labels, isHairline);
+    if (isHairline && line.fate === "received") received.push(line);
+    else shapes.push(...drawArrow(visible, line, labels, isHairline));
+  }
+
+  const hasHeads = distinct.size <= MAX_WITH_HEADS;
+  const mesh = received.sort((a, b) => a.arrow.end! - b.arrow.end!).flatMap((line): Shape[] => {
+    if (hasHeads || line.rise) return drawArrow(visible, line, labels, true);
+    const { tail, tip, opacity } = line;
+    labels.obstacles.push({ tail, tip, cost: opacity / 2 });
+    return [{ kind: "line", at: [...tail, ...tip], ink: inkOf(line.arrow.source), width: HAIRLINE, opacity }];
   });
+  return [...mesh, ...shapes];
 }
 
 function drawArrow(visible: VisibleEvents, line: Line, labels: Labels, isHairline: boolean): Shape[] {
@@ -159,8 +167,10 @@ function drawArrow(visible: VisibleEvents, line: Line, labels: Labels, isHairlin
     const gap = isFlying ? 0 : visible.radius;
     const point = towards(tip, control, weight === DECISIVE ? gap + 0.3 : gap);
     end = towards(point, control, 1.4 * visible.radius + 1.8 * width);
-    heads = [head(point, end, ink, opacity, isFlying)];
-    labels.taken.push(boxOf(heads[0]!.at));
+    const corners = head(point, end);
+    const look = isFlying ? { ink, fill: "surface", width: Math.min(width, WIDTHS[ORDINARY]!) } : { fill: ink };
+    heads = [{ kind: "polygon", at: corners, opacity, ...look }];
+    labels.taken.push(boxOf(corners));
   }
 
   const cost = weight === ORDINARY ? opacity : 3;
@@ -173,11 +183,10 @@ function drawArrow(visible: VisibleEvents, line: Line, labels: Labels, isHairlin
   return [{ kind: "line", at: [...tail, ...end], ink, width, opacity, dash: isFlying && !isHairline ? "dashed" : "" }, ...heads];
 }
 
-function head([x, y]: Point, [baseX, baseY]: Point, ink: string, opacity: number, isHollow: boolean): Shape {
+function head([x, y]: Point, [baseX, baseY]: Point): number[] {
   const acrossX = 0.4 * (y - baseY);
   const acrossY = 0.4 * (baseX - x);
-  const at = [x, y, baseX + acrossX, baseY + acrossY, baseX - acrossX, baseY - acrossY];
-  return isHollow ? { kind: "polygon", at, ink, fill: "surface", opacity } : { kind: "polygon", at, fill: ink, opacity };
+  return [x, y, baseX + acrossX, baseY + acrossY, baseX - acrossX, baseY - acrossY];
 }
 
 function boxOf(corners: number[]): Box {

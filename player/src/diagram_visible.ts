@@ -32,7 +32,6 @@ export class VisibleEvents {
     this.focus = step.failure?.focus ?? NO_FOCUS;
     this.current = grid.isFitted ? this.focus.decisive : step.event;
     this.newestColumn = axis.columns.at(-1) ?? 0;
-    if (this.current >= 0 && this.current < axis.count) this.newestColumn = Math.min(this.newestColumn, this.column(this.current));
     this.radius = Math.max(0.11, Math.min(0.3, 0.1 * axis.column, 0.2 * grid.spacing));
     this.rows = axis.isDense ? this.rowsInDetail() : axis.rows;
 

@@ -133,12 +133,13 @@ class Annotations:
         unlabelled = []
         weighty = []
         for lines in self._sends.values():
-            is_uniform = len(set(map(self._text_of, lines))) == 1
             chosen = [line for line in lines if line.weight != ORDINARY]
-            weighty += [(line, is_uniform) for line in chosen]
             if not chosen:
                 unlabelled.append(lines)
-            elif self._grid.is_fitted and not is_uniform:
+                continue
+            is_uniform = len(set(map(self._text_of, lines))) == 1
+            weighty += [(line, is_uniform) for line in chosen]
+            if self._grid.is_fitted and not is_uniform:
                 texts = set(map(self._text_of, chosen))
                 unlabelled += [[line] for line in lines if self._text_of(line) not in texts]
 
@@ -167,9 +168,10 @@ class Annotations:
         device = self._visible.choices.device
 
         def order(lines: list[Line]) -> tuple[bool, bool, int]:
-            ends = {end for line in lines for end in (line.arrow.source, line.arrow.destination)}
-            is_broadcast = len(lines) > 1 and lines[0].has_tail
-            return not is_broadcast, device not in ends, -lines[0].arrow.start
+            first = lines[0]
+            ends = [first.arrow.source] + [line.arrow.destination for line in lines]
+            is_broadcast = len(lines) > 1 and first.has_tail
+            return not is_broadcast, device not in ends, -first.arrow.start
 
         wanted = chain.from_iterable(map(self._texts_of, sorted(points, key=order)))
         tries = 0

@@ -8,6 +8,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from itertools import islice
+from operator import attrgetter
 from typing import NamedTuple
 
 from emulators.visualization.causes import CONCURRENT, FUTURE, PAST, SELECTED
@@ -22,14 +23,14 @@ ORDINARY, GUILTY, CURRENT, DECISIVE = range(4)
 """The weights of arrows. A guilty one has a part in a failure; the decisive one completes it."""
 _WIDTHS = 0.1, 0.17, 0.26, 0.3
 _OPACITIES = 0.75, 0.58, 0.45, 0.35
-"""By age: the number of columns from the end of an arrow to the current one."""
+"""By age: the number of columns from the end of an arrow to the newest one in view."""
 _IN_TRANSIT_OPACITY = 0.45
 _CONCURRENT_OPACITY = 0.13
 _MAX_OVERDUE = 24
 """How many messages in transit are drawn although they were sent before the first column."""
 _MANY = 50
 """Among more arrows, the ordinary ones are hairlines without dashes: calmer, and quick to paint."""
-_MESH = 110
+_MAX_WITH_HEADS = 110
 """Among still more, they have no heads, which would only merge into blots. All point right."""
 _HAIRLINE = 0.05
 _ARC = 0.5
@@ -63,10 +64,7 @@ def lines_of(visible: VisibleEvents) -> list[Line]:
     """Return the arrows that begin or end in view, and those still in transit, oldest first."""
     history = visible.history
     axis = visible.grid.axis
-    arrows = {}
-    for row in visible.rows:
-        if arrow := history.arrow_of(row):
-            arrows[arrow.start] = arrow
+    arrows = {arrow.start: arrow for arrow in history.arrows_of(visible.rows)}
     if visible.rows and not (visible.grid.is_fitted or axis.is_dense):
         in_transit = history.arrows_in_transit(axis.count)
         overdue = (arrow for arrow in in_transit if visible.grid.x(arrow.start) < axis.left)
@@ -101,7 +99,8 @@ def _line(visible: VisibleEvents, arrow: Arrow, weights: dict[int, int]) -> Line
     fate = FLYING if end is None and arrow.fate != UNDELIVERABLE else arrow.fate
     if is_level and fate == FLYING and weight == ORDINARY and _is_in_broadcast(visible, arrow):
         return None
-    ends = _ends(visible, arrow, fate, arrow.start if end is None else end)
+    last_row = arrow.start if end is None else end
+    ends = _ends(visible, arrow, fate, last_row)
     if ends is None:
         return None
     tail, tip = ends
@@ -110,8 +109,8 @@ def _line(visible: VisibleEvents, arrow: Arrow, weights: dict[int, int]) -> Line
     if fate == RECEIVED and grid.is_fitted and grid.y(arrow.destination) is None:
         fate = FLYING  # Its receiver is folded away with the rest of a failure.
 
-    relation = _relation(visible, arrow, fate)
-    opacity = _opacity(visible, arrow.start if end is None else end, fate, relation, weight)
+    relation = _relation(visible, arrow, fate) if visible.choices.relation else ""
+    opacity = _opacity(visible, last_row, fate, relation, weight)
     rise = 0.0
     if is_level and fate == RECEIVED:
         rise = min(_ARC if weight == ORDINARY else 2 * _ARC, 0.3 * grid.spacing)
@@ -134,17 +133,19 @@ def _ends(visible: VisibleEvents, arrow: Arrow, fate: str, end: int) -> tuple[Po
     """Return the tail and the tip of an arrow.
 
     A message in transit heads for the next column, and stops short of its receiver's lane. That is
-    the same whether it will be received there, later, or never.
+    the same whether it will be received there, later, or never. One that was sent before the left
+    edge reaches into view, however long it has been held.
     """
     grid = visible.grid
     tail = visible.spot(arrow.start, arrow.source, arrow.destination)
     goal = visible.spot(end, arrow.destination, arrow.source)
+    if fate == RECEIVED and tail and goal:
+        return tail, goal
     short = min(1.1, 0.3 * grid.spacing)
-    if fate == RECEIVED and goal is not None:
-        return tail or Point(goal.x - 1.5, goal.y - 1.5 * short), goal
+    if fate == RECEIVED and goal:
+        return Point(goal.x - 1.5, goal.y - 1.5 * short), goal
     if tail is None:
         return None
-    next_x = grid.axis.x(max(visible.column(arrow.start) + 1, math.ceil(grid.axis.first)))
     stub_x = max(tail.x, grid.left) + min(2.0, 0.5 * grid.axis.column)
     if goal is None:
         return tail, Point(stub_x, tail.y + short)
@@ -154,7 +155,9 @@ def _ends(visible: VisibleEvents, arrow: Arrow, fate: str, end: int) -> tuple[Po
     if fate == LOST:
         border = _border_in_the_way(visible, arrow, tail.y, goal.y)
         return tail, Point(goal.x, y if border is None else border)
-    return tail, Point(tail.x + (next_x - tail.x) * (y - tail.y) / (goal.y - tail.y), y)
+    next_x = grid.axis.x(visible.column(arrow.start) + 1)
+    x = tail.x + (next_x - tail.x) * (y - tail.y) / (goal.y - tail.y)
+    return tail, Point(x if tail.x >= grid.left else max(x, stub_x), y)
 
 
 def _border_in_the_way(
@@ -177,8 +180,6 @@ def _border_in_the_way(
 
 def _relation(visible: VisibleEvents, arrow: Arrow, fate: str) -> str:
     """Return what a message is to the selected event; only a received one is a cause."""
-    if visible.choices.relation is None:
-        return ""
     if visible.relation(arrow.origin) in (SELECTED, FUTURE):
         return FUTURE
     is_cause = fate == RECEIVED and visible.relation(arrow.end or 0) in (SELECTED, PAST)
@@ -194,30 +195,43 @@ def _opacity(visible: VisibleEvents, last_row: int, fate: str, relation: str, we
         return _OPACITIES[0]
     if fate == FLYING:
         return _IN_TRANSIT_OPACITY
-    age = max(0, visible.newest_column - visible.column(last_row))
-    return _OPACITIES[min(age, len(_OPACITIES) - 1)]
+    age = visible.newest_column - visible.column(last_row)
+    return _OPACITIES[max(0, age)] if age < len(_OPACITIES) else _OPACITIES[-1]
 
 
-def draw_arrows(visible: VisibleEvents, lines: Sequence[Line], labels: Labels) -> list[Shape]:
-    """Return the shapes of arrows, the weighty ones in front, and keep labels off their heads.
+def draw_arrows(
+    visible: VisibleEvents, lines: Sequence[Line], labels: Labels
+) -> tuple[list[Shape], list[Shape]]:
+    """Return the shapes of the mesh and of the other arrows, and keep labels off their heads.
 
+    The mesh has the hairlines of received messages, in the order of their receipts, so a step
+    mostly just adds to it. Of the others, the weighty ones are in front.
     Of arrows that coincide only one is drawn, because together they would look darker.
     """
     distinct = {
         (line.tail, line.tip, line.fate, line.relation, line.weight): line for line in lines
     }
     is_crowded = len(distinct) > _MANY and not visible.grid.is_fitted
+    received = []
     shapes = []
-    for line in sorted(distinct.values(), key=lambda line: line.weight):
+    for line in sorted(distinct.values(), key=attrgetter("weight")):
         is_hairline = is_crowded and line.weight == ORDINARY and line.relation not in (PAST, FUTURE)
-        if is_hairline and line.fate == RECEIVED and not line.rise and len(distinct) > _MESH:
-            ends = (*line.tail, *line.tip)
-            ink = ink_of(line.arrow.source)
-            shapes.append(Shape("line", ends, ink, width=_HAIRLINE, opacity=line.opacity))
-            labels.obstacles.append(Obstacle(line.tail, line.tip, line.opacity / 2))
+        if is_hairline and line.fate == RECEIVED:
+            received.append(line)
         else:
             shapes += _draw_arrow(visible, line, labels, is_hairline)
-    return shapes
+
+    has_heads = len(distinct) <= _MAX_WITH_HEADS
+    mesh = []
+    for line in sorted(received, key=attrgetter("arrow.end")):
+        if has_heads or line.rise:
+            mesh += _draw_arrow(visible, line, labels, is_hairline=True)
+        else:
+            ink = ink_of(line.arrow.source)
+            ends = line.tail + line.tip
+            mesh.append(Shape("line", ends, ink, width=_HAIRLINE, opacity=line.opacity))
+            labels.obstacles.append(Obstacle(line.tail, line.tip, line.opacity / 2))
+    return mesh, shapes
 
 
 def _draw_arrow(
@@ -246,8 +260,13 @@ def _draw_arrow(
         gap = 0.0 if line.fate == FLYING else visible.radius
         point = tip.towards(control, gap + 0.3 if line.weight == DECISIVE else gap)
         end = point.towards(control, 1.4 * visible.radius + 1.8 * width)
-        heads = [_head(point, end, ink, opacity, is_hollow=line.fate == FLYING)]
-        labels.taken.append(_box_of(heads[0].at))
+        corners = _head(point, end)
+        if line.fate == FLYING:
+            outline = min(width, _WIDTHS[ORDINARY])
+            heads = [Shape("polygon", corners, ink, "surface", width=outline, opacity=opacity)]
+        else:
+            heads = [Shape("polygon", corners, fill=ink, opacity=opacity)]
+        labels.taken.append(_box_of(corners))
     if line.fate == FLYING and line.has_tip and line.arrow.message == visible.choices.message:
         center = tip.part_way(end, 0.6)
         heads.append(Shape("disc", (*center, 0.75), "text", width=0.13))
@@ -266,13 +285,10 @@ def _draw_arrow(
     return [Shape("line", (*tail, *end), ink, width=width, dash=dash, opacity=opacity), *heads]
 
 
-def _head(point: Point, base: Point, ink: str, opacity: float, is_hollow: bool) -> Shape:
+def _head(point: Point, base: Point) -> tuple[float, ...]:
     across_x = 0.4 * (point.y - base.y)
     across_y = 0.4 * (base.x - point.x)
-    corners = *point, base.x + across_x, base.y + across_y, base.x - across_x, base.y - across_y
-    if is_hollow:
-        return Shape("polygon", corners, ink, "surface", opacity=opacity)
-    return Shape("polygon", corners, fill=ink, opacity=opacity)
+    return *point, base.x + across_x, base.y + across_y, base.x - across_x, base.y - across_y
 
 
 def _box_of(corners: tuple[float, ...]) -> Box:

@@ -74,8 +74,12 @@ class ScrollingAxis:
         return sum(bisect_left(rows[column], self.count) for column in self.columns) > _MAX_ROWS
 
     def _rows_in_view(self) -> list[int]:
-        rows = (row for column in self.columns for row in self.rows_in(column))
-        return sorted(row for row in rows if self.has(row))
+        rows = []
+        for column in self.columns:
+            # The first column also has what precedes it.
+            is_whole = column > 0 and self.left <= self.x(column) <= self.right - self.column
+            rows += self.rows_in(column) if is_whole else filter(self.has, self.rows_in(column))
+        return sorted(rows)
 
     def rows_in(self, column: int) -> list[int]:
         """Return the rows of a column so far."""

@@ -30,10 +30,10 @@ def highlight(visible: VisibleEvents) -> Iterator[Shape]:
         return
     column = visible.column(visible.current)
     xs = [grid.x(visible.current)]
-    for row in () if grid.is_fitted else visible.rows:
-        is_point = events[row].device is not None and events[row].kind != "lose"
-        if is_point and visible.column(row) == column:
-            xs.append(grid.x(row))
+    if not grid.is_fitted:
+        rows = set(visible.rows).intersection(visible.history.columns.rows[column])
+        points = (row for row in rows if events[row].device is not None)
+        xs += [grid.x(row) for row in points if events[row].kind != "lose"]
     margin = max(0.2, min(1.8, 0.2 * grid.axis.column))
     left = max(grid.left, min(xs) - margin)
     right = min(grid.width, max(xs) + margin)

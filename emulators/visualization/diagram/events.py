@@ -59,15 +59,22 @@ class Bar(NamedTuple):
 def spots_of(visible: VisibleEvents, lines: Sequence[Line]) -> dict[int, Point]:
     """Return where the events in view are, by row. Several may share a point."""
     line_of = {line.arrow.message: line for line in lines}
+    events = visible.history.rows
     spots = {}
     for row in visible.rows:
-        spot = _spot(visible, row, line_of.get(visible.history.rows[row].message))
+        event = events[row]
+        if event.kind == "send":
+            spot = visible.spot(row, event.device, event.destination)
+        elif event.kind == "receive":
+            spot = visible.spot(row, event.device, event.source)
+        else:
+            spot = _other_spot(visible, row, line_of.get(event.message))
         if spot is not None:
             spots[row] = spot
     return spots
 
 
-def _spot(visible: VisibleEvents, row: int, line: Line | None) -> Point | None:
+def _other_spot(visible: VisibleEvents, row: int, line: Line | None) -> Point | None:
     event = visible.history.rows[row]
     grid = visible.grid
     if event.kind == "lose":
@@ -82,8 +89,7 @@ def _spot(visible: VisibleEvents, row: int, line: Line | None) -> Point | None:
         return Point(grid.x(row), TOP + 0.3 if span is None else grid.height_of(span.partition))
     if event.device is None:
         return Point(grid.x(row), TOP + 0.3) if event.begins_step else None
-    other = event.source if event.kind == "receive" else event.destination
-    return visible.spot(row, event.device, other)
+    return visible.spot(row, event.device, event.destination)
 
 
 def rows_by_point(spots: dict[int, Point]) -> dict[Point, list[int]]:
@@ -101,13 +107,13 @@ def draw_point(
     focus = visible.focus
     events = visible.history.rows
     # The bar of an operation says itself that it is wrong.
-    blamable = [row for row in rows if events[row].kind not in ("invoke", "respond")]
+    blamable = {row for row in rows if events[row].kind not in ("invoke", "respond")}
     shapes, reach = _mark(visible, at, rows)
     if focus.decisive in blamable:
         shapes = [Shape("disc", (*at, 0.6), "bad", "surface", width=0.17), *cross(at, 0.25, "bad")]
         reach = 0.68
-    is_selected = any(visible.relation(row) == SELECTED for row in rows)
-    is_guilty = focus.decisive not in rows and any(row in focus.guilty for row in blamable)
+    is_selected = SELECTED in visible.relations(rows)
+    is_guilty = focus.decisive not in rows and not blamable.isdisjoint(focus.guilty)
     if is_selected or is_guilty:
         ring = visible.radius + 0.28
         shapes.append(Shape("disc", (*at, ring), "text" if is_selected else "bad", width=0.13))
@@ -131,7 +137,7 @@ def _mark(visible: VisibleEvents, at: Point, rows: Sequence[int]) -> tuple[list[
     if kinds == {"idle"}:
         bars = ((x + side, y - 0.3, x + side, y + 0.3) for side in (-0.14, 0.14))
         return [Shape("line", ends, "muted", width=0.14) for ends in bars], 0.35
-    if any(event.by_person and event.kind in _OF_DEVICE for event in events):
+    if kinds & _OF_DEVICE and any(event.by_person and event.kind in _OF_DEVICE for event in events):
         return [Shape("disc", (x, y, size + 0.1), "text", "lit", width=0.15)], size + 0.18
 
     return _colored_mark(visible, at, events)
@@ -143,10 +149,11 @@ def _colored_mark(
     """Return a mark in the color of its device: by relation to the selected event, or by kind."""
     (x, y) = at
     size = visible.radius
+    rows = [event.row for event in events]
     kinds = {event.kind for event in events}
     is_on_arrow = kinds <= _ON_ARROW
     ink = "bad" if kinds & _BAD else ink_of(events[0].source if is_on_arrow else events[0].device)
-    relations = {visible.relation(event.row) for event in events}
+    relations = visible.relations(rows)
     if SELECTED not in relations and relations & {PAST, FUTURE}:
         way = -1.4 * size if PAST in relations else 1.4 * size
         corners = x + way, y, x - way, y - way, x - way, y + way
@@ -158,8 +165,8 @@ def _colored_mark(
         return [Shape("polygon", diamond, ink, ink)], size
     if kinds <= _STROKES:
         return [Shape("line", (x, y - 1.5 * size, x, y + 1.5 * size), ink)], 1.5 * size
-    is_broadcast = sum(event.kind == "send" for event in events) > 1
-    if any(event.row == visible.current for event in events):
+    is_broadcast = [event.kind for event in events].count("send") > 1
+    if visible.current in rows:
         size *= 1.15
     elif not is_broadcast and SELECTED not in relations:
         size *= 0.6

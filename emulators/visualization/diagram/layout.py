@@ -31,7 +31,8 @@ class Diagram:
     """The `shapes` of a step in a grid, and what is where.
 
     `lines` are its arrows. `spots` has the points of its events, and `bars` the boxes of its
-    operations, both by row. A diagram that `is_dense` has only a few of them.
+    operations, both by row. A diagram that `is_dense` has only a few of them. `mesh` is the slice
+    of the shapes that a painter can cache: the many received messages of a crowded diagram.
     """
 
     def __init__(self, history: EventIndex, step: Step, grid: Grid, choices: Choices) -> None:
@@ -50,7 +51,9 @@ class Diagram:
         self.shapes = self._background(visible)
         for points in cuts.values():
             self.shapes += events.draw_cut(visible, points, self.labels)
-        self.shapes += draw_arrows(visible, self.lines, self.labels)
+        mesh, arrows = draw_arrows(visible, self.lines, self.labels)
+        self.mesh = slice(len(self.shapes), len(self.shapes) + len(mesh))
+        self.shapes += mesh + arrows
         for bar in bars:
             self.shapes.append(events.draw_bar(bar))
             self.labels.taken.append(bar.box)

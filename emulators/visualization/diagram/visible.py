@@ -51,14 +51,14 @@ class VisibleEvents:
 
     def __init__(self, history: EventIndex, step: Step, grid: Grid, choices: Choices) -> None:
         self.history = history
+        self._positions = history.columns.positions
+        self._points: dict[tuple[int | None, float], Point] = {}
         self.step = step
         self.grid = grid
         self.choices = choices
         self.focus = (step.failure and step.failure.focus) or _NO_FOCUS
         self.current = self.focus.decisive if grid.is_fitted else step.event
         self.newest_column = grid.axis.columns[-1] if grid.axis.columns else 0
-        if 0 <= self.current < grid.axis.count:
-            self.newest_column = min(self.newest_column, self.column(self.current))
         self.radius = max(0.11, min(0.3, 0.1 * grid.axis.column, 0.2 * grid.spacing))
         self.rows = self._rows_in_detail() if grid.axis.is_dense else grid.axis.rows
 
@@ -99,13 +99,19 @@ class VisibleEvents:
 
     def column(self, row: int) -> int:
         """Return the column of an event."""
-        return column_of(self.history.columns.positions[row])
+        return column_of(self._positions[row])
 
     def relation(self, row: int) -> str:
         """Return what an event is to the selected one, or an empty text."""
         if row == self.choices.row:
             return SELECTED
         return self.choices.relation(row) if self.choices.relation else ""
+
+    def relations(self, rows: Sequence[int]) -> set[str]:
+        """Return what the events of a point are to the selected one."""
+        if self.choices.relation is None and self.choices.row not in rows:
+            return set()
+        return set(map(self.relation, rows))
 
     def half_height(self, operation: Span) -> float:
         """Return half the height of an operation's bar. One that takes no time is small."""
@@ -115,11 +121,18 @@ class VisibleEvents:
 
     def spot(self, row: int, device: int | None, other: int | None) -> Point | None:
         """Return where an event is; within an operation at the edge that faces an `other` lane."""
+        # This is the hot path of a frame: many events share a point.
+        key = device, self._positions[row]
+        if point := self._points.get(key):
+            return point
         grid = self.grid
         y = grid.y(device)
         if y is None or device is None or not 0 <= device < len(self.step.devices):
             return None
-        for span in self.operations.get(device, ()):
+        if device not in self.operations:
+            self._points[key] = Point(grid.x(row), y)
+            return self._points[key]
+        for span in self.operations[device]:
             if span.start < row < grid.axis.end_of(span):
                 half = self.half_height(span)
                 return Point(grid.x(row), y + half if (grid.y(other) or 0) > y else y - half)

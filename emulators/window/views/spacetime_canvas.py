@@ -25,7 +25,7 @@ from emulators.visualization.network.layout import em_of
 from emulators.visualization.sentences import names_of, words_of
 from emulators.window.views.branch_comparison import BranchComparison
 from emulators.window.widgets.basic import describe_widget
-from emulators.window.widgets.painting import paint
+from emulators.window.widgets.painting import CachedLayer, paint
 from emulators.window.widgets.theme import LEAST_TYPE, color, pen
 
 if TYPE_CHECKING:
@@ -61,6 +61,7 @@ class SpaceTimeCanvas(QAbstractScrollArea):
         self._relation: Callable[[int], str] | None = None
         self._show = "none"
         self.picture: Diagram | None = None
+        self._mesh = CachedLayer()
         self._comparison: BranchComparison | None = None
         self._compared_at = (0, 0)
         describe_widget(self, "Space-time diagram", _ABOUT)
@@ -290,7 +291,12 @@ class SpaceTimeCanvas(QAbstractScrollArea):
             session.selected_message,
         )
         self.picture = Diagram(self._history, self._step, self.grid(), choices)
-        paint(painter, self.picture.shapes, session.theme, self.font(), self.em)
+        shapes = self.picture.shapes
+        mesh = self.picture.mesh
+        look = session.theme, self.font(), self.em
+        paint(painter, shapes[: mesh.start], *look)
+        self._mesh.paint(painter, shapes[mesh], *look)
+        paint(painter, shapes[mesh.stop :], *look)
 
     # -- two branches
 

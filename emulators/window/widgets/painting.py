@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import lru_cache
 
-from PyQt6.QtCore import QLineF, QPointF, QRectF, Qt
-from PyQt6.QtGui import QBrush, QFont, QPainter, QPainterPath, QPen, QPolygonF
+from PyQt6.QtCore import QLineF, QPointF, QRectF, QSize, Qt
+from PyQt6.QtGui import QBrush, QFont, QPainter, QPainterPath, QPen, QPixmap, QPolygonF
 
 from emulators.visualization.drawing import Shape
 from emulators.window.widgets.theme import Theme, color, pen, sized
@@ -37,6 +37,39 @@ def paint(painter: QPainter, shapes: Iterable[Shape], theme: Theme, font: QFont,
             painter.setPen(_pen(_color(ink, theme), opacity, em * width, dash))
             painter.setBrush(_brush(_color(fill, theme), opacity))
         _outline(painter, shape.kind, at)
+
+
+class CachedLayer:
+    """Paints many shapes that change little between frames, by keeping them in a pixmap.
+
+    If the shapes of a frame continue those of the last one, only the new ones are painted.
+    """
+
+    def __init__(self) -> None:
+        self._pixmap = QPixmap()
+        self._shapes: Sequence[Shape] = []
+        self._settings: tuple[QSize, float, Theme, QFont, float] | None = None
+
+    def paint(
+        self, painter: QPainter, shapes: Sequence[Shape], theme: Theme, font: QFont, em: float
+    ) -> None:
+        """Paint shapes as the function `paint` does, with a painter that is not transformed."""
+        device = painter.device()
+        if device is None or not shapes:
+            return
+        ratio = device.devicePixelRatioF()
+        size = QSize(device.width(), device.height()) * ratio
+        settings = size, ratio, theme, font, em
+        if settings != self._settings or shapes[: len(self._shapes)] != self._shapes:
+            self._settings = settings
+            self._shapes = []
+            self._pixmap = QPixmap(size)
+            self._pixmap.setDevicePixelRatio(ratio)
+            self._pixmap.fill(Qt.GlobalColor.transparent)
+        with QPainter(self._pixmap) as layer:
+            paint(layer, shapes[len(self._shapes) :], theme, font, em)
+        self._shapes = shapes
+        painter.drawPixmap(0, 0, self._pixmap)
 
 
 def _write(

@@ -1,5 +1,6 @@
 """Stories to draw. As a program it writes their diagrams to a file, for the player's tests."""
 
+import itertools
 import json
 import sys
 from pathlib import Path
@@ -76,6 +77,30 @@ def talk(devices, count):
         yield from (("lose" if number % 5 == 0 else "receive", number + 1), ("receive", number))
 
 
+def all_to_all(devices, rounds):
+    """Return rounds in which each device receives a message from every other, and broadcasts."""
+    serials = itertools.count(1)
+    inboxes = {}
+    for number in range(rounds):
+        yield "round", None, f"Round {number}"
+        arrived, inboxes = inboxes, {device: [] for device in range(devices)}
+        for source in range(devices):
+            for serial in arrived.get(source, ()):
+                yield "receive", serial
+            for destination in range(devices):
+                if destination != source:
+                    inboxes[destination].append(next(serials))
+                    yield "send", inboxes[destination][-1], source, destination, f"Hi {number}"
+
+
+def relay(hops):
+    """Return the events in which devices 0 and 1 pass a message back and forth."""
+    for hop in range(hops):
+        yield from (("send", hop + 2, hop % 2, 1 - hop % 2, "ball"), ("receive", hop + 2))
+
+
+MESH = story(6, *all_to_all(6, 5))
+HELD = story(3, ("send", 1, 1, 2, "Hi"), *relay(40))
 TALK = story(
     5,
     *(("enter", 1), ("cut", 0, "1"), ("partition", None, "0 | 1"), ("cut", 2, "1"), ("crash", 4)),
@@ -131,6 +156,6 @@ def cases(told):
 
 if __name__ == "__main__":
     lectures = [captioned_run(current_course()[number]) for number in range(21)]
-    stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, *lectures
+    stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, *lectures
     found = [(told, list(cases(told))) for told in stories]
     Path(sys.argv[1]).write_text(json.dumps(msgspec.to_builtins(found)), encoding="utf-8")

@@ -14,7 +14,9 @@ from tests.framework.visualization.diagrams import (
     CROWD,
     GIVEN_UP,
     HALL,
+    HELD,
     LIE,
+    MESH,
     PHONE,
     PLAYED,
     REGISTER,
@@ -24,6 +26,7 @@ from tests.framework.visualization.diagrams import (
     failing,
     history_of,
     relation_to,
+    relay,
     story,
     talk,
 )
@@ -127,12 +130,6 @@ def test_the_ends_of_an_arrow_mean_its_send_and_its_receipt():
     assert [diagram.row_at(line.tail.part_way(line.tip, share)) for share in (0.3, 0.7)] == [0, 1]
 
 
-def relay(hops):
-    """Return the events in which devices 0 and 1 pass a message back and forth."""
-    for hop in range(hops):
-        yield from (("send", hop + 2, hop % 2, 1 - hop % 2, "ball"), ("receive", hop + 2))
-
-
 def test_the_current_message_stands_out_and_older_ones_fade():
     opacities = [line.opacity for line in drawn(story(2, *relay(4))).lines]
     assert opacities == sorted(set(opacities))
@@ -147,9 +144,17 @@ def test_an_arrow_from_before_the_left_edge_keeps_its_direction():
     assert grid.y(0) < line.tail.y < grid.y(3)
 
 
-def test_a_message_that_has_been_in_transit_for_long_stays_in_view():
-    diagram = drawn(story(4, ("send", 1, 0, 3, "Hi"), *relay(9)))
+@pytest.mark.parametrize("step", [10, 14, 18, 80])
+def test_a_message_that_has_been_in_transit_for_long_stays_in_view(step):
+    diagram = drawn(HELD, step)
     assert diagram.in_transit_at(diagram.lines[0].tip) == [1]
+
+
+def test_the_steps_of_a_round_only_add_to_the_mesh():
+    before, after = (drawn(MESH, step) for step in (-25, -1))
+    old, new = before.shapes[before.mesh], after.shapes[after.mesh]
+    assert 0 < len(old) < len(new)
+    assert new[: len(old)] == old
 
 
 def test_aligned_lanes_begin_at_the_left_edge_and_have_no_names():
