@@ -1,6 +1,6 @@
 /** Texts in the space-time diagram. The twin of `emulators/visualization/diagram/annotations.py`, which explains them. */
 
-import { CURRENT, DECISIVE, type Line, middleOf, ORDINARY } from "./diagram_arrows";
+import { CURRENT, DECISIVE, type Line, MANY_ARROWS, middleOf, ORDINARY } from "./diagram_arrows";
 import type { Bar } from "./diagram_events";
 import type { Grid } from "./diagram_grid";
 import type { History } from "./diagram_history";
@@ -21,6 +21,7 @@ const SHARES = [0, 0.25, 0.5, 0.75, 1];
 const MAX_AT_HAND = 3;
 const MAX_OF_A_KIND = 6;
 const MAX_TRIES = 10;
+const MAX_TRIES_IF_CROWDED = 4;
 const CALM = 6;
 const MAX_BROADCASTS = 3;
 const MAX_SINGLES = 2;
@@ -37,6 +38,7 @@ export class Annotations {
   private readonly history: History;
   private readonly hasRoom: boolean;
   private readonly optionalCost: number;
+  private readonly maxTries: number;
   private readonly written = new Map<string, number[]>();
   private readonly sends = new Map<string, Line[]>();
   private messageCount = 0;
@@ -48,6 +50,7 @@ export class Annotations {
     this.grid = visible.grid;
     this.history = visible.history;
     this.optionalCost = this.grid.isFitted ? IF_TOLERABLE : IF_FREE;
+    this.maxTries = lines.length > MANY_ARROWS ? MAX_TRIES_IF_CROWDED : MAX_TRIES;
     this.hasRoom = this.grid.isFitted || this.grid.axis.column >= MIN_LABELLED_COLUMN;
     for (const line of lines.filter(({ relation }) => relation !== "concurrent")) {
       const point = `${line.arrow.source} ${this.history.position(line.arrow.start)}`;
@@ -138,7 +141,7 @@ export class Annotations {
       const first = lines[0]!;
       const isBroadcast = lines.length > 1 && isWholePoint && first.hasTail;
       const isEnough = this.messageCount >= CALM && !isBroadcast;
-      if (!this.grid.isFitted && (isEnough || tries >= MAX_TRIES)) return;
+      if (!this.grid.isFitted && (isEnough || tries >= this.maxTries)) return;
       const columns = this.written.get(this.repeatKey(text, first)) ?? [];
       if (isBroadcast && columns.length < MAX_BROADCASTS) {
         tries++;

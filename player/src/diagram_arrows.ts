@@ -12,7 +12,7 @@ const OPACITIES = [0.75, 0.58, 0.45, 0.35];
 const IN_TRANSIT_OPACITY = 0.45;
 const CONCURRENT_OPACITY = 0.13;
 const MAX_OVERDUE = 24;
-const MANY = 50;
+export const MANY_ARROWS = 50;
 const MAX_WITH_HEADS = 110;
 const HAIRLINE = 0.05;
 const ARC = 0.5;
@@ -129,7 +129,7 @@ const isRelated = ({ relation }: Line) => relation === "past" || relation === "f
 
 export function drawArrows(visible: VisibleEvents, lines: Line[], labels: Labels): Shape[] {
   const distinct = new Map(lines.map((line) => [[line.tail, line.tip, line.fate, line.relation, line.weight].join(), line]));
-  const isCrowded = distinct.size > MANY && !visible.grid.isFitted;
+  const isCrowded = distinct.size > MANY_ARROWS && !visible.grid.isFitted;
   const received: Line[] = [];
   const shapes: Shape[] = [];
   for (const line of [...distinct.values()].sort((a, b) => a.weight - b.weight)) {

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from itertools import chain, takewhile
 
 from emulators.visualization.causes import CONCURRENT
-from emulators.visualization.diagram.arrows import CURRENT, DECISIVE, ORDINARY, Line
+from emulators.visualization.diagram.arrows import CURRENT, DECISIVE, MANY_ARROWS, ORDINARY, Line
 from emulators.visualization.diagram.axis import operation_text
 from emulators.visualization.diagram.events import Bar, rows_by_point
 from emulators.visualization.diagram.labels import (
@@ -39,7 +39,8 @@ _SHARES = 0.0, 0.25, 0.5, 0.75, 1.0
 _MAX_AT_HAND = 3
 _MAX_OF_A_KIND = 6
 _MAX_TRIES = 10
-"""How many labels of messages are tried in a diagram that scrolls."""
+_MAX_TRIES_IF_CROWDED = 4
+"""How many labels of messages are tried in a diagram that scrolls. A crowded one has few gaps."""
 _CALM = 6
 """With so many labels of messages in it, only broadcasts get further ones."""
 _MAX_BROADCASTS = 3
@@ -71,6 +72,7 @@ class Annotations:
         self._bars = bars
         self._has_room = self._grid.is_fitted or self._grid.axis.column >= MIN_LABELLED_COLUMN
         self._optional_cost = _IF_TOLERABLE if self._grid.is_fitted else _IF_FREE
+        self._max_tries = _MAX_TRIES_IF_CROWDED if len(lines) > MANY_ARROWS else _MAX_TRIES
         self._written: defaultdict[tuple[str, int], list[int]] = defaultdict(list)
         """For each text that is written, the columns in which its messages were sent."""
         self._sends: dict[tuple[int, float], list[Line]] = {}
@@ -179,7 +181,7 @@ class Annotations:
             is_broadcast = len(lines) > 1 and is_whole_point and lines[0].has_tail
             if not self._grid.is_fitted:
                 is_enough = len(self.messages) >= _CALM and not is_broadcast
-                if is_enough or tries >= _MAX_TRIES:
+                if is_enough or tries >= self._max_tries:
                     return
             column = self._visible.column(lines[0].arrow.start)
             columns = self._written[self._repeat_key(text, lines[0])]

@@ -28,7 +28,7 @@ _IN_TRANSIT_OPACITY = 0.45
 _CONCURRENT_OPACITY = 0.13
 _MAX_OVERDUE = 24
 """How many messages in transit are drawn although they were sent before the first column."""
-_MANY = 50
+MANY_ARROWS = 50
 """Among more arrows, the ordinary ones are hairlines without dashes: calmer, and quick to paint."""
 _MAX_WITH_HEADS = 110
 """Among still more, they have no heads, which would only merge into blots. All point right."""
@@ -211,7 +211,7 @@ def draw_arrows(
     distinct = {
         (line.tail, line.tip, line.fate, line.relation, line.weight): line for line in lines
     }
-    is_crowded = len(distinct) > _MANY and not visible.grid.is_fitted
+    is_crowded = len(distinct) > MANY_ARROWS and not visible.grid.is_fitted
     received = []
     shapes = []
     for line in sorted(distinct.values(), key=attrgetter("weight")):

@@ -39,6 +39,8 @@ Place = tuple[float, float, float]
 Places = Callable[[float, float], Iterable[Place]]
 """The places for a label of some width and height."""
 _Candidate = tuple[float, float, float]
+_Edges = tuple[float, float, float, float]
+"""The left, top, right and bottom of a rectangle."""
 
 
 class Style(NamedTuple):
@@ -175,11 +177,11 @@ class Labels:
         height = form.height
         xs, ys, _ = zip(*candidates, strict=True)
         surroundings = min(xs), min(ys), max(xs) + width, max(ys) + height
-        taken = [box for box in _touching(self.taken, *surroundings) if box is not label.inside]
+        taken = _edges_near(self.taken, label.inside, *surroundings)
         near = None
         best = None
         for x, y, cost in candidates:
-            if cost >= max_cost - _EQUAL or any(_touching(taken, x, y, x + width, y + height)):
+            if cost >= max_cost - _EQUAL or _overlaps(taken, x, y, x + width, y + height):
                 continue
             box = Box(x, y, width, height)
             if label.inside is not None:
@@ -214,18 +216,32 @@ def _cost_of_covering(lines: Sequence[Obstacle]) -> float:
     return min(faint, _MESH_COST) + sum(line.cost for line in lines if line.cost >= 1)
 
 
-def _touching(
-    boxes: Iterable[Box], left: float, top: float, right: float, bottom: float
-) -> Iterator[Box]:
-    """Return the boxes that overlap a rectangle, or come too close to it."""
-    left = left - _CLEARANCE
-    right = right + _CLEARANCE
-    top = top - _CLEARANCE
-    bottom = bottom + _CLEARANCE
+def _edges_near(
+    boxes: Iterable[Box], ignored: Box | None, left: float, top: float, right: float, bottom: float
+) -> list[_Edges]:
+    """Return the edges of the boxes that touch a rectangle, each with its clearance."""
+    left -= _CLEARANCE
+    right += _CLEARANCE
+    top -= _CLEARANCE
+    bottom += _CLEARANCE
+    edges = []
     for box in boxes:
         x, y, width, height = box
+        if box is ignored:
+            continue
         if x < right and x + width > left and y < bottom and y + height > top:
-            yield box
+            edges.append(
+                (x - _CLEARANCE, y - _CLEARANCE, x + width + _CLEARANCE, y + height + _CLEARANCE)
+            )
+    return edges
+
+
+def _overlaps(taken: list[_Edges], left: float, top: float, right: float, bottom: float) -> bool:
+    """Return whether a rectangle overlaps any of some others."""
+    for other_left, other_top, other_right, other_bottom in taken:
+        if other_top < bottom and other_bottom > top and other_left < right and other_right > left:
+            return True
+    return False
 
 
 def _crossing(

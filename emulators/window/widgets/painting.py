@@ -76,7 +76,7 @@ def _write(
     painter: QPainter, shape: Shape, at: list[float], theme: Theme, font: QFont, em: float
 ) -> None:
     share, flag = _ANCHORS[shape.anchor]
-    painter.setFont(sized(font, em * shape.size, shape.bold))
+    painter.setFont(_font(font, em * shape.size, shape.bold))
     painter.setPen(_pen(_color(shape.ink or "text", theme), shape.opacity, 1.0, ""))
     area = QRectF(at[0] - share * _WIDE, at[1] - 2 * em, _WIDE, 4 * em)
     painter.drawText(area, flag | Qt.AlignmentFlag.AlignVCenter, shape.text)
@@ -89,10 +89,11 @@ def _outline(painter: QPainter, kind: str, at: list[float]) -> None:
     if kind == "line" and len(at) == 4:
         painter.drawLine(QLineF(*at))
         return
-    points = list(map(QPointF, at[::2], at[1::2]))
     if kind == "disc":
-        painter.drawEllipse(points[0], at[2], at[2])
-    elif kind == "curve":
+        painter.drawEllipse(QPointF(at[0], at[1]), at[2], at[2])
+        return
+    points = list(map(QPointF, at[::2], at[1::2]))
+    if kind == "curve":
         path = QPainterPath(points[0])
         path.quadTo(points[1], points[2])
         painter.drawPath(path)
@@ -106,6 +107,11 @@ def _color(name: str, theme: Theme) -> str:
     if name.startswith("device "):
         return theme.device(int(name.removeprefix("device ")))
     return name if not name or name.startswith("#") else getattr(theme, name)
+
+
+@lru_cache(maxsize=64)
+def _font(font: QFont, pixels: float, bold: bool) -> QFont:
+    return sized(font, pixels, bold)
 
 
 @lru_cache(maxsize=512)
