@@ -48,7 +48,7 @@ class Raising(Device):
         return 4711 // self.index
 """
 SCRIPT = "</script><script>alert(1)</script>"
-HOSTILE = [SCRIPT, "=1+1", "a;b#c: d", "end", "%% --> x", "@SUM(A1)", "{text}"]
+HOSTILE = [SCRIPT, "=A1+1", "a;b#c: d", "end", "%% --> x", "@SUM(A1)", "{text}"]
 FORMATS = ("html", "svg", "mmd", "log", "csv")
 
 
@@ -146,7 +146,7 @@ def test_a_file_that_cannot_be_written_is_refused_before_the_run(tmp_path, name,
 
 def test_a_picture_is_well_formed_whatever_the_messages_say(hostile):
     texts = [element.text for element in ET.fromstring(hostile["svg"]).iter()]
-    assert "=1+1" in texts
+    assert "=A1+1" in texts
 
 
 def test_a_run_writes_its_page_and_prints_what_it_always_does(tmp_path):
