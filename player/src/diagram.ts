@@ -34,11 +34,11 @@ export class Diagram {
     const { shapes } = this;
     this.drawBackground(visible);
     for (const points of cuts.values()) shapes.push(...drawCut(visible, points, labels));
-    shapes.push(...drawArrows(visible, this.lines, labels));
     for (const bar of this.bars) {
       shapes.push(drawBar(bar));
       labels.taken.push(bar.box);
     }
+    shapes.push(...drawArrows(visible, this.lines, labels));
     for (const [point, rows] of rowsByPoint(this.spots)) shapes.push(...drawPoint(visible, point, rows, labels));
 
     new Annotations(visible, labels, this.lines, this.spots, this.bars).write(cuts);

@@ -25,9 +25,10 @@ const MAX_TRIES_IF_CROWDED = 4;
 const CALM = 6;
 const MAX_BROADCASTS = 3;
 const MAX_SINGLES = 2;
-const IF_FREE = 1;
 const IF_TOLERABLE = 3;
 const IF_POSSIBLE = 6;
+const A_FAINT_LINE = 0.3;
+const A_FEW_LINES = 3;
 
 function near(point: Point, reach: number, cost = 0): Places {
   return around(boxAround(point, 0, 2 * reach), [0.12, 0.75], cost);
@@ -37,8 +38,8 @@ export class Annotations {
   private readonly grid: Grid;
   private readonly history: History;
   private readonly hasRoom: boolean;
-  private readonly optionalCost: number;
-  private readonly maxTries: number;
+  private readonly optional: Pick<Label, "maxCost" | "maxCovering">;
+  private readonly isCrowded: boolean;
   private readonly written = new Map<string, number[]>();
   private readonly sends = new Map<string, Line[]>();
   private messageCount = 0;
@@ -49,8 +50,8 @@ export class Annotations {
   ) {
     this.grid = visible.grid;
     this.history = visible.history;
-    this.optionalCost = this.grid.isFitted ? IF_TOLERABLE : IF_FREE;
-    this.maxTries = lines.length > MANY_ARROWS ? MAX_TRIES_IF_CROWDED : MAX_TRIES;
+    this.optional = { maxCost: IF_TOLERABLE, maxCovering: this.grid.isFitted ? Infinity : A_FAINT_LINE };
+    this.isCrowded = lines.length > MANY_ARROWS;
     this.hasRoom = this.grid.isFitted || this.grid.axis.column >= MIN_LABELLED_COLUMN;
     for (const line of lines.filter(({ relation }) => relation !== "concurrent")) {
       const point = `${line.arrow.source} ${this.history.position(line.arrow.start)}`;
@@ -78,6 +79,11 @@ export class Annotations {
     const sent = this.history.event(arrow.start).text;
     const got = fate === "received" ? this.history.event(arrow.end!).text : sent;
     return got === sent ? sent : `${got} instead of ${sent}`;
+  }
+
+  private textWithSender(line: Line): string {
+    const sender = this.visible.step.devices[line.arrow.source];
+    return sender ? `${this.textOf(line)}, from ${sender.name || sender.label}` : this.textOf(line);
   }
 
   private placesOf(line: Line, wantsPoint: boolean): Places {
@@ -136,16 +142,17 @@ export class Annotations {
     const broadcasts = (lines: Line[]) => Number(lines.length > 1 && lines[0]!.hasTail);
     const involves = (lines: Line[]) => Number(lines.some(({ arrow }) => arrow.source === device || arrow.destination === device));
     points.sort((a, b) => broadcasts(b) - broadcasts(a) || involves(b) - involves(a) || b[0]!.arrow.start - a[0]!.arrow.start);
+    const maxTries = this.isCrowded ? MAX_TRIES_IF_CROWDED : MAX_TRIES;
     let tries = 0;
     for (const [text, lines, isWholePoint] of points.flatMap((lines) => this.textsOf(lines))) {
       const first = lines[0]!;
       const isBroadcast = lines.length > 1 && isWholePoint && first.hasTail;
       const isEnough = this.messageCount >= CALM && !isBroadcast;
-      if (!this.grid.isFitted && (isEnough || tries >= this.maxTries)) return;
+      if (!this.grid.isFitted && (isEnough || tries >= maxTries)) return;
       const columns = this.written.get(this.repeatKey(text, first)) ?? [];
       if (isBroadcast && columns.length < MAX_BROADCASTS) {
         tries++;
-        this.labelBroadcast(text, first, columns.length > 0);
+        this.labelBroadcast(text, lines, columns.length > 0);
       } else if (!isBroadcast && columns.length < MAX_SINGLES && !columns.includes(this.visible.column(first.arrow.start))) {
         tries++;
         this.labelSingle(text, lines.at(-1)!, isWholePoint);
@@ -154,8 +161,10 @@ export class Annotations {
   }
 
   private textsOf(lines: Line[]): [text: string, lines: Line[], isWholePoint: boolean][] {
-    if (!this.grid.isFitted && !lines[0]!.hasTail) lines = lines.filter(({ tail, tip }) => tip[0] - tail[0] > this.grid.axis.column);
-    if (!lines.length) return [];
+    if (!this.grid.isFitted && !lines[0]!.hasTail) {
+      const late = lines.filter(({ tail, tip }) => tip[0] - tail[0] > this.grid.axis.column).at(-1);
+      return late ? [[this.textWithSender(late), [late], false]] : [];
+    }
     const byText = new Map(lines.map((line) => [this.textOf(line), line]));
     if (byText.size === 1) return [[this.textOf(lines[0]!), lines, true]];
     const common = commonWords([...byText.keys()]);
@@ -163,16 +172,19 @@ export class Annotations {
     return [...byText].map(([text, line]) => [text, [line], false]);
   }
 
-  private labelBroadcast(text: string, line: Line, isRepeated: boolean): void {
+  private labelBroadcast(text: string, lines: Line[], isRepeated: boolean): void {
+    const line = lines[0]!;
     const style = { ink: inkOf(line.arrow.source), bold: true };
-    const label = { text, style, places: near(line.tail, 0.35), maxCost: isRepeated ? this.optionalCost : IF_POSSIBLE };
+    const fan = [...lines].sort((a, b) => a.tip[1] - b.tip[1]);
+    const edges = this.isCrowded ? [] : [fan[0]!, fan.at(-1)!];
+    const places = either(near(line.tail, 0.35), ...edges.map(({ tail, tip }) => along(tail, tip, 0.8)));
+    const label = { text, style, places, ...isRepeated ? this.optional : { maxCost: IF_POSSIBLE } };
     if (this.writeMessage(line, label) || isRepeated || words(text).length < 2) return;
     this.writeMessage(line, { ...label, text: `${withoutPunctuation(words(text)[0]!)} …` });
   }
 
   private labelSingle(text: string, line: Line, isAtPoint: boolean): void {
-    const maxCost = this.optionalCost;
-    this.writeMessage(line, { text, style: { ink: inkOf(line.arrow.source) }, places: this.placesOf(line, isAtPoint), maxCost });
+    this.writeMessage(line, { text, style: { ink: inkOf(line.arrow.source) }, places: this.placesOf(line, isAtPoint), ...this.optional });
   }
 
   // -- operations
@@ -246,12 +258,13 @@ export class Annotations {
   }
 
   private actions(): void {
+    const maxCovering = this.isCrowded ? Infinity : A_FEW_LINES;
     const done = new Set<string>();
     for (const [row, spot] of [...this.spots].reverse()) {
       const { kind, step, text, by_person } = this.history.event(row);
       const action = kind === "request" ? text : DEEDS[kind];
       if (!by_person || action === undefined || done.has(`${step} ${action}`)) continue;
-      const urgency = done.size >= MAX_AT_HAND && !this.grid.isFitted ? { maxCost: IF_POSSIBLE } : { anchor: spot };
+      const urgency = done.size >= MAX_AT_HAND && !this.grid.isFitted ? { maxCost: IF_POSSIBLE } : { anchor: spot, maxCovering };
       done.add(`${step} ${action}`);
       this.labels.add({ text: `you: ${action}`, style: ACTION, places: near(spot, 0.5), ...urgency });
     }

@@ -1,7 +1,7 @@
 /** Arrows of the space-time diagram. The twin of `emulators/visualization/diagram/arrows.py`, which explains them. */
 
 import type { Arrow } from "./description";
-import { type Box, boxAround, type Labels, type Point, towards } from "./diagram_labels";
+import { type Box, boxAround, distance, type Labels, type Point, towards } from "./diagram_labels";
 import { inkOf, type VisibleEvents } from "./diagram_visible";
 import type { Shape } from "./drawing";
 import { areApart } from "./partitions";
@@ -15,6 +15,7 @@ const MAX_OVERDUE = 24;
 export const MANY_ARROWS = 50;
 const MAX_WITH_HEADS = 110;
 const HAIRLINE = 0.05;
+const ROOT = 3.5;
 const ARC = 0.5;
 const CROSS = 0.28;
 
@@ -95,18 +96,22 @@ function endsOf(visible: VisibleEvents, arrow: Arrow, fate: string, end: number)
   const [goalX, goalY] = goal;
   if (grid.y(arrow.source) === grid.y(arrow.destination)) return [tail, [fate === "lost" ? goalX : stubX, tailY - 0.6 * short]];
   const y = goalY - Math.sign(goalY - tailY) * Math.min(short, Math.abs(goalY - tailY) / 2);
-  if (fate === "lost") return [tail, [goalX, borderInTheWay(visible, arrow, tailY, goalY) ?? y]];
+  if (fate === "lost") return [tail, stopAtPartition(visible, arrow, tail, goal) ?? [goalX, y]];
   const nextX = grid.axis.x(visible.column(arrow.start) + 1);
   const x = tailX + (nextX - tailX) * (y - tailY) / (goalY - tailY);
   return [tail, [tailX >= grid.left ? x : Math.max(x, stubX), y]];
 }
 
-function borderInTheWay({ grid, partitions }: VisibleEvents, arrow: Arrow, start: number, goal: number): number | undefined {
+function stopAtPartition({ grid, partitions }: VisibleEvents, arrow: Arrow, [tailX, tailY]: Point, [goalX, goalY]: Point): Point | null {
   const row = arrow.end ?? 0;
   const span = partitions.find((span) =>
     span.start <= row && row < grid.axis.endOf(span) && areApart(span.partition.groups, arrow.source, arrow.destination));
-  const between = span ? grid.borders(span.partition).filter((y) => Math.min(start, goal) < y && y < Math.max(start, goal)) : [];
-  return between.sort((a, b) => Math.abs(a - start) - Math.abs(b - start))[0];
+  if (!span) return null;
+  const borders = grid.borders(span.partition).filter((y) => Math.min(tailY, goalY) < y && y < Math.max(tailY, goalY));
+  if (!borders.length) return null;
+  const healed = grid.axis.endOf(span);
+  const x = healed < grid.axis.count ? Math.min(goalX, Math.max(tailX + 0.1, grid.x(healed) - CROSS)) : goalX;
+  return [x, borders.sort((a, b) => Math.abs(a - tailY) - Math.abs(b - tailY))[0]!];
 }
 
 function relationOf(visible: VisibleEvents, arrow: Arrow, fate: string): string {
@@ -179,6 +184,9 @@ function drawArrow(visible: VisibleEvents, line: Line, labels: Labels, isHairlin
     return [{ kind: "curve", at: [...tail, ...control, ...end], ink, width, opacity }, ...heads];
   }
   labels.obstacles.push({ tail, tip, cost });
+  if (line.hasTail && !isHairline && line.relation !== "concurrent") {
+    labels.obstacles.push({ tail, tip: towards(tail, tip, Math.min(ROOT, distance(tail, tip))), cost: 1 });
+  }
   if (end[0] <= tail[0]) return heads;
   return [{ kind: "line", at: [...tail, ...end], ink, width, opacity, dash: isFlying && !isHairline ? "dashed" : "" }, ...heads];
 }

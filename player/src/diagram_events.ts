@@ -75,6 +75,7 @@ function markOf(visible: VisibleEvents, at: Point, rows: number[]): [shapes: Sha
   const kinds = events.map(({ kind }) => kind);
   if (kinds.includes("crash")) return [cross(at, 1.4 * size, "bad"), 1.4 * size];
   if (kinds.every((kind) => kind === "idle")) {
+    if (!rows.includes(visible.current)) return [[], 0];
     return [[-0.14, 0.14].map((side) => ({ kind: "line", at: [x + side, y - 0.3, x + side, y + 0.3], ink: "muted", width: 0.14 })), 0.35];
   }
   if (events.some(({ by_person, kind }) => by_person && OF_DEVICE.includes(kind))) {
@@ -109,7 +110,8 @@ export function barsOf(visible: VisibleEvents): Bar[] {
     const answer = history.answerOf(span, grid.axis.count);
     const rows = answer === null ? [span.start] : [span.start, span.end!];
     const isWrong = rows.includes(focus.decisive);
-    return { span, box, answer, isWrong, rows, ink: isWrong ? "bad" : inkOf(span.device), isFilled: !answer && !isWrong };
+    const isFilled = (grid.isFitted || [span.start, span.end].includes(visible.current)) && !answer && !isWrong;
+    return { span, box, answer, isWrong, rows, ink: isWrong ? "bad" : inkOf(span.device), isFilled };
   });
 }
 

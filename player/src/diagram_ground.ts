@@ -9,6 +9,10 @@ import { type Shape, textWidth } from "./drawing";
 
 const BUCKET = 0.25;
 const HEADING_GAP = 0.5;
+const ROUND = /^round [0-9]+$/;
+const DOTS = 1.05;
+
+interface Heading { left: number; right: number; column: number; text: string }
 
 export function* highlight(visible: VisibleEvents): Generator<Shape> {
   const { grid, history, current } = visible;
@@ -29,19 +33,37 @@ export function* headings(visible: VisibleEvents): Generator<Shape> {
   const columns = grid.axis.columns.filter((_, index) => index % every === 0);
   const current = grid.axis.has(visible.current) ? visible.column(visible.current) : null;
   if (current !== null) columns.unshift(current);
-  const written = new Map<string, [left: number, right: number]>();
+  const written = new Map<string, Heading>();
   for (const column of columns) {
-    const text = history.story.times[history.firstRows[column]!]!;
+    const text = timeOf(visible, column);
     const isCurrent = column === current;
     let x = grid.axis.x(column);
     if (grid.isFitted) x = Math.min(...history.columns[column]!.filter((row) => grid.axis.has(row)).map((row) => grid.x(row)));
     const half = textWidth(text, isCurrent) / 2;
     if (written.has(text) || (x < grid.left && !isCurrent) || 2 * half > grid.width) continue;
     x = Math.max(half + 0.1, Math.min(x, grid.width - half - 0.1));
-    const isFree = [...written.values()].every(([left, right]) => x + half + HEADING_GAP < left || right + HEADING_GAP < x - half);
+    const isFree = [...written.values()].every(({ left, right }) => x + half + HEADING_GAP < left || right + HEADING_GAP < x - half);
     if (!isFree) continue;
-    written.set(text, [x - half, x + half]);
+    written.set(text, { left: x - half, right: x + half, column, text });
     yield { kind: "text", at: [x, TOP / 2], ink: isCurrent ? "text" : "muted", text, bold: isCurrent, anchor: "middle" };
+  }
+  yield* skippedRounds([...written.values()]);
+}
+
+function timeOf({ history, grid }: VisibleEvents, column: number): string {
+  const rows = history.columns[column]!;
+  const first = rows.find((row) => history.position(row) >= 0 && row < grid.axis.count) ?? rows[0]!;
+  return history.story.times[first]!;
+}
+
+function* skippedRounds(written: Heading[]): Generator<Shape> {
+  const rounds = written.filter(({ text }) => ROUND.test(text)).sort((a, b) => a.left - b.left);
+  for (const [index, after] of rounds.slice(1).entries()) {
+    const before = rounds[index]!;
+    const elapsed = Number(after.text.split(" ")[1]) - Number(before.text.split(" ")[1]);
+    if (elapsed > after.column - before.column && after.left - before.right > DOTS) {
+      yield { kind: "text", at: [(before.right + after.left) / 2, TOP / 2], ink: "muted", text: "…", anchor: "middle" };
+    }
   }
 }
 

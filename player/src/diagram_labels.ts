@@ -12,6 +12,8 @@ const PER_EM_MOVED = 0.3;
 const MESH_COST = 3.2;
 const CUT = 2;
 const NEEDLESSLY_CUT = 12;
+const PHRASE_GAP = /(?<=[,;]) | (?=[([{])/g;
+const MAX_PHRASE_SHARE = 0.8;
 const PADDING = 0.2;
 const CLEARANCE = 0.06;
 const EQUAL = 0.001;
@@ -22,7 +24,7 @@ export type Box = [x: number, y: number, width: number, height: number];
 type Place = [x: number, y: number, cost: number];
 export type Places = (width: number, height: number) => Place[];
 export interface Style { ink: string; fill?: string; outline?: string; bold?: boolean; isOneLine?: boolean }
-export interface Label { text: string; style: Style; places: Places; maxCost?: number; anchor?: Point; inside?: Box }
+export interface Label { text: string; style: Style; places: Places; maxCost?: number; anchor?: Point; inside?: Box; maxCovering?: number }
 interface Obstacle { tail: Point; tip: Point; cost: number }
 interface Form { lines: string[]; width: number; height: number; cost: number }
 interface Choice { box: Box; lines: string[]; cost: number; coversLines: boolean }
@@ -57,7 +59,7 @@ export class Labels {
     const { ink, fill = "surface", outline, bold } = label.style;
     let choice = this.cheapest(label, label.places, label.maxCost ?? Infinity);
     if (label.anchor && (!choice || choice.cost >= NEEDLESSLY_CUT)) {
-      const distant = this.cheapest(label, this.anywhere(label.anchor), choice?.cost ?? Infinity);
+      const distant = this.cheapest({ ...label, maxCovering: Infinity }, this.anywhere(label.anchor), choice?.cost ?? Infinity);
       if (distant) {
         choice = distant;
         this.lead(distant.box, label.anchor, outline || ink);
@@ -95,12 +97,12 @@ export class Labels {
         let cost = form.cost + placeCost + PER_EM_MOVED * (Math.abs(x - wantedX) + Math.abs(y - wantedY));
         if (cost >= maxCost - EQUAL || this.taken.some((other) => other !== label.inside && touches(other, box))) continue;
         if (label.inside && !isInside(box, label.inside)) continue;
-        const covered = label.inside ? [] : this.obstacles.filter((line) => crosses(line, box));
-        cost += costOfCovering(covered);
-        if (cost >= maxCost - EQUAL) continue;
+        const covered = this.obstacles.filter((line) => crosses(line, box));
+        const covering = costOfCovering(covered);
+        cost += covering;
+        if (cost >= maxCost - EQUAL || covering > (label.maxCovering ?? Infinity) + EQUAL) continue;
         best = { box, lines: form.lines, cost, coversLines: covered.length > 0 };
         maxCost = cost;
-        if (label.inside) break;
       }
     }
     return best;
@@ -146,7 +148,10 @@ function formsOf(given: string, maxWidth: number, bold: boolean): Form[] {
   const text = words(given).join(" ");
   const total = textWidth(text, bold);
   const sizes = [[WIDEST, 1], [total / 2 + 2, 2], [total / 3 + 2.5, 3], [NARROWEST, 1]] as const;
-  const ways = sizes.map(([width, count]) => wrapped(text, Math.min(width, WIDEST, maxWidth), count, bold));
+  const phrases = twoPhrases(text, Math.min(WIDEST, maxWidth, MAX_PHRASE_SHARE * total), bold);
+  const ways = sizes
+    .map(([width, count]) => wrapped(text, Math.min(width, WIDEST, maxWidth), count, bold))
+    .map((lines) => phrases && lines.length === 2 ? phrases : lines);
   const canBeWhole = ways.some((lines) => lines.join(" ") === text);
   return ways.filter((lines) => lines.length).flatMap((lines) => {
     const width = Math.max(...lines.map((line) => textWidth(line, bold)));
@@ -158,6 +163,12 @@ function formsOf(given: string, maxWidth: number, bold: boolean): Form[] {
     }
     return width <= maxWidth ? { lines, width: width + 2 * PADDING, height: LINE * lines.length + 0.1, cost } : [];
   });
+}
+
+function twoPhrases(text: string, maxWidth: number, bold: boolean): string[] | undefined {
+  const ways = [...text.matchAll(PHRASE_GAP)].map(({ index }) => [text.slice(0, index), text.slice(index! + 1)]);
+  const width = (lines: string[]) => Math.max(...lines.map((line) => textWidth(line, bold)));
+  return ways.filter((lines) => width(lines) <= maxWidth).sort((a, b) => width(a) - width(b))[0];
 }
 
 export function along([x, y]: Point, [endX, endY]: Point, cost = 0): Places {

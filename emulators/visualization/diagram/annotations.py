@@ -5,6 +5,7 @@ What comes first gets the best place. player/src/diagram_annotations.ts is its t
 
 from __future__ import annotations
 
+import math
 import re
 from collections import defaultdict
 from collections.abc import Sequence
@@ -46,10 +47,12 @@ _CALM = 6
 _MAX_BROADCASTS = 3
 _MAX_SINGLES = 2
 """How often the same label is written. Equal single messages of one column share it."""
-_IF_FREE = 1.0
 _IF_TOLERABLE = 3.0
 _IF_POSSIBLE = 6.0
 """How much a label may cost."""
+_A_FAINT_LINE = 0.3
+_A_FEW_LINES = 3.0
+"""What an optional label may cover in a diagram that scrolls, and an action's at its point."""
 
 
 class Annotations:
@@ -71,8 +74,8 @@ class Annotations:
         self._spots = spots
         self._bars = bars
         self._has_room = self._grid.is_fitted or self._grid.axis.column >= MIN_LABELLED_COLUMN
-        self._optional_cost = _IF_TOLERABLE if self._grid.is_fitted else _IF_FREE
-        self._max_tries = _MAX_TRIES_IF_CROWDED if len(lines) > MANY_ARROWS else _MAX_TRIES
+        self._optional_covering = math.inf if self._grid.is_fitted else _A_FAINT_LINE
+        self._is_crowded = len(lines) > MANY_ARROWS
         self._written: defaultdict[tuple[str, int], list[int]] = defaultdict(list)
         """For each text that is written, the columns in which its messages were sent."""
         self._sends: dict[tuple[int, float], list[Line]] = {}
@@ -108,6 +111,14 @@ class Annotations:
         sent = self._rows[line.arrow.start].text
         got = self._rows[line.arrow.end or 0].text if line.fate == RECEIVED else sent
         return sent if got == sent else f"{got} instead of {sent}"
+
+    def _text_with_sender(self, line: Line) -> str:
+        """Return what a message says and who has sent it, for an arrow whose tail is cut off."""
+        devices = self._visible.step.devices
+        if not 0 <= line.arrow.source < len(devices):
+            return self._text_of(line)
+        sender = devices[line.arrow.source]
+        return f"{self._text_of(line)}, from {sender.name or sender.label}"
 
     def _places_of(self, line: Line, is_at_point: bool) -> Places:
         """Return the places for a message: at the point that sends it, or else along its arrow."""
@@ -176,18 +187,19 @@ class Annotations:
             return not is_broadcast, device not in ends, -first.arrow.start
 
         wanted = chain.from_iterable(map(self._texts_of, sorted(points, key=order)))
+        max_tries = _MAX_TRIES_IF_CROWDED if self._is_crowded else _MAX_TRIES
         tries = 0
         for text, lines, is_whole_point in wanted:
             is_broadcast = len(lines) > 1 and is_whole_point and lines[0].has_tail
             if not self._grid.is_fitted:
                 is_enough = len(self.messages) >= _CALM and not is_broadcast
-                if is_enough or tries >= self._max_tries:
+                if is_enough or tries >= max_tries:
                     return
             column = self._visible.column(lines[0].arrow.start)
             columns = self._written[self._repeat_key(text, lines[0])]
             if is_broadcast and len(columns) < _MAX_BROADCASTS:
                 tries += 1
-                self._label_broadcast(text, lines[0], is_repeated=bool(columns))
+                self._label_broadcast(text, lines, is_repeated=bool(columns))
             elif not is_broadcast and len(columns) < _MAX_SINGLES and column not in columns:
                 tries += 1
                 self._label_single(text, lines[-1], is_whole_point)
@@ -197,8 +209,7 @@ class Annotations:
         if not (self._grid.is_fitted or lines[0].has_tail):
             # Of what comes from before the left edge, only a late message is long enough.
             lines = [line for line in lines if line.tip.x - line.tail.x > self._grid.axis.column]
-            if not lines:
-                return []
+            return [(self._text_with_sender(line), [line], False) for line in lines[-1:]]
         by_text = {self._text_of(line): line for line in lines}
         if len(by_text) == 1:
             return [(self._text_of(lines[0]), lines, True)]
@@ -207,19 +218,31 @@ class Annotations:
             return [(f"{common} …", lines, True)]
         return [(text, [line], False) for text, line in by_text.items()]
 
-    def _label_broadcast(self, text: str, line: Line, is_repeated: bool) -> None:
+    def _optional(self, text: str, style: Style, places: Places) -> Label:
+        return Label(text, style, places, _IF_TOLERABLE, max_covering=self._optional_covering)
+
+    def _label_broadcast(self, text: str, lines: list[Line], is_repeated: bool) -> None:
+        """Label a broadcast at its point, or else beside the outermost arrows of its fan."""
+        line = lines[0]
         style = Style(ink_of(line.arrow.source), bold=True)
-        max_cost = self._optional_cost if is_repeated else _IF_POSSIBLE
-        label = Label(text, style, self._near(line.tail, 0.35), max_cost)
-        if not self._write_message(line, label) and not is_repeated and len(text.split()) > 1:
-            self._write_message(
-                line, label._replace(text=f"{text.split(maxsplit=1)[0].rstrip(',:;')} …")
+        places = self._near(line.tail, 0.35)
+        if not self._is_crowded:
+            fan = sorted(lines, key=lambda line: line.tip.y)
+            places = either(
+                places, *(along(edge.tail, edge.tip, 0.8) for edge in (fan[0], fan[-1]))
             )
+        if is_repeated:
+            self._write_message(line, self._optional(text, style, places))
+            return
+        label = Label(text, style, places, _IF_POSSIBLE)
+        words = text.split()
+        if not self._write_message(line, label) and len(words) > 1:
+            self._write_message(line, label._replace(text=f"{words[0].rstrip(',:;')} …"))
 
     def _label_single(self, text: str, line: Line, is_at_point: bool) -> None:
         style = Style(ink_of(line.arrow.source))
         places = self._places_of(line, is_at_point)
-        self._write_message(line, Label(text, style, places, self._optional_cost))
+        self._write_message(line, self._optional(text, style, places))
 
     # -- operations
 
@@ -316,6 +339,8 @@ class Annotations:
             label = Label(text, _ACTION, self._near(spot, 0.5), anchor=spot)
             if len(done) >= _MAX_AT_HAND and not self._grid.is_fitted:
                 label = label._replace(max_cost=_IF_POSSIBLE, anchor=None)
+            elif not self._is_crowded:
+                label = label._replace(max_covering=_A_FEW_LINES)
             done.add((event.step, text))
             self._labels.add(label)
 

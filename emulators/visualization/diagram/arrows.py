@@ -33,6 +33,8 @@ MANY_ARROWS = 50
 _MAX_WITH_HEADS = 110
 """Among still more, they have no heads, which would only merge into blots. All point right."""
 _HAIRLINE = 0.05
+_ROOT = 3.5
+"""Covering this first part of an arrow costs extra, because it hides who has sent the message."""
 _ARC = 0.5
 _CROSS = 0.28
 
@@ -153,17 +155,16 @@ def _ends(visible: VisibleEvents, arrow: Arrow, fate: str, end: int) -> tuple[Po
         return tail, Point(goal.x if fate == LOST else stub_x, tail.y - 0.6 * short)
     y = goal.y - math.copysign(min(short, abs(goal.y - tail.y) / 2), goal.y - tail.y)
     if fate == LOST:
-        border = _border_in_the_way(visible, arrow, tail.y, goal.y)
-        return tail, Point(goal.x, y if border is None else border)
+        return tail, _stop_at_partition(visible, arrow, tail, goal) or Point(goal.x, y)
     next_x = grid.axis.x(visible.column(arrow.start) + 1)
     x = tail.x + (next_x - tail.x) * (y - tail.y) / (goal.y - tail.y)
     return tail, Point(x if tail.x >= grid.left else max(x, stub_x), y)
 
 
-def _border_in_the_way(
-    visible: VisibleEvents, arrow: Arrow, start: float, goal: float
-) -> float | None:
-    """Return the height of the first line of a partition that has stopped a lost message."""
+def _stop_at_partition(
+    visible: VisibleEvents, arrow: Arrow, tail: Point, goal: Point
+) -> Point | None:
+    """Return where a lost message meets the first line of a partition that has stopped it."""
     grid = visible.grid
     for span in visible.partitions:
         sides = span.partition.sides
@@ -171,10 +172,14 @@ def _border_in_the_way(
             continue
         if sides.get(arrow.source) in (None, sides.get(arrow.destination)):
             continue
-        if arrow.destination in sides:
-            borders = grid.borders(span.partition)
-            between = (y for y in borders if min(start, goal) < y < max(start, goal))
-            return min(between, key=lambda y: abs(y - start), default=None)
+        top, bottom = sorted((tail.y, goal.y))
+        borders = [y for y in grid.borders(span.partition) if top < y < bottom]
+        if arrow.destination not in sides or not borders:
+            continue
+        x = goal.x
+        if (healed := grid.axis.end_of(span)) < grid.axis.count:
+            x = min(x, max(tail.x + 0.1, grid.x(healed) - _CROSS))
+        return Point(x, min(borders, key=lambda y: abs(y - tail.y)))
     return None
 
 
@@ -280,6 +285,9 @@ def _draw_arrow(
         ]
         return [Shape("curve", (*tail, *control, *end), ink, width=width, opacity=opacity), *heads]
     labels.obstacles.append(Obstacle(tail, tip, cost))
+    if line.has_tail and not is_hairline and line.relation != CONCURRENT:
+        root = tail.towards(tip, min(_ROOT, math.dist(tail, tip)))
+        labels.obstacles.append(Obstacle(tail, root, 1.0))
     if end.x <= tail.x:
         return heads
     return [Shape("line", (*tail, *end), ink, width=width, dash=dash, opacity=opacity), *heads]

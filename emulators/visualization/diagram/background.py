@@ -6,8 +6,11 @@ player/src/diagram_ground.ts is its twin.
 from __future__ import annotations
 
 import math
+import re
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import pairwise
+from typing import NamedTuple
 
 from emulators.visualization.diagram.axis import ScrollingAxis
 from emulators.visualization.diagram.grid import OTHERS, TOP, Grid
@@ -20,6 +23,16 @@ from emulators.visualization.shapes import Box
 _BUCKET = 0.25
 """The least width over which a dense diagram counts events."""
 _HEADING_GAP = 0.5
+_ROUND = re.compile(r"round [0-9]+")
+_DOTS = 1.05
+"""The room that the sign of skipped rounds needs."""
+
+
+class _Heading(NamedTuple):
+    left: float
+    right: float
+    column: int
+    text: str
 
 
 def highlight(visible: VisibleEvents) -> Iterator[Shape]:
@@ -53,9 +66,9 @@ def headings(visible: VisibleEvents) -> Iterator[Shape]:
     current = visible.column(visible.current) if grid.axis.has(visible.current) else None
     if current is not None:
         columns.insert(0, current)
-    written: dict[str, tuple[float, float]] = {}
+    written: dict[str, _Heading] = {}
     for column in columns:
-        text = history.times[history.columns.rows[column][0]]
+        text = _time_of(visible, column)
         x = grid.axis.x(column)
         is_current = column == current
         if grid.is_fitted:
@@ -66,12 +79,32 @@ def headings(visible: VisibleEvents) -> Iterator[Shape]:
         x = max(half + 0.1, min(x, grid.width - half - 0.1))
         is_free = all(
             x + half + _HEADING_GAP < left or right + _HEADING_GAP < x - half
-            for left, right in written.values()
+            for left, right, _, _ in written.values()
         )
         if is_free:
-            written[text] = x - half, x + half
+            written[text] = _Heading(x - half, x + half, column, text)
             ink = "text" if is_current else "muted"
             yield Shape("text", (x, TOP / 2), ink, text=text, bold=is_current, anchor="middle")
+    yield from _skipped_rounds(written.values())
+
+
+def _time_of(visible: VisibleEvents, column: int) -> str:
+    """Return when a column began. A partition before the first round does not count."""
+    history = visible.history
+    rows = history.columns.rows[column]
+    within = (row for row in rows if history.columns.positions[row] >= 0)
+    first = next(within, rows[0])
+    return history.times[first if first < visible.grid.axis.count else rows[0]]
+
+
+def _skipped_rounds(written: Iterable[_Heading]) -> Iterator[Shape]:
+    """Return dots between two headings if rounds without a column lie between them."""
+    rounds = sorted(heading for heading in written if _ROUND.fullmatch(heading.text))
+    for before, after in pairwise(rounds):
+        elapsed = int(after.text.split()[1]) - int(before.text.split()[1])
+        if elapsed > after.column - before.column and after.left - before.right > _DOTS:
+            at = (before.right + after.left) / 2, TOP / 2
+            yield Shape("text", at, "muted", text="…", anchor="middle")
 
 
 def lanes(visible: VisibleEvents) -> Iterator[Shape]:

@@ -31,12 +31,16 @@ _STROKES = frozenset({"ask", "enter", "leave", "end"})
 
 
 class Bar(NamedTuple):
-    """An operation as it is drawn. It has no `answer` while it is unfinished."""
+    """An operation as it is drawn. It has no `answer` while it is unfinished.
+
+    Only one that stands out and has no result `is_filled` with its color.
+    """
 
     span: Span
     box: Box
     answer: str | None
     is_wrong: bool
+    is_filled: bool
 
     @property
     def rows(self) -> tuple[int, ...]:
@@ -49,11 +53,6 @@ class Bar(NamedTuple):
     def ink(self) -> str:
         """Its color."""
         return "bad" if self.is_wrong else ink_of(self.span.device)
-
-    @property
-    def is_filled(self) -> bool:
-        """Whether it is filled with its color. One with a result is only outlined."""
-        return not (self.answer or self.is_wrong)
 
 
 def spots_of(visible: VisibleEvents, lines: Sequence[Line]) -> dict[int, Point]:
@@ -135,6 +134,9 @@ def _mark(visible: VisibleEvents, at: Point, rows: Sequence[int]) -> tuple[list[
     if "crash" in kinds:
         return cross(at, 1.4 * size, "bad"), 1.4 * size
     if kinds == {"idle"}:
+        # Without the headline beside it, the sign of a pause would tell nobody anything.
+        if visible.current not in rows:
+            return [], 0.0
         bars = ((x + side, y - 0.3, x + side, y + 0.3) for side in (-0.14, 0.14))
         return [Shape("line", ends, "muted", width=0.14) for ends in bars], 0.35
     if kinds & _OF_DEVICE and any(event.by_person and event.kind in _OF_DEVICE for event in events):
@@ -185,7 +187,9 @@ def bars_of(visible: VisibleEvents) -> list[Bar]:
         box = Box(left, (grid.y(span.device) or 0.0) - half, max(0.2, right - left), 2 * half)
         answer = answer_of(visible.history, span, grid.axis.count)
         is_wrong = visible.focus.decisive in (span.start, None if answer is None else span.end)
-        bars.append(Bar(span, box, answer, is_wrong))
+        stands_out = grid.is_fitted or visible.current in (span.start, span.end)
+        is_filled = stands_out and not (answer or is_wrong)
+        bars.append(Bar(span, box, answer, is_wrong, is_filled))
     return bars
 
 

@@ -7,6 +7,7 @@ cost: covering one fresh arrow costs about 1. player/src/diagram_labels.ts is it
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import lru_cache
 from itertools import product
@@ -27,6 +28,9 @@ _MESH_COST = 3.2
 _CUT = 2.0
 _NEEDLESSLY_CUT = 12.0
 """The costs of leaving out all of a text, and of leaving out any of one that could be whole."""
+_PHRASE_GAP = re.compile(r"(?<=[,;]) | (?=[(\[{])")
+_MAX_PHRASE_SHARE = 0.8
+"""A break between phrases is worthwhile if neither line has more than this share of the text."""
 _PADDING = 0.2
 _CLEARANCE = 0.06
 _EQUAL = 0.001
@@ -54,7 +58,8 @@ class Style(NamedTuple):
 
 
 class Label(NamedTuple):
-    """A text that wants one of some `places`, unless that costs `max_cost` or more.
+    """A text that wants one of some `places`, unless that costs `max_cost` or more, or covers
+    lines for more than `max_covering`.
 
     One that has an `anchor` goes anywhere rather than nowhere, with a line that leads back there.
     It may lie `inside` a box that is taken.
@@ -66,6 +71,7 @@ class Label(NamedTuple):
     max_cost: float = math.inf
     anchor: Point | None = None
     inside: Box | None = None
+    max_covering: float = math.inf
 
 
 class Obstacle(NamedTuple):
@@ -110,7 +116,8 @@ class Labels:
         choice = self._cheapest(label, label.places, label.max_cost)
         if label.anchor is not None and (choice is None or choice.cost >= _NEEDLESSLY_CUT):
             max_cost = math.inf if choice is None else choice.cost
-            if distant := self._cheapest(label, self._anywhere(label.anchor), max_cost):
+            tolerant = label._replace(max_covering=math.inf)
+            if distant := self._cheapest(tolerant, self._anywhere(label.anchor), max_cost):
                 choice = distant
                 self._lead(distant.box, label.anchor, label.style.outline or label.style.ink)
         if choice is None:
@@ -184,15 +191,14 @@ class Labels:
             if cost >= max_cost - _EQUAL or _overlaps(taken, x, y, x + width, y + height):
                 continue
             box = Box(x, y, width, height)
-            if label.inside is not None:
-                if box.is_inside(label.inside):
-                    return _Choice(box, form.lines, cost)
+            if label.inside is not None and not box.is_inside(label.inside):
                 continue
             if near is None:
                 near = _crossing(self.obstacles, *surroundings)
             covered = _crossing(near, x, y, x + width, y + height)
-            total = cost + _cost_of_covering(covered)
-            if total < max_cost - _EQUAL:
+            covering = _cost_of_covering(covered)
+            total = cost + covering
+            if total < max_cost - _EQUAL and covering <= label.max_covering + _EQUAL:
                 best = _Choice(box, form.lines, total, bool(covered))
                 max_cost = total
         return best
@@ -271,6 +277,8 @@ def _forms(text: str, max_width: float, bold: bool) -> list[_Form]:
     total = text_width(text, bold)
     sizes = (WIDEST, 1), (total / 2 + 2, 2), (total / 3 + 2.5, 3), (_NARROWEST, 1)
     ways = [wrapped(text, min(width, WIDEST, max_width), count, bold) for width, count in sizes]
+    if phrases := _two_phrases(text, min(WIDEST, max_width, _MAX_PHRASE_SHARE * total), bold):
+        ways = [phrases if len(lines) == 2 else lines for lines in ways]
     can_be_whole = any(" ".join(lines) == text for lines in ways)
     forms = []
     for index, lines in enumerate(ways):
@@ -285,6 +293,16 @@ def _forms(text: str, max_width: float, bold: bool) -> list[_Form]:
         if width <= max_width:
             forms.append(_Form(lines, width + 2 * _PADDING, LINE * len(lines) + 0.1, cost))
     return forms
+
+
+def _two_phrases(text: str, max_width: float, bold: bool) -> list[str]:
+    """Return a text in two lines that break after a comma or before a bracket, if they fit."""
+    ways = [[text[: gap.start()], text[gap.end() :]] for gap in _PHRASE_GAP.finditer(text)]
+
+    def width(lines: list[str]) -> float:
+        return max(text_width(line, bold) for line in lines)
+
+    return min((lines for lines in ways if width(lines) <= max_width), key=width, default=[])
 
 
 def along(tail: Point, tip: Point, cost: float = 0.0) -> Places:

@@ -51,12 +51,12 @@ class Diagram:
         self.shapes = self._background(visible)
         for points in cuts.values():
             self.shapes += events.draw_cut(visible, points, self.labels)
-        mesh, arrows = draw_arrows(visible, self.lines, self.labels)
-        self.mesh = slice(len(self.shapes), len(self.shapes) + len(mesh))
-        self.shapes += mesh + arrows
         for bar in bars:
             self.shapes.append(events.draw_bar(bar))
             self.labels.taken.append(bar.box)
+        mesh, arrows = draw_arrows(visible, self.lines, self.labels)
+        self.mesh = slice(len(self.shapes), len(self.shapes) + len(mesh))
+        self.shapes += mesh + arrows
         for point, rows in events.rows_by_point(self.spots).items():
             self.shapes += events.draw_point(visible, point, rows, self.labels)
 

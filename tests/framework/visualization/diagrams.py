@@ -100,6 +100,11 @@ def relay(hops):
 
 
 MESH = story(6, *all_to_all(6, 5))
+HEALED = story(
+    2,
+    *(("partition", None, "0 | 1"), ("round", None, "Round 1"), ("round", None, "Round 7")),
+    *(("send", 1, 0, 1, "Hi"), ("lose", 1), ("heal", None, "0 | 1"), ("idle", None)),
+)
 HELD = story(3, ("send", 1, 1, 2, "Hi"), *relay(40))
 TALK = story(
     5,
@@ -156,6 +161,6 @@ def cases(told):
 
 if __name__ == "__main__":
     lectures = [captioned_run(current_course()[number]) for number in range(21)]
-    stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, *lectures
+    stories = TALK, CROWD, CONFLICT, REGISTER, LIE, GIVEN_UP, PLAYED, MESH, HELD, HEALED, *lectures
     found = [(told, list(cases(told))) for told in stories]
     Path(sys.argv[1]).write_text(json.dumps(msgspec.to_builtins(found)), encoding="utf-8")

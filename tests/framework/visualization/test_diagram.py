@@ -7,13 +7,16 @@ import pytest
 from emulators.export.svg_diagram import svg_of
 from emulators.visualization.description import Focus
 from emulators.visualization.diagram.grid import grid_of
+from emulators.visualization.diagram.labels import Label, Labels, Style, around
 from emulators.visualization.diagram.layout import Choices, Diagram
 from emulators.visualization.drawing import text_width
+from emulators.visualization.shapes import Box
 from tests.framework.visualization.diagrams import (
     CONFLICT,
     CROWD,
     GIVEN_UP,
     HALL,
+    HEALED,
     HELD,
     LIE,
     MESH,
@@ -148,6 +151,46 @@ def test_an_arrow_from_before_the_left_edge_keeps_its_direction():
 def test_a_message_that_has_been_in_transit_for_long_stays_in_view(step):
     diagram = drawn(HELD, step)
     assert diagram.in_transit_at(diagram.lines[0].tip) == [1]
+
+
+def test_a_late_message_from_before_the_left_edge_names_its_sender():
+    told = story(4, ("send", 1, 2, 3, "Hi"), *relay(9), ("crash", 2), ("receive", 1), ("end", 0))
+    assert "Hi, from 2" in texts(drawn(told))
+
+
+def test_a_message_that_a_partition_has_stopped_ends_on_its_line():
+    diagram = drawn(HEALED)
+    (line,) = diagram.lines
+    (border,) = (shape for shape in diagram.shapes if shape.dash == "dashed")
+    _, y, right, _ = border.at
+    assert line.tail.x < line.tip.x < right
+    assert line.tip.y == y
+
+
+def test_a_partition_before_the_first_round_leaves_its_heading():
+    assert "round 1" in texts(drawn(HEALED))
+
+
+def test_dots_between_headings_mark_rounds_without_a_column():
+    assert "…" in texts(drawn(HEALED))
+    assert "…" not in texts(drawn(MESH))
+
+
+def test_an_operation_is_filled_only_while_it_is_at_hand():
+    told = story(2, ("invoke", 0, "read"), ("send", 1, 0, 1, "Hi"))
+    for step, fill in enumerate(["device 0", "surface"]):
+        bar = next(shape for shape in drawn(told, step).shapes if shape.kind == "polygon")
+        assert bar.fill == fill
+
+
+@pytest.mark.parametrize(
+    "lines", [["RREP 0→3,", "seq 1, hops 2"], ["Record 1", "(900 + 0 in transit)"]]
+)
+def test_a_label_breaks_after_a_comma_or_before_a_bracket(lines):
+    text = " ".join(lines)
+    labels = Labels(Box(0, 0, text_width(text) - 1, 10))
+    labels.add(Label(text, Style("text"), around(Box(5, 5, 0, 0), 0)))
+    assert [shape.text for shape in labels.shapes] == lines
 
 
 def test_the_steps_of_a_round_only_add_to_the_mesh():
