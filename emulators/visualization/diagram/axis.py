@@ -74,7 +74,7 @@ class ScrollingAxis:
         return sum(bisect_left(rows[column], self.count) for column in self.columns) > _MAX_ROWS
 
     def _rows_in_view(self) -> list[int]:
-        rows = []
+        rows: list[int] = []
         for column in self.columns:
             # The first column also has what precedes it.
             is_whole = column > 0 and self.left <= self.x(column) <= self.right - self.column
