@@ -369,7 +369,8 @@ class NetworkPicture(DevicePicture):
             height = sum(row.height + LEADING for row in rows) - LEADING
             size = max(row.width for row in rows), height
             box = beside(center, self._radius, side, size, self._sheet.frame)
-            is_clear = all(_gap(other, box) > _gap(center, box) + _NEARER for other in rivals)
+            needed_gap = _gap(center, box) + _NEARER
+            is_clear = all(_gap(other, box) > needed_gap for other in rivals)
             if is_clear and self._sheet.is_free(box, avoided):
                 share = (center.x - box.x) / (box.width or 1)
                 align = 0 if share < 0.4 else 1 if share > 0.6 else 0.5
@@ -404,7 +405,12 @@ class NetworkPicture(DevicePicture):
 
 
 def _gap(point: Point, box: Box) -> float:
-    return math.dist(point, Box(*point, 0, 0).moved_into(box).center)
+    """Return the distance from a point to a box. This is the hot path of placing the cards."""
+    x, y = point
+    left, top, width, height = box
+    across = max(left - x, 0.0, x - left - width)
+    down = max(top - y, 0.0, y - top - height)
+    return math.hypot(across, down)
 
 
 def _flow(rows: Rows, width: float) -> tuple[list[tuple[Tile, float, float]], float]:
