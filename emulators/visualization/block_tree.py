@@ -1,19 +1,22 @@
-"""Tree of all blocks in the chains that devices hold."""
+"""Tree of the blocks in the chains that devices hold, and of the branches that they have left."""
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
 from emulators.visualization.drawing import Shape
-from emulators.visualization.tiles import LINE, Tile, beside, dot, more, shifted
+from emulators.visualization.tiles import LINE, Tile, beside, dot, fitted, more, shifted
 
 Chain = Sequence[tuple[str, str]]
 """Blocks from the first one on, each as its name and that of its parent."""
 _SIZES = ((9, 4), (6, 3), (6, 2), (4, 2), (3, 1))
 """The columns and rows of blocks that there are drawings for."""
 _WIDE, _HIGH, _ACROSS, _DOWN, _LEFT = 3.7, 1.6, 4.6, 3.35, 2.9
+_HASH = re.compile("[0-9a-f]{8,}")
+_DIGITS_OF_HASH = 4
 
 
 class Block(NamedTuple):
@@ -26,18 +29,25 @@ class Block(NamedTuple):
     holders: tuple[int, ...] = ()
 
 
-def blocks(chains: Sequence[Chain], miners: Mapping[str, int]) -> tuple[Block, ...]:
-    """Return the blocks in the chains of all devices, parents first. `miners` are those known from
-    messages; a block that nobody was told of is that of its holder.
+def blocks(chains: Sequence[Chain], sent: Mapping[str, Block]) -> tuple[Block, ...]:
+    """Return the blocks in the chains of all devices and beside them, parents first.
+
+    The blocks that were `sent` stay in the tree, so that a fork is still seen when it has lost.
+    A block that nobody was told of counts as mined by its holder.
     """
     found: dict[str, Block] = {}
     for index, chain in enumerate(chains):
         for height, (name, parent) in enumerate(chain):
-            miner = miners.get(name, index) if height else -1
-            found.setdefault(name, Block(name, parent, height, miner))
+            miner = sent[name].miner if name in sent else index
+            found.setdefault(name, Block(name, parent, height, miner if height else -1))
         if chain:
             last = found[chain[-1][0]]
             found[last.name] = last._replace(holders=(*last.holders, index))
+    # A longer chain that nobody holds is in transit or invalid, and must not look like the winner.
+    max_length = max(map(len, chains), default=0)
+    for block in sent.values():
+        if 0 < block.height < max_length:
+            found.setdefault(block.name, block)
     return tuple(sorted(found.values(), key=lambda block: block.height))
 
 
@@ -96,9 +106,9 @@ def _drawing(tree: Sequence[Block], rows: Mapping[str, int], columns: int, lines
 
 
 def _block(block: Block) -> tuple[Shape, ...]:
-    text, fill = (
-        ("start", "muted") if block.miner < 0 else (f"by {block.miner}", f"device {block.miner}")
-    )
+    name = block.name[:_DIGITS_OF_HASH] if _HASH.fullmatch(block.name) else block.name
+    text = fitted(name, _WIDE - 0.2, bold=True)
+    fill = "muted" if block.miner < 0 else f"device {block.miner}"
     dots = [*map(dot, block.holders)]
     ways = (beside([*dots[:kept], more(len(dots) - kept)], 0.05) for kept in (1, 0))
     holders = next(tile for tile in (beside(dots, 0.05), *ways) if tile.width <= _ACROSS - 0.2)

@@ -24,8 +24,12 @@ def _marks(device: object) -> Marks:
     neighbors = peek.attribute(device, "neighbors", peek.COLLECTIONS) or ()
     if not isinstance(row, (tuple, list)) or len(row) != 2 or peek.whole(row[0]) not in neighbors:
         return {"values": routes}  # the row has another form, or its link has failed
-    distance = "1 hop" if row[1] == 1 else f"{row[1]} hops"
+    distance = _format_hops(row[1])
     return {"values": {"to 0:": distance, **routes}, "points": {"next hop": peek.whole(row[0])}}
+
+
+def _format_hops(distance: object) -> str:
+    return "1 hop" if distance == 1 else f"{distance} hops"
 
 
 def _message_marks(message: object) -> Marks:
@@ -36,8 +40,14 @@ def _message_marks(message: object) -> Marks:
 
 
 def _label_table(message: Any) -> str:
+    """Return the size of a table, and its distance to device 0, which the picture follows."""
     count = len(message.table)
-    return "Table (1 route)" if count == 1 else f"Table ({count} routes)"
+    routes = "1 route" if count == 1 else f"{count} routes"
+    try:
+        _next_hop, distance = message.table[0]
+    except (LookupError, TypeError, ValueError):  # there is no such row, or it has another form
+        return f"Table ({routes})"
+    return f"Table ({routes}, {_format_hops(distance)} to 0)"
 
 
 def _label_packet(packet: Any) -> str:

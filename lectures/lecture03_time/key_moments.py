@@ -80,8 +80,22 @@ def _describe_receipt(event: Event, previous: object, new: object, is_concurrent
             return f"{device}'s clock jumps from {previous} to {new}: the message has stamp {sent}"
     elif is_concurrent and previous is not None and new not in (previous, sent):
         stamps = f"{written(previous)} and {written(sent)}"
-        return f"{stamps} are concurrent: {device} merges them into {written(new)}"
+        if _is_merge_and_tick(previous, sent, new, event.device):
+            return f"{device} merges the concurrent {stamps}, then ticks: {written(new)}"
+        return f"{stamps} are concurrent: {device} turns them into {written(new)}"
     return ""
+
+
+def _is_merge_and_tick(previous: Any, sent: Any, new: Any, index: int) -> bool:
+    """Return whether a vector is the maximum of two others, plus 1 in a device's own entry."""
+    if not all(isinstance(stamp, (list, tuple)) for stamp in (previous, sent, new)):
+        return False
+    try:
+        expected = [max(pair) for pair in zip(previous, sent, strict=True)]
+        expected[index] += 1
+    except (IndexError, TypeError, ValueError):
+        return False
+    return list(new) == expected
 
 
 class _Corrections:

@@ -37,6 +37,7 @@ class MutexMoments(KeyMoments):
         self._describers: dict[type, Callable[[Turn], Moments]] = {}  # by class of device
         self._askers: list[int] = []  # that wait for the token, in the order of their requests
         self._token_queue: list[int] = []  # as the token was last sent
+        self._token_reasons: dict[int, str] = {}  # by the serial of a token in transit
         self._has_heard_larger: set[int] = set()  # in a bully election
         self._voting = _Voting()
 
@@ -66,12 +67,17 @@ class MutexMoments(KeyMoments):
         return _describe_entry
 
     def _describe_token(self, turn: Turn) -> Moments:
+        """Explain a token when it arrives: only its holder shows its queue and its vector."""
+        for receipt in turn.received("SKToken"):
+            if sentence := self._token_reasons.pop(receipt.envelope.serial, ""):
+                entries = turn.of_kind("enter")
+                yield (entries[0] if entries else receipt), sentence
         for send in turn.sent():
             if send.envelope.is_a("SKToken"):
                 receiver = send.envelope.destination
                 queue = _indices(send.envelope.field("queue"))
-                if sentence := self._explain_token(turn, receiver, queue):
-                    yield send, sentence
+                reason = self._explain_token(turn, receiver, queue)
+                self._token_reasons[send.envelope.serial] = reason
                 self._token_queue = queue
                 self._askers = [asker for asker in self._askers if asker != receiver]
             elif turn.actor not in self._askers and _of_type([send], "REQUEST"):
@@ -84,9 +90,9 @@ class MutexMoments(KeyMoments):
         gets_token = f"device {receiver} gets the token"
         if self._token_queue:
             is_first = receiver == self._token_queue[0]
-            return f"{gets_token}: it is first in the token's queue" if is_first else ""
+            return f"{gets_token}: it was first in the token's queue" if is_first else ""
         if not queue:
-            return f"{gets_token}: it has asked, and device {turn.actor} is not using it"
+            return f"{gets_token}: it has asked, and device {turn.actor} was not using it"
         if receiver > min(queue):
             return ""
         first_asker = next(asker for asker in self._askers if asker in (receiver, *queue))

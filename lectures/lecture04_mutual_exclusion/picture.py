@@ -170,8 +170,14 @@ OF_ELECTIONS = {
 # -- labels
 
 
+def format_queue(queue: Any) -> str:
+    """Return the queue of a token in words, because a bare number would read as its length."""
+    noun = "device" if len(queue) == 1 else "devices"
+    return f"next: {noun} {', '.join(map(str, queue))}"
+
+
 def _label_token(token: Any) -> str:
-    return f"Token (queue {', '.join(map(str, token.queue))})" if token.queue else "Token"
+    return f"Token ({format_queue(token.queue)})" if token.queue else "Token"
 
 
 def _key_moments() -> KeyMoments:

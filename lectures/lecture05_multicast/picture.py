@@ -98,6 +98,8 @@ def _format_vector(vector: Any) -> str:
 
 def _format_content(content: Any) -> str:
     """Return a content with what the provided multicasts wrap around it: an id, vector or group."""
+    if isinstance(content, str):  # its letters must not be taken for the parts of a tuple
+        return content
     with suppress(LookupError, TypeError):
         if len(content) == 2 and isinstance(content[1], str):
             message_id = _format_id(content[0])

@@ -18,7 +18,7 @@ Marks = dict[str, Any]
 def _master(device: object) -> Marks:
     chunk = first_chunk(device, "metadata")
     servers = as_servers(chunk[-1]) if chunk and type(chunk) is tuple else []
-    return {"values": {"chunk on": ", ".join(map(str, servers))}} if servers else {}
+    return {"values": {"locations": ", ".join(map(str, servers))}} if servers else {}
 
 
 def _chunk_server(device: object) -> Marks:
@@ -30,7 +30,7 @@ def _chunk_server(device: object) -> Marks:
         role = "primary" if is_primary else "replica"
     marks: Marks = {"role": role, "bold": is_primary}
     if isinstance(content, str) and re.fullmatch(r"(\[[^][]+\])*", content):
-        marks["cells"] = {"chunk": re.findall(r"[^][]+", content)}
+        marks["cells"] = {"records": re.findall(r"[^][]+", content)}
     elif isinstance(content, (str, list)):
         marks["values"] = {"length": len(content)}
     return marks
@@ -89,10 +89,10 @@ PICTURE = Picture(
     places=_places,
     marks=_marks,
     sentences={
-        "chunk": "{device} stores record {value}",
+        "records": "{device} stores record {value}",
         "primary": "{device} becomes the primary of the chunk",
         "replica": "{device} becomes a replica of the chunk",
-        "chunk on": "{device} notes that the chunk is on {devices}",
+        "locations": "{device} notes that the chunk is on {devices}",
         "stored": "{device} learns that its record is stored",
     },
     key_moments=GfsMoments,

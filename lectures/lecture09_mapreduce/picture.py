@@ -18,10 +18,12 @@ def _mapper(device: object) -> Marks:
     done = peek.whole(peek.attribute(device, "M_number_files"))
     left = peek.attribute(device, "M_files_to_process", peek.COLLECTIONS)
     stored = peek.attribute(device, "M_stored_results", dict) or {}
-    parts = map(stored.get, sorted(part for part in stored if peek.whole(part) is not None))
-    sizes = [str(len(words)) for words in parts if isinstance(words, Sized)]
+    partitions = [words for part, words in stored.items() if peek.whole(part) is not None]
+    sizes = [len(words) for words in partitions if isinstance(words, Sized)]
     values = {} if done is None or left is None else {"books": f"{done} of {done + len(left)}"}
-    return {"role": "mapper", "values": values | ({"words": " + ".join(sizes)} if sizes else {})}
+    if sizes:
+        values["words"] = f"{sum(sizes):,}"
+    return {"role": "mapper", "values": values}
 
 
 def _marks(device: object) -> Marks:
@@ -79,7 +81,7 @@ def _label_visit(visit: Any) -> str:
     if set(visit) == {"partition", "counts"}:
         if visit.counts is None:
             return f"Fetch partition {visit.partition}"
-        return f"Partition {visit.partition}"
+        return f"Word counts (partition {visit.partition})"
     fields = ", ".join(f"{name}={visit[name]!r}" for name in visit)
     return f"Visit({fields})" if fields else "Visit"
 

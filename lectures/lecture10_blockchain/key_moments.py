@@ -62,7 +62,7 @@ def _fork(turn: Turn) -> Iterator[tuple[Event, str]]:
         if len(rival) <= height or _is_in(turn.after, height, rival):
             continue
         if _is_in(turn.after, height - 1, rival):
-            mines = f"device {turn.actor} mines {_name(turn.after[height])}"
+            mines = f"device {turn.actor} mines block {_name(turn.after[height])}"
             rival_block = f"device {index} has {_name(rival[height])}"
             yield turn.sent()[-1], f"a fork: {mines}, but {rival_block} in that place"
             return
@@ -88,10 +88,10 @@ def _switch(turn: Turn) -> Iterator[tuple[Event, str]]:
     kept = len(old) - 1
     while kept > 0 and not _is_in(old, kept - 1, chain):
         kept -= 1
-    dropped = _name(old[-1]) if kept == len(old) - 1 else f"{len(old) - kept} blocks"
+    dropped = f"block {_name(old[-1])}" if kept == len(old) - 1 else f"{len(old) - kept} blocks"
     drops = f"device {turn.actor} drops {dropped} for device {event.envelope.sender}'s"
     if len(chain) > len(old):
-        yield event, f"{drops} longer chain: {len(chain)} blocks beat {len(old)}"
+        yield event, f"{drops} longer chain: {len(chain)} beats {len(old)}"
     elif len(chain) == len(old):
         yield event, f"{drops} chain, which is equally long"
     else:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import re
 from collections.abc import Sequence
 from typing import Any
@@ -50,8 +51,35 @@ def _marks(device: object) -> dict[str, Any]:
 
 
 def _label_chain(message: Any) -> str:
-    count = len(message.chain)
-    return "Chain of 1 block" if count == 1 else f"Chain of {count} blocks"
+    """Return the length of a chain, and what tells it from another chain of that length."""
+    chain = message.chain
+    if len(chain) == 1:
+        return "Chain of 1 block"
+    try:
+        last = chain[-1]
+        if _template_hash(chain[-2]) == last.previous_hash and (name := _template_hash(last)):
+            return f"Chain of {len(chain)} ending in {name[:NAME_LENGTH]}"
+        return f"Chain of {len(chain)} ending in nonce {last.nonce}"
+    except (AttributeError, LookupError, TypeError):
+        return f"Chain of {len(chain)} blocks"
+
+
+def _template_hash(block: Any) -> str:
+    """Return the hash that the template's `Block` computes, or "" for other transactions.
+
+    A label sees no properties, so it cannot ask the block. A student may hash in another way,
+    which shows in the link to the block before.
+    """
+    transactions = list(block.transactions)
+    if not all(isinstance(transaction, str) for transaction in transactions):
+        return ""
+    # A label's floats are rounded when they are written.
+    timestamp = float(block.timestamp) if isinstance(block.timestamp, float) else block.timestamp
+    text = (
+        f"block {block.index} [{', '.join(transactions)}] at {timestamp}"
+        f" after {block.previous_hash} nonce {block.nonce}"
+    )
+    return hashlib.sha256(text.encode()).hexdigest()
 
 
 def _label_transaction(message: Any) -> str:

@@ -11,7 +11,6 @@ from lectures.lecture11_chord.properties import pairs_in
 Moments = Iterator[tuple[Event, str]]
 
 _REQUESTS = ("PutMessage", "GetReqMessage")
-_MAX_LISTED_HOPS = 5
 
 
 class _Node(NamedTuple):
@@ -54,8 +53,8 @@ class ChordMoments(KeyMoments):
     """Follows each request around the ring."""
 
     def __init__(self) -> None:
-        self._routes: dict[int, tuple[int, ...]] = {}
-        """The addresses that a request has passed, by the serial of its message in transit."""
+        self._hops: dict[int, int] = {}
+        """The hops of a request between nodes, by the serial of its message in transit."""
 
     def describe(self, turn: Turn) -> Moments:
         """Yield what a node does with each request, and the end of a join."""
@@ -67,14 +66,14 @@ class ChordMoments(KeyMoments):
             key = _key(receipt)
             if key is None:
                 continue
-            route = (*self._routes.pop(receipt.envelope.serial, ()), node.address)
+            hops = self._hops.pop(receipt.envelope.serial, 0)
             send = _take_forwarded(receipt, forwarded)
             if send is not None:
-                self._routes[send.envelope.serial] = route
+                self._hops[send.envelope.serial] = hops + 1
                 if sentence := _explain_hop(turn, node, key, send.envelope.destination):
                     yield send, sentence
             elif _is_on_arc(key, node.predecessor, node.address):
-                yield from _describe_arrival(turn, receipt, key, route)
+                yield from _describe_arrival(turn, receipt, key, hops)
         for send in turn.sent("JoinDoneMessage"):
             owned = f"the keys after {node.predecessor}, up to {node.address}"
             yield send, f"device {turn.actor} has joined the ring: it now owns {owned}"
@@ -106,13 +105,11 @@ def _explain_hop(turn: Turn, node: _Node, key: int, receiver: Any) -> str:
     return f"{passes} device {receiver}, its last finger before {key}"
 
 
-def _describe_arrival(turn: Turn, receipt: Event, key: int, route: tuple[int, ...]) -> Moments:
+def _describe_arrival(turn: Turn, receipt: Event, key: int, hops: int) -> Moments:
     """Say that the owner of a key has stored it, or has answered for it."""
-    owns = f"device {turn.actor} owns key {key}, as the first node from {key} on"
-    if len(route) > _MAX_LISTED_HOPS:
-        owns += f" ({len(route) - 1} hops)"
-    elif len(route) > 1:
-        owns += f" ({' → '.join(map(str, route))})"
+    owns = f"device {turn.actor} owns key {key}: it is the first node at or after {key}"
+    if hops:
+        owns += " (1 hop)" if hops == 1 else f" ({hops} hops)"
     if receipt.envelope.is_a("GetReqMessage"):
         is_served = any(_key(reply) == key for reply in turn.sent("GetRspMessage"))
     else:

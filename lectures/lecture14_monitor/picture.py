@@ -2,11 +2,17 @@
 
 from __future__ import annotations
 
+import struct
 from collections import deque
 from typing import Any
 
 from emulators.api.lectures import Picture, peek
+from lectures.lecture04_mutual_exclusion.picture import format_queue
 from lectures.lecture14_monitor.key_moments import MonitorMoments
+
+_MAX_NUMBERS_IN_LABEL = 4
+_MAX_PLAUSIBLE_NUMBER = 1 << 20
+"""Text or a pickle, if read as numbers, gives larger ones."""
 
 
 def _marks(device: object) -> dict[str, Any]:
@@ -71,7 +77,22 @@ def _message_marks(message: object) -> dict[str, Any]:
 
 
 def _label_token(token: Any) -> str:
-    return f"Token (queue {', '.join(map(str, token.queue))})" if token.queue else "Token"
+    parts = []
+    if isinstance(state := getattr(token, "state", None), bytes):
+        parts.append(f"state: {_format_state(state)}")
+    if token.queue:
+        parts.append(format_queue(token.queue))
+    return f"Token ({'; '.join(parts)})" if parts else "Token"
+
+
+def _format_state(state: bytes) -> str:
+    """Return the numbers of the template's counter or buffer, or else the size of the state."""
+    count, rest = divmod(len(state), 4)
+    if rest == 0 and count <= _MAX_NUMBERS_IN_LABEL:
+        numbers = struct.unpack(f">{count}i", state)
+        if all(abs(number) <= _MAX_PLAUSIBLE_NUMBER for number in numbers):
+            return ", ".join(map(str, numbers)) or "empty"
+    return "1 byte" if len(state) == 1 else f"{len(state)} bytes"
 
 
 PICTURE = Picture(

@@ -22,6 +22,13 @@ class _OpenRequest(NamedTuple):
     """The node's value when the request arrived."""
 
 
+class _Write(NamedTuple):
+    """When a node received the request for a write, and when it confirmed it."""
+
+    start: int
+    end: int
+
+
 class RegisterMoments(KeyMoments):
     """Follows each request from its arrival at a node to that node's answer."""
 
@@ -29,25 +36,35 @@ class RegisterMoments(KeyMoments):
         self._open: dict[tuple[int, object], _OpenRequest] = {}  # by node and number
         self._heard: defaultdict[tuple[int, int], dict[int, int]] = defaultdict(dict)
         """By node and value: when each other node has last sent it that value."""
+        self._writes: dict[object, _Write] = {}  # by value
+        self._reads: dict[int, Event] = {}
+        """By node: the receipt of its latest read, until that finds a write or is answered."""
 
     def read(self, device: Any) -> object:
         """Return the value that a node stores."""
         return peek.attribute(device, "value", int)
 
     def describe(self, turn: Turn) -> Iterator[tuple[Event, str]]:
-        """Report a node's answer to a write or a read, where the other nodes explain it."""
+        """Report a read that finds a newer value, and the answers that other nodes explain."""
         nodes = peek.attribute(turn.device, "nodes", list)
         if not nodes or turn.actor not in nodes:
             return
         for event in turn.received():
             self._note_receipt(event, turn, nodes)
+            if sentence := self._explain_discovery(event, turn, nodes):
+                del self._reads[turn.actor]
+                yield event, sentence
         for event in turn.sent("ClientWriteResponse", "ClientReadResponse"):
             request = self._open.pop((turn.actor, event.envelope.field("answers")), None)
             if request is None:
                 continue
             if event.envelope.is_a("ClientWriteResponse"):
+                value = request.receipt.envelope.field("value")
+                if type(value) is int:
+                    self._writes[value] = _Write(request.receipt.time, event.time)
                 sentence = self._explain_write(turn, request, nodes)
             else:
+                self._reads.pop(turn.actor, None)
                 sentence = self._explain_read(turn, request, event)
             if sentence:
                 yield event, sentence
@@ -57,10 +74,28 @@ class RegisterMoments(KeyMoments):
         if envelope.sender not in nodes:
             if envelope.is_a("ClientWriteRequest", "ClientReadRequest"):
                 self._open[turn.actor, envelope.field("number")] = _OpenRequest(event, turn.before)
+            if envelope.is_a("ClientReadRequest"):
+                self._reads[turn.actor] = event
         elif envelope.sender != turn.actor:
-            for name, value in envelope.fields.items():
-                if type(value) is int and name not in _NO_CONTENT:
-                    self._heard[turn.actor, value][envelope.sender] = event.time
+            for value in _numbers_in(event):
+                self._heard[turn.actor, value][envelope.sender] = event.time
+
+    def _explain_discovery(self, receipt: Event, turn: Turn, nodes: list[int]) -> str:
+        """Say that a reading node hears of a write that was complete before the read began."""
+        sender = receipt.envelope.sender
+        read = self._reads.get(turn.actor)
+        if read is None or sender not in nodes:
+            return ""
+        value = self.read(turn.devices[sender])
+        write = self._writes.get(value)
+        if write is None or write.end > read.time or value not in _numbers_in(receipt):
+            return ""
+        own_write = self._writes.get(turn.before)
+        is_behind = turn.before is None or (own_write is not None and own_write.end < write.start)
+        if not is_behind:
+            return ""
+        missed = f"device {turn.actor} missed the write of {value}"
+        return f"{missed}, but its read finds it at device {sender}"
 
     def _explain_write(self, turn: Turn, request: _OpenRequest, nodes: list[int]) -> str:
         value = request.receipt.envelope.field("value")
@@ -81,3 +116,9 @@ class RegisterMoments(KeyMoments):
             return ""
         missed = f"device {turn.actor} missed the write of {value}"
         return f"{missed}, but reads it from {words.devices(sources)}"
+
+
+def _numbers_in(event: Event) -> list[int]:
+    """Return the fields of a message that may be the register's value."""
+    fields = event.envelope.fields.items()
+    return [value for name, value in fields if type(value) is int and name not in _NO_CONTENT]

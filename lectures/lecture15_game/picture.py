@@ -47,7 +47,7 @@ def _marks(device: object) -> dict[str, Any]:
         return {"role": "gateway", "points": {"leader": leader} if type(leader) is int else None}
     if peek.is_a(device, "Client"):
         last = str(state.get("last", ""))
-        return {"role": last, "bold": last.endswith("…")}
+        return {"role": last.rstrip("… "), "bold": last.endswith("…")}
     return _marks_of_node(device)
 
 

@@ -27,11 +27,14 @@ def _marks(device: Device) -> dict[str, Any]:
     votes = peek.attribute(device, "yes_votes", int)
     coterie = peek.attribute(device, "coterie", peek.COLLECTIONS)
     marks: dict[str, Any] = {}
-    if (
-        (peek.attribute(device, "waiting") or peek.attribute(device, "inside"))
-        and votes is not None
-        and coterie
-    ):
+    is_waiting = peek.attribute(device, "waiting")
+    is_inside = peek.attribute(device, "inside")
+    timestamp = peek.attribute(device, "timestamp", int)
+    if is_waiting and timestamp is not None:
+        marks["values"] = {"asked at": f"time {timestamp}"}
+    if is_waiting is False and is_inside is False:
+        marks["role"] = "idle"  # the word for the template's green
+    if (is_waiting or is_inside) and votes is not None and coterie:
         marks["pips"] = {"votes": (max(votes, 0), len(coterie))}  # an Inquire may overtake its Yes
     candidate = _askers([peek.attribute(device, "candidate")])
     if candidate and candidate != [peek.index(device)]:

@@ -40,7 +40,8 @@ def _view(device: object) -> tuple[Any, ...] | None:
 def _marks(device: object) -> dict[str, Any]:
     if _column(device) == _CLIENT:
         call = str(peek.attribute(device, "last_call"))
-        return {"name": f"client {peek.index(device)}", "role": call, "bold": call.endswith("…")}
+        role = call.removesuffix("…")  # which would read as if the text had been cut
+        return {"name": f"client {peek.index(device)}", "role": role, "bold": role != call}
     texts = {
         key: text for key, text in (peek.attribute(device, "store", dict) or {}).items() if text
     }

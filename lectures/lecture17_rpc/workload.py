@@ -30,7 +30,7 @@ WORKLOAD = Workload(
     {
         "append": ClientRequest(
             partial(_perform, "append"),
-            {**_KEY, "word": "stuvw"},
+            {**_KEY, "word": ("ha", "ho", "hi", "hey", "hum")},
             _CLIENTS,
             "append {word} to {key}",
             _no_key,

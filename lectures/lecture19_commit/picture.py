@@ -26,7 +26,7 @@ def _marks(device: object) -> dict[str, Any]:
         marks["values"] = {"decision": decision}
     votes = peek.attribute(device, "yes_votes", peek.COLLECTIONS)
     if votes or (votes is not None and not decision):  # a restart may keep only the decision
-        marks["pips"] = {"yes": (len(votes), peek.number_of_devices(device) - 1)}
+        marks["pips"] = {"yes received": (len(votes), peek.number_of_devices(device) - 1)}
     return marks
 
 
@@ -46,7 +46,7 @@ PICTURE = Picture(
         "committed": "{device} commits",
         "aborted": "{device} aborts",
         "decision": "{device} decides to {value}",
-        "yes": "{device} has {value} yes votes",
+        "yes received": "{device} has {value} yes votes",
     },
     labels={
         "Vote": lambda vote: "Vote Yes" if vote.yes else "Vote No",

@@ -28,7 +28,9 @@ def contents(data: object, value: object) -> dict[str, Any]:
         if isinstance(held, (str, *_SETS)) and held and _is_same(held, value):
             continue
         if isinstance(held, (*_SETS, *_ROWS, dict)) and not _is_of_numbers(held):
-            cells[name] = (list if isinstance(held, _ROWS) else set)(map(_cell, _entries(held)))
+            has_tags = _is_of_sets(held)
+            entries = [_cell(entry, has_tags) for entry in _entries(held)]
+            cells[name] = entries if isinstance(held, _ROWS) else set(entries)
         else:
             values[name] = held
     texts = {
@@ -72,6 +74,13 @@ def _is_of_numbers(held: Any) -> bool:
     return is_table and all(type(part) in (int, float) for part in parts)
 
 
+def _is_of_sets(held: object) -> bool:
+    """Return whether entries lie in sets, where numbers serve to tell equal elements apart."""
+    if isinstance(held, dict):
+        return all(isinstance(members, _SETS) for members in held.values())
+    return isinstance(held, _SETS)
+
+
 def _entries(held: Any) -> list[Entry]:
     """Return the entries of a collection; under a key there is one for each member."""
     if not isinstance(held, dict):
@@ -91,12 +100,16 @@ def _flat(value: Any, depth: int = 0) -> Entry:
     return (_text(value),) if isinstance(value, (*_SETS, dict)) else (value,)
 
 
-def _cell(entry: Entry) -> tuple[str, str] | str:
+def _cell(entry: Entry, has_tag: bool) -> tuple[str, str] | str:
     """Return an entry as its first text above all the rest, if it has both."""
     place = next((at for at, part in enumerate(entry) if isinstance(part, str)), None)
     if place is None or len(entry) == 1:
         return ",".join(map(str, entry))
-    return str(entry[place]), ",".join(map(str, entry[:place] + entry[place + 1 :]))
+    rest = entry[:place] + entry[place + 1 :]
+    caption = ",".join(map(str, rest))
+    if has_tag and all(type(part) is int for part in rest):
+        caption = f"tag {caption}"
+    return str(entry[place]), caption
 
 
 def _text(value: Any) -> str:

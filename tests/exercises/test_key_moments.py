@@ -46,9 +46,9 @@ def edited(config, folder, old, new):
 def test_the_token_says_why_it_overtakes_an_earlier_request():
     requests = ("request 3 enter", 1, "request 2 enter", "request 1 enter", 20)
     assert key_moments(solved(4, "SuzukiKasami", "sync", 4), *requests) == [
-        "Device 3 gets the token: it has asked, and device 0 is not using it",
+        "Device 3 gets the token: it has asked, and device 0 was not using it",
         "Device 2 asked first, but device 1 gets the token: its index is lower",
-        "Device 2 gets the token: it is first in the token's queue",
+        "Device 2 gets the token: it was first in the token's queue",
     ]
 
 
@@ -95,7 +95,7 @@ def test_a_lookup_says_why_it_takes_each_hop():
         "Node 8 passes key 42 to node 28, its last finger before 42",
         "Node 28 passes key 42 to node 31, its last finger before 42",
         "Node 31 passes key 42 to its successor: 42 lies between 31 and 48",
-        "Node 48 owns key 42, as the first node from 42 on (8 → 28 → 31 → 48)",
+        "Node 48 owns key 42: it is the first node at or after 42 (3 hops)",
     ]
 
 

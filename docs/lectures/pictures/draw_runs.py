@@ -1,7 +1,7 @@
 """Draws the pictures of the lectures from real runs: python3 docs/lectures/pictures/draw_runs.py.
 
-A picture shows all events of a short run, or only the messages whose text matches a pattern.
-It marks no failure.
+A picture shows all events of a short run, or only the messages that match a pattern. The pattern
+sees a message as in "Transfer 53 from 0 to 2". A picture marks no failure.
 """
 
 import re
@@ -33,7 +33,7 @@ RUNS = {
     "02": (
         SOLVED,
         "TableRip --type sync --devices 6 --seed 1 --max-rounds 4",
-        r"\{0 via (0 \(1\), 2 via 2 \(1\)\}|1 \(2\).*4 via 3 \(2\)\}|2)",
+        r"2 routes, 1 hop.* 1 to 2|4 routes, 2 hops.* 2 to 3|3 hops to 0\) from 3 to 4",
     ),
     "03": (SOLVED, "Ntp --type async --devices 2 --seed 1 --max-time 2", "#[12]"),
     "04": (GIVEN, "RicartAgrawala --type sync --devices 3 --seed 1 --max-rounds 5", ""),
@@ -42,22 +42,26 @@ RUNS = {
     "06-paxos": (
         SOLVED,
         "PAXOS --type async --devices 3 --seed 1354 --latency=0.02:0.4",
-        r"^(Prepare|Promise) #[23]\b|^RequestAccept",
+        r"^(Prepare|Promise) #[23]\b|^Accept ",
     ),
     "07": (SOLVED, "Bully --type sync --devices 4 --seed 1 --set STARTER=0", ""),
-    "08": (SOLVED, "GfsNetwork --type sync --devices 6 --seed 1", r"5\.1|number 0"),
+    "08": (SOLVED, "GfsNetwork --type sync --devices 6 --seed 1", r"5\.1|#0"),
     "09": (
         SOLVED,
         "MapReduceNetwork --type sync --devices 6 --seed 1 --set NUMBER_OF_BOOKS=2",
-        r"mapper .\)|partition 0|0-of-2|Job result",
+        "Mapper . done from . to [14]|partition 0|Reducer done from 4|Job done",
     ),
-    "10": (SOLVED, "BlockchainNetwork --type async --devices 6 --seed 32", "[23] blocks"),
+    "10": (SOLVED, "BlockchainNetwork --type async --devices 6 --seed 32", "of [23] .* to [024]"),
     "11": (SOLVED, "ChordNetwork --type sync --devices 12 --seed 1 --max-rounds 6", "data 53"),
-    "12": (SOLVED, "AodvNode --type sync --devices 5 --seed 1", r"\(0 → 2,|this is 0' \(for 2"),
+    "12": (
+        SOLVED,
+        "AodvNode --type sync --devices 5 --seed 1",
+        "( 0→2|Data for 2).* from [024] to [024]",
+    ),
     "13": (
         SOLVED,
         "Bank --type async --devices 5 --seed 1 --set TRANSFERS=2 --set SNAPSHOTS=1",
-        "r 53|Token",
+        "r 53|Marker",
     ),
     "14": (SOLVED, "MonitorDevice --type sync --devices 3 --seed 1 --set ENTRIES=1", ""),
     "16": (GIVEN, "Sanders --type sync --devices 4 --seed 1 --max-rounds 5", ""),
@@ -89,7 +93,8 @@ def picture(lecture: str) -> str:
 def explains(event, shown):
     """Return whether an event is worth a column; a message or operation is if it matches."""
     if event.kind in ("send", "receive"):
-        return event.source != event.destination and re.search(shown, event.text)
+        message = f"{event.text} from {event.source} to {event.destination}"
+        return event.source != event.destination and re.search(shown, message)
     if event.kind in ("invoke", "respond"):
         return shown and re.search(shown, event.operation or event.text)
     return event.kind in ("cut", "enter", "leave")

@@ -138,4 +138,4 @@ class Batches:
 
     def _sight(self, device: int, look: Look, rows: int) -> Sight:
         flags = frozenset(self._scene.flags[device])
-        return Sight(look, flags, rows, *self._scene.surroundings(self._rows.miners))
+        return Sight(look, flags, rows, *self._scene.surroundings(self._rows.sent_blocks))

@@ -511,7 +511,10 @@ class Narrator(Observer, ProgramRewriter):
                 tree = with_locals_of(look.tree, step.look.tree) if step.look else look.tree
                 seen[actor] = look._replace(place=step.place, tree=tree)
             scene.update(
-                seen, running, self._rows.miners, step is not None and self._sending.is_broadcast
+                seen,
+                running,
+                self._rows.sent_blocks,
+                step is not None and self._sending.is_broadcast,
             )
 
     def _when(self, event: EventRow | None) -> str:

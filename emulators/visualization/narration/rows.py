@@ -26,6 +26,7 @@ from emulators.events.model import MESSAGE_KINDS, RawEvent, is_step_event
 from emulators.events.wording import WORDINGS, sentence_template
 from emulators.MessageStub import MessageStub
 from emulators.operations import Invocation
+from emulators.visualization.block_tree import Block
 from emulators.visualization.description import EventRow, Mark
 from emulators.visualization.narration.device_inspection import Looks
 from emulators.visualization.narration.guarded_calls import StudentCalls
@@ -38,12 +39,12 @@ _REFUSED = WORDINGS["refuse"].label
 class EventRows:
     """The events of a run so far. Rounds in which nothing happens share a row.
 
-    `miners` says who was first to send each block of a chain.
+    `sent_blocks` has the blocks of all chains that were sent, by name.
     """
 
     def __init__(self, layout: LectureLayout, looks: Looks, student_calls: StudentCalls) -> None:
         self.rows: list[EventRow] = []
-        self.miners: dict[str, int] = {}
+        self.sent_blocks: dict[str, Block] = {}
         self._layout, self._looks, self._student_calls = layout, looks, student_calls
         self._sent: dict[int, EventRow] = {}
         self._texts = MessageTexts(MAX_TEXT_LENGTH)
@@ -121,7 +122,7 @@ class EventRows:
         if before is None:
             self._sent[serial] = row
             if self._layout.picture.chain is not None:
-                self._note_miners(envelope)
+                self._note_blocks(envelope)
         return row
 
     def of_kept(self, message: MessageStub) -> EventRow:
@@ -144,12 +145,14 @@ class EventRows:
             text = f"{kind.__name__.removesuffix('Message') or kind.__name__} {text}"
         return text, marks
 
-    def _note_miners(self, envelope: RawEnvelope) -> None:
-        """Note who has mined the blocks of a chain: whoever is the first to send them."""
+    def _note_blocks(self, envelope: RawEnvelope) -> None:
+        """Note the blocks of a chain. Whoever is the first to send a block has mined it."""
 
         def note() -> None:
-            for name, _ in self._layout.chain(SimpleNamespace(**envelope[5])):
-                self.miners.setdefault(name, envelope[2])
+            chain = self._layout.chain(SimpleNamespace(**envelope[5]))
+            for height, (name, parent) in enumerate(chain):
+                if name not in self.sent_blocks:
+                    self.sent_blocks[name] = Block(name, parent, height, envelope[2])
 
         with contextlib.suppress(Exception, Unresponsive):
             self._student_calls.call(envelope[4], "chain", note)

@@ -68,7 +68,7 @@ class Scene:
         self,
         seen: Mapping[int, Look],
         running: int | None,
-        miners: Mapping[str, int],
+        sent_blocks: Mapping[str, Block],
         goes_on: bool,
     ) -> None:
         """Look at the devices that have stirred, and mark what has changed in them.
@@ -98,7 +98,7 @@ class Scene:
         self.changes_mark = is_compared and has_changed(former, self.devices, self.stirred)
         self._is_stale = False
         self.names = names_of(views)
-        self.network, self.blocks, self.score = self.surroundings(miners)
+        self.network, self.blocks, self.score = self.surroundings(sent_blocks)
         self.stirred = later
 
     def forget(self) -> None:
@@ -182,7 +182,10 @@ class Scene:
         view = view_of(index, look, before, flags, role)
         if view.changes and any(look.marks for look in self._seen.values()):
             view = replace(view, changes=())
-        says_nothing = view.text and any(view.text in (mark.text, "None") for mark in view.marks)
+        texts = (view.text, view.text.rstrip("… "))
+        says_nothing = view.text and any(
+            mark.text in texts or view.text == "None" for mark in view.marks
+        )
         return replace(view, text="") if says_nothing else view
 
     def _begins_with_logs(self) -> bool:
@@ -194,10 +197,11 @@ class Scene:
         return sum(any(mark.kind == "cells" for mark in look.marks) for look in looks) > 1
 
     def surroundings(
-        self, miners: Mapping[str, int]
+        self, sent_blocks: Mapping[str, Block]
     ) -> tuple[Network, tuple[Block, ...], Score | None]:
         """Return the network, the tree of blocks and the score as they are now."""
-        return self._network(), self._blocks(miners), self._layout.score(self._run.devices)
+        score = self._layout.score(self._run.devices)
+        return self._network(), self._blocks(sent_blocks), score
 
     def network_in_words(self) -> str:
         """Return how the network is cut by all partitions together, or that it is whole."""
@@ -222,14 +226,14 @@ class Scene:
         )
         return self.network if network == self.network else network
 
-    def _blocks(self, miners: Mapping[str, int]) -> tuple[Block, ...]:
+    def _blocks(self, sent_blocks: Mapping[str, Block]) -> tuple[Block, ...]:
         """Return the tree of all blocks, if the lecture's picture has chains."""
         devices = self._run.devices[:MAX_DETAILED_DEVICES]
         if self._layout.picture.chain is not None:
             with contextlib.suppress(Exception, Unresponsive):  # of student code
                 chains = map(self._layout.chain, devices)
                 return self._student_calls.call(
-                    type(devices[0]), "hash", lambda: blocks([*chains], miners)
+                    type(devices[0]), "hash", lambda: blocks([*chains], sent_blocks)
                 )
         return ()
 

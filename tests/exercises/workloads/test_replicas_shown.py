@@ -29,7 +29,7 @@ class Tag:
 def test_a_set_shows_its_tags_and_which_are_removed(exercises):
     with play(SET, CONFLICT, exercises) as run:
         remover, adder = (replica.appearance() for replica in run.devices)
-    first, second = ("tea", "0,1"), ("tea", "1,1")
+    first, second = ("tea", "tag 0,1"), ("tea", "tag 1,1")
     assert [*remover["cells"].values()] == [{first}, {first}]
     assert [*adder["cells"].values()] == [{first, second}, set()]
     assert (remover["values"], adder["values"]) == ({"value": "{}"}, {"value": "{tea}"})
@@ -38,7 +38,7 @@ def test_a_set_shows_its_tags_and_which_are_removed(exercises):
 @pytest.mark.parametrize(
     ("held", "kind", "shown"),
     [
-        ({"tea": {(0, 1), (1, 1)}}, "cells", {"a": {("tea", "0,1"), ("tea", "1,1")}}),
+        ({"tea": {(0, 1), (1, 1)}}, "cells", {"a": {("tea", "tag 0,1"), ("tea", "tag 1,1")}}),
         ({(0, 1): "tea"}, "cells", {"a": {("tea", "0,1")}}),
         ({(0, 1)}, "cells", {"a": {"0,1"}}),
         ([("tea", Tag(0, 1))], "cells", {"a": [("tea", "0,1")]}),

@@ -1,0 +1,50 @@
+"""What the labels of the lectures say about the messages of real runs."""
+
+import re
+from contextlib import closing
+
+import pytest
+
+from emulators.runs.run import RunConfig, in_steps
+from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.visualization.lookahead import Lookahead
+
+SOLUTIONS = PROJECT_ROOT / "tests" / "solutions"
+
+
+def watch(lecture, algorithm, devices, steps):
+    """Return a step of a run, and the labels of the messages that have been sent."""
+    config, stepper = in_steps(RunConfig(lecture, algorithm, "sync", devices, 1, SOLUTIONS))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        step = lookahead.step(config, stepper, steps, hurried=True)
+        return step, [row.text for row in lookahead.rows if row.kind == "send"]
+
+
+def test_a_routing_table_gives_its_distance_to_device_0():
+    _, labels = watch(2, "RipCommunication", 4, 8)
+    assert {"Table (2 routes)", "Table (2 routes, 1 hop to 0)"} <= set(labels)
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "pattern"),
+    [
+        ("BasicMulticast", r"Message \d#1"),
+        ("ReliableMulticast", r"Message \d#1"),
+        ("COMulticast", r"Message \d#1 \[\d,\d,\d\]"),
+        ("FifoGroupMulticast", r"Message \d#1 \((low|high) group\)"),
+    ],
+)
+def test_a_multicast_is_named_by_its_content(algorithm, pattern):
+    _, labels = watch(5, algorithm, 3, 3)
+    assert re.fullmatch(pattern, labels[0])
+
+
+def test_a_chain_is_named_by_the_hash_of_its_last_block():
+    step, labels = watch(10, "BlockchainNetwork", 4, 60)
+    names = {label.split()[-1] for label in labels if "ending in" in label}
+    assert names & {block.name[:4] for block in step.blocks}
+
+
+def test_a_monitors_token_shows_the_state_that_it_carries():
+    _, labels = watch(14, "MonitorDevice", 3, 12)
+    assert next(label for label in labels if "Token" in label).startswith("Token (state: 1")

@@ -1,0 +1,15 @@
+"""Which blocks are in the tree of all chains."""
+
+from emulators.visualization.block_tree import Block, blocks
+
+CHAIN = [("a", ""), ("b", "a")]
+
+
+def test_a_branch_that_has_lost_stays_in_the_tree():
+    lost = Block("c", "a", 1, miner=1)
+    assert lost in blocks([CHAIN, CHAIN], {"c": lost})
+
+
+def test_a_longer_chain_that_no_device_holds_is_left_out():
+    forged = Block("c", "b", 2, miner=1)
+    assert forged not in blocks([CHAIN, CHAIN], {"c": forged})
