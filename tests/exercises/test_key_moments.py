@@ -6,6 +6,7 @@ import pytest
 
 from emulators.runs.run import RunConfig, in_steps
 from emulators.stand_ins.loader import PROJECT_ROOT
+from emulators.visualization.failure.wording import headed_by_failure
 from emulators.visualization.lookahead import Lookahead
 from emulators.visualization.sentences import plain
 
@@ -203,3 +204,16 @@ def test_a_message_whose_label_is_only_a_value_is_named_by_its_class(tmp_path):
     with closing(stepper), closing(Lookahead()) as lookahead:
         lookahead.step(config, stepper, 3)
         assert next(row.text for row in lookahead.rows if row.kind == "send") == "Mutex 0"
+
+
+def test_the_step_of_a_violation_shows_no_key_moment(tmp_path):
+    source = (PROJECT_ROOT / "exercises" / "exercise4.py").read_text(encoding="utf-8")
+    careless = source.replace("if self._state == State.HELD or (", "if (")
+    (tmp_path / "exercise4.py").write_text(careless, encoding="utf-8")
+    config, stepper = in_steps(RunConfig(4, "RicartAgrawala", "sync", 3, 1, tmp_path))
+    with closing(stepper), closing(Lookahead()) as lookahead:
+        steps = (lookahead.step(config, stepper, number) for number in range(200))
+        step = next(step for step in steps if step.failure)
+        shown = headed_by_failure(step, lookahead.rows)
+    assert plain(step.key_moment.sentence) not in plain(shown.above)
+    assert shown.key_moment is None

@@ -69,6 +69,8 @@ def headed_by_failure(step: Step, rows: Sequence[EventRow] = ()) -> Step:
     if step.is_end:
         notes = [note for note in step.detail.split("; ") if note != failure.beyond]
         above = (Part(_capitalized("; ".join(notes))),) if any(notes) else ()
+    elif step.key_moment is not None and step.key_moment.step == step.number:
+        above = ()  # a key moment explains a step as if the algorithm had worked
     elif not is_repeated:
         above = step.sentence
     else:
@@ -80,6 +82,7 @@ def headed_by_failure(step: Step, rows: Sequence[EventRow] = ()) -> Step:
         detail=failure.beyond,
         is_rule=False,
         broadcast=None,
+        key_moment=None,
         tone=BAD,
     )
 
