@@ -12,9 +12,9 @@ from emulators.events.recording_reader import Recorded
 from emulators.export.run_data import MOST_EVENTS, RunRecorder
 from emulators.runs.config import RunConfig, exercise_file
 from emulators.runs.default_checks import with_default_checks
+from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.recording_header import with_recorded_checks, with_recorded_violation
 from emulators.runs.recording_reader import raise_if_damaged, read_recording
-from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.runs.run import Result, config_of, prepared
 from emulators.simulation.garbage_collection import rare_garbage_collection
 from emulators.stand_ins.loader import ProgramCode

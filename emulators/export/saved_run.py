@@ -23,8 +23,8 @@ from emulators.export.repeated_run import repeated, replayed
 from emulators.export.run_data import MOST_SEEN, about_run
 from emulators.export.stored_story import DAMAGE, restored, stored
 from emulators.runs.config import RunConfig
+from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.prepared_run import Result, open_recording_for_writing, prepared
-from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.runs.stepping.bookmark_file import (
     BookmarkedRecording,
     add_bookmarks_to_header,

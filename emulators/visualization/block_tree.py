@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -29,23 +29,25 @@ class Block(NamedTuple):
     holders: tuple[int, ...] = ()
 
 
-def blocks(chains: Sequence[Chain], sent: Mapping[str, Block]) -> tuple[Block, ...]:
+def blocks(
+    chains: Sequence[Chain], miners: Mapping[str, int], sent: Iterable[Block] = ()
+) -> tuple[Block, ...]:
     """Return the blocks in the chains of all devices and beside them, parents first.
 
     The blocks that were `sent` stay in the tree, so that a fork is still seen when it has lost.
-    A block that nobody was told of counts as mined by its holder.
+    A block that is not in `miners` counts as mined by its holder.
     """
     found: dict[str, Block] = {}
     for index, chain in enumerate(chains):
         for height, (name, parent) in enumerate(chain):
-            miner = sent[name].miner if name in sent else index
-            found.setdefault(name, Block(name, parent, height, miner if height else -1))
+            miner = miners.get(name, index) if height else -1
+            found.setdefault(name, Block(name, parent, height, miner))
         if chain:
             last = found[chain[-1][0]]
             found[last.name] = last._replace(holders=(*last.holders, index))
     # A longer chain that nobody holds is in transit or invalid, and must not look like the winner.
     max_length = max(map(len, chains), default=0)
-    for block in sent.values():
+    for block in sent:
         if 0 < block.height < max_length:
             found.setdefault(block.name, block)
     return tuple(sorted(found.values(), key=lambda block: block.height))

@@ -21,8 +21,8 @@ from msgspec import structs
 from emulators.base.usage_error import UsageError
 from emulators.events.model import Trace, is_step_event
 from emulators.runs.config import RunConfig
+from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.prepared_run import Result, Run
-from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.runs.stepping.stepper import Stepper
 from emulators.simulation.stepping_emulator import SteppingEmulator
 from emulators.stand_ins.output_capture import listening_to_output, suppress_output

@@ -15,7 +15,7 @@ from emulators.cli.stepping.step_text import (
 )
 from emulators.events.wording import WORDINGS
 from emulators.inspection.source import cached_source_lines
-from emulators.runs.reference_solutions import runs_reference_solution
+from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import RunConfig
 from emulators.runs.stepping.stepper import Stepper
 from emulators.visualization.description import NOBODY, Failure, KeyMoment, Part, Step

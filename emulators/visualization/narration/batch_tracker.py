@@ -138,4 +138,5 @@ class Batches:
 
     def _sight(self, device: int, look: Look, rows: int) -> Sight:
         flags = frozenset(self._scene.flags[device])
-        return Sight(look, flags, rows, *self._scene.surroundings(self._rows.sent_blocks))
+        surroundings = self._scene.surroundings(self._rows.miners, self._rows.sent_blocks)
+        return Sight(look, flags, rows, *surroundings)

@@ -513,8 +513,9 @@ class Narrator(Observer, ProgramRewriter):
             scene.update(
                 seen,
                 running,
-                self._rows.sent_blocks,
+                self._rows.miners,
                 step is not None and self._sending.is_broadcast,
+                self._rows.sent_blocks,
             )
 
     def _when(self, event: EventRow | None) -> str:

@@ -39,12 +39,14 @@ _REFUSED = WORDINGS["refuse"].label
 class EventRows:
     """The events of a run so far. Rounds in which nothing happens share a row.
 
-    `sent_blocks` has the blocks of all chains that were sent, by name.
+    `sent_blocks` are the blocks of all chains that were sent, and `miners` says who was first to
+    send each.
     """
 
     def __init__(self, layout: LectureLayout, looks: Looks, student_calls: StudentCalls) -> None:
         self.rows: list[EventRow] = []
-        self.sent_blocks: dict[str, Block] = {}
+        self.sent_blocks: list[Block] = []
+        self.miners: dict[str, int] = {}
         self._layout, self._looks, self._student_calls = layout, looks, student_calls
         self._sent: dict[int, EventRow] = {}
         self._texts = MessageTexts(MAX_TEXT_LENGTH)
@@ -147,12 +149,14 @@ class EventRows:
 
     def _note_blocks(self, envelope: RawEnvelope) -> None:
         """Note the blocks of a chain. Whoever is the first to send a block has mined it."""
+        sender = envelope[2]
 
         def note() -> None:
             chain = self._layout.chain(SimpleNamespace(**envelope[5]))
             for height, (name, parent) in enumerate(chain):
-                if name not in self.sent_blocks:
-                    self.sent_blocks[name] = Block(name, parent, height, envelope[2])
+                if name not in self.miners:
+                    self.miners[name] = sender
+                    self.sent_blocks.append(Block(name, parent, height, sender))
 
         with contextlib.suppress(Exception, Unresponsive):
             self._student_calls.call(envelope[4], "chain", note)

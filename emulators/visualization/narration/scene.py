@@ -68,8 +68,9 @@ class Scene:
         self,
         seen: Mapping[int, Look],
         running: int | None,
-        sent_blocks: Mapping[str, Block],
+        miners: Mapping[str, int],
         goes_on: bool,
+        sent_blocks: Iterable[Block] = (),
     ) -> None:
         """Look at the devices that have stirred, and mark what has changed in them.
 
@@ -98,7 +99,7 @@ class Scene:
         self.changes_mark = is_compared and has_changed(former, self.devices, self.stirred)
         self._is_stale = False
         self.names = names_of(views)
-        self.network, self.blocks, self.score = self.surroundings(sent_blocks)
+        self.network, self.blocks, self.score = self.surroundings(miners, sent_blocks)
         self.stirred = later
 
     def forget(self) -> None:
@@ -197,11 +198,11 @@ class Scene:
         return sum(any(mark.kind == "cells" for mark in look.marks) for look in looks) > 1
 
     def surroundings(
-        self, sent_blocks: Mapping[str, Block]
+        self, miners: Mapping[str, int], sent_blocks: Iterable[Block] = ()
     ) -> tuple[Network, tuple[Block, ...], Score | None]:
         """Return the network, the tree of blocks and the score as they are now."""
         score = self._layout.score(self._run.devices)
-        return self._network(), self._blocks(sent_blocks), score
+        return self._network(), self._blocks(miners, sent_blocks), score
 
     def network_in_words(self) -> str:
         """Return how the network is cut by all partitions together, or that it is whole."""
@@ -226,14 +227,14 @@ class Scene:
         )
         return self.network if network == self.network else network
 
-    def _blocks(self, sent_blocks: Mapping[str, Block]) -> tuple[Block, ...]:
+    def _blocks(self, miners: Mapping[str, int], sent_blocks: Iterable[Block]) -> tuple[Block, ...]:
         """Return the tree of all blocks, if the lecture's picture has chains."""
         devices = self._run.devices[:MAX_DETAILED_DEVICES]
         if self._layout.picture.chain is not None:
             with contextlib.suppress(Exception, Unresponsive):  # of student code
                 chains = map(self._layout.chain, devices)
                 return self._student_calls.call(
-                    type(devices[0]), "hash", lambda: blocks([*chains], sent_blocks)
+                    type(devices[0]), "hash", lambda: blocks(list(chains), miners, sent_blocks)
                 )
         return ()
 

@@ -17,10 +17,10 @@ from emulators.export.repeated_run import run_again
 from emulators.export.run_data import data_of
 from emulators.export.saved_run import left_out_of_watch, save_run, story_of_branch
 from emulators.runs.default_checks import with_default_checks
+from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.load_errors import UnknownAlgorithm
 from emulators.runs.recording_header import UnnamedFile
 from emulators.runs.recording_reader import locate_recorded_program
-from emulators.runs.reference_solutions import runs_reference_solution
 from emulators.runs.run import in_steps, open_recording
 from emulators.runs.stepping.action_syntax import describe_action
 from emulators.runs.stepping.run_in_steps import OtherProgram, config_of_branch

@@ -18,7 +18,7 @@ from emulators.base.device_names import Names
 from emulators.base.errors import UsageError
 from emulators.base.source_locations import SourceLocation
 from emulators.runs.config import RunConfig
-from emulators.runs.reference_solutions import runs_reference_solution
+from emulators.runs.hidden_code import runs_reference_solution
 from emulators.visualization.description import DeviceView, EventRow
 from emulators.visualization.history import EventIndex
 from emulators.visualization.sentences import names_of

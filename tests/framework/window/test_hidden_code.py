@@ -9,7 +9,7 @@ from PyQt6.QtTest import QTest
 from PyQt6.QtWidgets import QLabel, QPlainTextEdit, QTextEdit, QWidget
 
 from emulators.export.saved_run import story_of_file
-from emulators.runs.reference_solutions import runs_reference_solution
+from emulators.runs.hidden_code import runs_reference_solution
 from emulators.runs.run import EXERCISES, RunConfig
 from emulators.window.views.code_view import CodeView
 from emulators.window.views.state_view import monospaced

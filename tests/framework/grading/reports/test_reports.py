@@ -10,6 +10,7 @@ from unittest.mock import ANY
 import pytest
 
 from emulators.base.errors import UsageError
+from emulators.export.html_page import in_html
 from emulators.grading.outcome import Outcome
 from emulators.grading.reports.course_platforms import FORMS, write
 from tests.framework.command_line import ROOT, command
@@ -68,10 +69,11 @@ UNUSUAL = {
 @pytest.mark.parametrize("says", UNUSUAL.values(), ids=UNUSUAL)
 def test_whatever_a_device_prints_can_be_written_and_read_in_every_form(says, tmp_path):
     made = report(handed_in(tmp_path, says=says))
+    embedded_player = in_html(PLAYER.read_text(encoding="utf-8"))
     for form in FORMS:
         write(made, form, tmp_path / "report")
         text = (tmp_path / "report").read_text(encoding="utf-8")
-        assert len(text) < (PLAYER.stat().st_size + 31_000 if form == "html" else 20_000)
+        assert len(text) < (len(embedded_player) + 18_700 if form == "html" else 20_000)
         assert not re.search("[\x00-\x08\x0b-\x1f\u202e]", text)
         {"junit": ET.fromstring, "html": Page}.get(form, json.loads)(text)
 
