@@ -37,8 +37,8 @@ RUNS = {
     ),
     "03": (SOLVED, "Ntp --type async --devices 2 --seed 1 --max-time 2", "#[12]"),
     "04": (GIVEN, "RicartAgrawala --type sync --devices 3 --seed 1 --max-rounds 5", ""),
-    "05": (GIVEN, "BasicMulticast --type async --devices 3 --seed 1 --set CONTENTS=2", " 0#"),
-    "06": (GIVEN, "SingleByzantine --type async --devices 4 --seed 1", ""),
+    "05": (GIVEN, "BasicMulticast --type async --devices 3 --seed 1 --set CONTENTS=2", " 0#.*to 2"),
+    "06": (GIVEN, "SingleByzantine --type async --devices 4 --seed 1", "from 0|from [12] to 3"),
     "06-paxos": (
         SOLVED,
         "PAXOS --type async --devices 3 --seed 1354 --latency=0.02:0.4",
