@@ -222,6 +222,9 @@ def data_of(story: Story, is_playable: bool = True) -> dict[str, Any]:
 def about_run(config: RunConfig, seed: int) -> str:
     """Return in a few words which run a page shows."""
     is_script = config.lecture == NO_LECTURE and not config.exercises.is_file()
-    title = "" if is_script else f"{config.declared_lecture.title}, "
     kind = OWN_CLOCKS_LABEL if config.has_own_clocks else f"{config.type} network"
-    return f"{title}{config.devices} devices, {kind}, seed {seed}"
+    about = f"{config.devices} devices, {kind}, seed {seed}"
+    # The name of the algorithm stands before these words, and must not be repeated.
+    if is_script or config.declared_lecture.title == config.algorithm:
+        return about
+    return f"{config.declared_lecture.title}, {about}"

@@ -33,7 +33,7 @@ export function furnish(): void {
 /** Say as much about the run as has room. The first parts go first, since the site shows the lecture's title itself. */
 export function fitAbout(about: string): void {
   const heading = find("h1");
-  const parts = about.split(", ").filter((part) => part !== find("#title").textContent);
+  const parts = about.split(", ");
   for (let first = 0; first <= parts.length; first++) {
     find("#about").textContent = parts.slice(first).join(", ");
     if (heading.scrollWidth <= heading.clientWidth) return;

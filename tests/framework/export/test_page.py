@@ -249,6 +249,12 @@ def test_a_recording_is_exported_by_the_ending_of_the_file(tmp_path):
         assert (tmp_path / name).read_text(encoding="utf-8").startswith(begins)
 
 
+def test_a_title_does_not_repeat_the_name_of_the_algorithm(tmp_path):
+    page = tmp_path / "run.html"
+    command("--lecture", 1, "--algorithm", "Gossip", "--devices", 3, "--seed", 1, "--html", page)
+    assert "<title>Gossip: 3 devices" in page.read_text("utf-8")
+
+
 def test_the_indicator_of_a_page_turns_red_at_an_exception(tmp_path):
     page = tmp_path / "run.html"
     command(*write_exercise(tmp_path, RAISES), "--algorithm", "Raising", "--html", page)
