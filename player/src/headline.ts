@@ -34,11 +34,11 @@ function showFailure(step: Step): void {
   if (failure.beyond && !step.detail.includes(failure.beyond)) strip.append(" ", make("small", "soft", failure.beyond));
 }
 
-/** Keep the latest key moment in sight. At its own step it is the headline, unless a failure is, and the strip does not repeat that. */
+/** Keep the latest key moment in sight, except beside a failure. At its own step it is the headline, which the strip does not repeat. */
 export function showKeyMoment({ key_moment: moment, number, is_focused }: Step): void {
   const strip = find("#key-moment");
   let text = "";
-  if (moment) text = moment.step === number && !is_focused ? "This is a key moment." : `Step ${moment.step}: ${textOf(moment.sentence)}`;
+  if (moment && !is_focused) text = moment.step === number ? "This is a key moment." : `Step ${moment.step}: ${textOf(moment.sentence)}`;
   if (strip.textContent !== text) strip.textContent = text; // else a screen reader would repeat it at every step
 }
 

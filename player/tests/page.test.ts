@@ -176,9 +176,16 @@ test("neither the search nor Page Down leads past a question", { skip }, async (
 });
 
 test("a key moment stays in sight after its step", { skip }, async () => {
+  await open(captioned);
   const { number, key_moment } = (await story()).steps.find((told) => told.key_moment && told.key_moment.step < told.number)!;
   await open(`${captioned}#step=${number}`);
   assert.equal(await page.innerText("#key-moment"), `Step ${key_moment!.step}: ${key_moment!.sentence.map(({ text }) => text).join("")}`);
+});
+
+test("no key moment distracts from a failure", { skip }, async () => {
+  await open(deadlock);
+  assert.ok((await story()).steps.at(-1)!.key_moment);
+  assert.ok(await page.isHidden("#key-moment"));
 });
 
 test("the footer has four buttons, and keys alone choose from the More menu", { skip }, async () => {
