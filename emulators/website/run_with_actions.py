@@ -12,7 +12,7 @@ from functools import partial
 
 from emulators.base.device_names import Names, with_names
 from emulators.base.errors import DEADLOCK_PROBLEM
-from emulators.base.outcomes import BAD
+from emulators.base.outcomes import BAD, GOOD
 from emulators.checklists.verdicts import Ending, ending_of
 from emulators.cli.handlers.run_summary import print_report
 from emulators.cli.terminal.presenter import print_last
@@ -30,7 +30,8 @@ from emulators.runs.untolerated_faults import describe_untolerated_action
 from emulators.runs.verdict import RunVerdict, verdict_of
 from emulators.scenarios.actions import Action
 from emulators.simulation.stepping_emulator import SteppingEmulator
-from emulators.visualization.description import EventRow
+from emulators.visualization.description import EventRow, Step
+from emulators.visualization.failure.indicators import indicator_wordings
 from emulators.visualization.lookahead import result_so_far
 from emulators.visualization.sentences import names_of
 from emulators.website.continuation import Continuation
@@ -106,7 +107,7 @@ class ActedRun:
         result = result_so_far(self._config, emulator)
         with emulator.watchdog:
             self._story = self._recorder.story_so_far(result, emulator.is_idle, self._about)
-            verdict = _so_far(verdict_of(result), self._story.steps[-1].number)
+            verdict = _so_far(verdict_of(result), self._story.steps[-1])
         hint, place = (
             find_hint_and_location(emulator) if verdict.tone == BAD or result.todos else ("", None)
         )
@@ -158,7 +159,7 @@ def _events_before(trace: Trace, step: int) -> int:
     return next((at for number, at in enumerate(starts, 1) if number == step), 0) if step > 1 else 0
 
 
-def _so_far(verdict: RunVerdict, step: int) -> RunVerdict:
+def _so_far(verdict: RunVerdict, step: Step) -> RunVerdict:
     """Return the verdict of a run that was cut off as that of a live one, known up to a step."""
     if not verdict.outcome_text or not verdict.headline.startswith(verdict.outcome_text):
         return verdict
@@ -167,9 +168,13 @@ def _so_far(verdict: RunVerdict, step: int) -> RunVerdict:
         return replace(verdict, headline=f"The run is live{rest}")
     headline = "The run is live"
     if verdict.judgements:
-        headline += f", and no property is violated up to step {step:,}"
+        headline += f", and no property is violated up to step {step.number:,}"
     notes = [note for note in verdict.notes if note not in verdict.property_notes]
-    return replace(verdict, headline=headline, notes=notes, property_notes=())
+    # The verdict stands directly above the indicator, so it has that color unless a note warns.
+    indicator = indicator_wordings(step.lights, has_ended=False)
+    is_good = not notes and any(label.tone == GOOD for label in indicator)
+    tone = GOOD if is_good else verdict.tone
+    return replace(verdict, tone=tone, headline=headline, notes=notes, property_notes=())
 
 
 def _excused(ending: Ending, result: Result, verdict: RunVerdict) -> Ending:

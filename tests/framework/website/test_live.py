@@ -28,7 +28,7 @@ def test_a_live_run_waits_and_is_judged_when_it_is_ended():
     run = ask(kind="options", command="run", options=options, live=True)
     last = story(run).steps[-1]
     assert (story(run).rows[last.event].kind, playing(run).has_later) == ("idle", False)
-    assert said(run)[0] == "open"
+    assert said(run)[0] == "good"
     assert said(run)[1].startswith("The run is live, and no property is violated up to step")
     ended = act(run, last.number, "end")
     assert said(ended)[1].startswith("You ended the live run. At the end: Finished")
