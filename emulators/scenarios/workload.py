@@ -39,7 +39,8 @@ class ClientRequest(NamedTuple):
     """
     words: str = ""
     """How menus and step descriptions refer to the request, as in `"put {amount} under {key}"`. The
-    default is its name followed by the values.
+    default is its name followed by the values. Recordings store these words, so earlier recordings
+    of the request no longer replay if you change them.
     """
     refuses: Callable[..., str] | None = None
     """A function with the same arguments as `do`. It returns why the request cannot be carried out,
