@@ -113,7 +113,8 @@ def _timeout(view: DeviceView, refusals: Mapping[str, Refusal]) -> Offer:
 
 
 def _faults(view: DeviceView, refusals: Mapping[str, Refusal]) -> list[Offer]:
-    index, has_stopped = view.index, _has_stopped(view)
+    index = view.index
+    has_stopped = _has_stopped(view)
     if "paused" in view.flags or "pause" in refusals:
         reason = refusals["resume"].reason if "resume" in refusals else ""
         pause = Offer("Resume", f"resume {index}", refusal=reason)

@@ -119,7 +119,9 @@ def illustrated(story: Story) -> Story:
     arrows = [arrow for arrow in story.arrows if arrow.fate != "nobody"]
     starts = [arrow.start for arrow in arrows]
     ends = sorted(arrow.end for arrow in arrows if arrow.end is not None)
-    boards, rows, count = Boards(story.steps), story.rows, len(story.steps[-1].devices)
+    boards = Boards(story.steps)
+    rows = story.rows
+    count = len(story.steps[-1].devices)
     failing = next(filter(is_headline, story.steps), None)
     return replace(
         story,

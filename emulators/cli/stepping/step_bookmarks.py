@@ -9,7 +9,8 @@ from emulators.runs.stepping.stepper import Stepper
 
 
 def _bookmark(walk: Walk, text: str) -> None:
-    branch, position = walk.stepper.branch, walk.stepper.position
+    branch = walk.stepper.branch
+    position = walk.stepper.position
     old = walk.stepper.bookmarks.at(branch, position) or Bookmark.at(branch, position)
     _put(walk, old.with_caption(text or old.text, old.answer))
 

@@ -73,7 +73,8 @@ class Controls:
 
     def _suggest(self) -> Suggestions:
         run = self._run
-        workload, times_requested = run.workload(), Counter(run.requested_names)
+        workload = run.workload()
+        times_requested = Counter(run.requested_names)
         suggestions: dict[int, list[SuggestedRequest]] = {}
         for index, port in run.ports.items():
             for name, request in accepted_requests(port.device, workload).items():
@@ -87,7 +88,8 @@ class Controls:
     def _request_views(self) -> Iterator[RequestView]:
         for index, requests in self._suggestions.items():
             for name, request, values in requests:
-                words, fields = request_template(name, request), tuple(request.values)
+                words = request_template(name, request)
+                fields = tuple(request.values)
                 texts = tuple(str(value) for value in values)
                 yield RequestView(index, name, words, fields, texts, index in self.clients)
 

@@ -102,7 +102,8 @@ class RefusalFinder:
 
     def _of_requests(self, index: int, uncounted_steps: int) -> Iterator[Refusal]:
         run = self._run
-        port, workload = run.ports[index], self._workload
+        port = run.ports[index]
+        workload = self._workload
         is_automatic = not run.critical_section.is_manual
         for name, request, values in self._suggestions[index]:
             action = f"request {name}"
@@ -120,7 +121,8 @@ class RefusalFinder:
 
     def _obstacle(self, port: Port, request: ClientRequest, uncounted_steps: int) -> str:
         """Return why a device would refuse a request with any values."""
-        run, workload = self._run, self._workload
+        run = self._run
+        workload = self._workload
         reason = obstacles.missed_start(run, request)
         reason = reason or obstacles.device_down(run, port, workload)
         if not reason and isinstance(run, SteppingEmulator):

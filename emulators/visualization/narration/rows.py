@@ -149,17 +149,17 @@ class EventRows:
 
     def _note_blocks(self, envelope: RawEnvelope) -> None:
         """Note the blocks of a chain. Whoever is the first to send a block has mined it."""
-        sender = envelope[2]
+        _, _, sender, _, message_class, fields, *_ = envelope
 
         def note() -> None:
-            chain = self._layout.chain(SimpleNamespace(**envelope[5]))
+            chain = self._layout.chain(SimpleNamespace(**fields))
             for height, (name, parent) in enumerate(chain):
                 if name not in self.miners:
                     self.miners[name] = sender
                     self.sent_blocks.append(Block(name, parent, height, sender))
 
         with contextlib.suppress(Exception, Unresponsive):
-            self._student_calls.call(envelope[4], "chain", note)
+            self._student_calls.call(message_class, "chain", note)
 
 
 def _row_text(kind: str, subject: Any) -> str:

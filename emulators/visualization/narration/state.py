@@ -360,7 +360,8 @@ def _route(node: Node) -> str:
     """Return what follows a message that stands in one line: its sender and its destination."""
     if node.form != MESSAGE:
         return ""
-    source, destination = node.parts["source"].text, node.parts["destination"].text
+    source = node.parts["source"].text
+    destination = node.parts["destination"].text
     return f", from device {source} to device {destination}"
 
 

@@ -139,7 +139,8 @@ class Boards:
         arrows = () if line else tuple(link for _, link in links.arrows_of(pointers))
         routes, folded = tuple[tuple[Link, ...], ...](), ""
         if len(arrows) > links.MOST_POINTERS:
-            routes, folded = links.routes_of(pointers), "one device's arrows at a time"
+            routes = links.routes_of(pointers)
+            folded = "one device's arrows at a time"
             arrows = tuple(link for link in arrows if {link.source, link.destination} & {*guilty})
         if not line and not any(pointers):
             routes = links.partners_of(tuple(view.related for view in few))

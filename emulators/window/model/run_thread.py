@@ -269,7 +269,8 @@ class RunThread(QObject):
 def _with_edits(snapshot: Snapshot, edits: UndoHistory) -> Snapshot:
     """Return a snapshot that says what Undo and Redo would do."""
     names = names_of(snapshot.devices)
-    to_undo, to_redo = edits.next_undo, edits.next_redo
+    to_undo = edits.next_undo
+    to_redo = edits.next_redo
     return replace(
         snapshot,
         last_action=with_names(to_undo.description, names) if to_undo else "",

@@ -119,7 +119,8 @@ class TypedCommands:
     # -- devices and messages
 
     def _parse_device(self, text: str) -> int:
-        index, count = _parse_number(text), len(self._snapshot.devices)
+        index = _parse_number(text)
+        count = len(self._snapshot.devices)
         if index >= count:
             raise UsageError(f"there is no device {index}; the devices are 0 to {count - 1}")
         return index
@@ -145,10 +146,8 @@ class TypedCommands:
     def _pick(self, text: str) -> None:
         words = text.split()
         if len(words) == 2:
-            serials, position = (
-                self._serials_to(self._parse_device(words[0])),
-                _parse_number(words[1]),
-            )
+            serials = self._serials_to(self._parse_device(words[0]))
+            position = _parse_number(words[1])
             if position >= len(serials):
                 raise UsageError(f"there is no message {position} to device {words[0]}")
             serial = serials[position]

@@ -54,7 +54,8 @@ class NetworkCanvas(QWidget):
         self._session = session
         self.layout_name = LAYOUTS[0]
         self._moved: dict[int, Point] = {}
-        self._zoom, self._corner = 1.0, QPointF()
+        self._zoom = 1.0
+        self._corner = QPointF()
         self._boards, self._type = Boards(), TypeSize(LEAST_TYPE)
         self._lane_boards = LaneBoards(session.story.steps if session.story else ())
         self._card_width: int | None = None

@@ -273,7 +273,8 @@ class _TextTabBar(QTabBar):
         colors = self.palette()
         with QPainter(self) as painter:
             for index in range(self.count()):
-                area, text = self.tabRect(index).adjusted(4, 0, 0, -2), self.shown_text(index)
+                area = self.tabRect(index).adjusted(4, 0, 0, -2)
+                text = self.shown_text(index)
                 is_chosen = index == self.currentIndex() and self.count() > 1
                 painter.setPen((colors.text() if is_chosen else colors.placeholderText()).color())
                 painter.drawText(area, Qt.AlignmentFlag.AlignVCenter, text)
