@@ -87,7 +87,9 @@ def _print_failures_without_code(result: RunResult) -> None:
             chain_of_failure = [f"  {line}".rstrip() for line in why.text()]
     # Below its headline, the report of a failure quotes the program.
     headlines = [result.run.name_devices_in(line) for line in _headlines(result.failures)]
-    for line in [*headlines[:1], *chain_of_failure, *headlines[1:], *result.how_to_repeat()]:
+    hints = dict.fromkeys(f"  try: {failure.hint}" for failure in result.failures if failure.hint)
+    lines = [*headlines[:1], *chain_of_failure, *headlines[1:], *hints, *result.how_to_repeat()]
+    for line in lines:
         print(line, file=sys.stderr, flush=True)
 
 

@@ -275,10 +275,13 @@ class LoopsAndPrintsAndCatches(Greeter):
     def go_wrong(self) -> None:
         while True:
             try:
-                while True:
-                    print("noise")
-            except:  # noqa: E722
-                print("more noise")
+                try:
+                    while True:
+                        print("noise")
+                except:  # noqa: E722
+                    print("more noise")
+            except:  # noqa: E722 (on a busy machine, the next interrupt can hit the handler above)
+                pass
 
 
 class LoopsInC(Greeter):
