@@ -36,7 +36,7 @@ def _marks(device: object) -> dict[str, Any]:
     if stored and found:
         return {"pips": {"found": (len(found), len(stored))}}
     if peek.attribute(device, "connected") is False and _address(device) is None:
-        return {"name": f"newcomer {peek.index(device)}", "role": "not in the ring"}
+        return {"name": f"newcomer {peek.index(device)}"}
     fingers = [finger for finger in _fingers(device) or () if finger != peek.index(device)]
     keys = _keys(peek.attribute(device, "saved_data"))
     return {**keys, "points": {"fingers": fingers} if fingers else None}

@@ -72,4 +72,5 @@ def _moved_vote(turn: Turn) -> Iterator[tuple[Event, str]]:
     votes = [event for event in turn.sent("Yes") if event.envelope.destination == new[1]]
     event = votes[-1] if votes else returns[-1]  # a vote for itself is no message
     moves = f"device {turn.actor} moves its vote from device {old[1]} to device {new[1]}"
-    yield event, f"{moves}, whose request {_precedence(new, old)}"
+    reason = f"time {new[0]} beats {old[0]}" if new[0] < old[0] else "the lower index wins a tie"
+    yield event, f"{moves}: {reason}"

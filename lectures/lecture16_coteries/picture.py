@@ -29,9 +29,6 @@ def _marks(device: Device) -> dict[str, Any]:
     marks: dict[str, Any] = {}
     is_waiting = peek.attribute(device, "waiting")
     is_inside = peek.attribute(device, "inside")
-    timestamp = peek.attribute(device, "timestamp", int)
-    if is_waiting and timestamp is not None:
-        marks["values"] = {"asked at": f"time {timestamp}"}
     if is_waiting is False and is_inside is False:
         marks["role"] = "idle"  # the word for the template's green
     if (is_waiting or is_inside) and votes is not None and coterie:

@@ -125,7 +125,8 @@ def test_a_server_with_a_snapshot_shows_its_entries_at_their_indices():
 
 def test_the_captioned_run_tells_commits_and_the_entry_that_is_overwritten():
     headlines = [plain(step.sentence) for step in captioned_run(BUILTIN_COURSE[18]).steps]
-    assert {"Server 0 commits A", "Server 0 overwrites B"} <= {*headlines}
+    assert "Server 0 commits A: 3 of 3 servers have it, a majority" in headlines
+    assert "Server 0 overwrites its uncommitted B with the new leader's D" in headlines
 
 
 NAIVE = ("--lecture", 18, "--algorithm", "Naive", "--network", "raft-split", "--seed", 1, "--quiet")

@@ -28,7 +28,7 @@ SOLUTIONS = Path(__file__).parents[1] / "solutions"
         (13, 65, 2, "recording; balance 970; snapshot 1 917 + 53"),
         (14, 10, 1, "holds token; counter 2; tasks done 0; queue [2]"),
         (15, 24, 2, "value 101"),
-        (16, 20, 0, "asked at time 3; votes 3 of 4"),
+        (16, 20, 0, "votes 3 of 4"),
         (16, 23, 4, "idle; vote → 0; queue [5]"),
     ],
 )
