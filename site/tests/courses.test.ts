@@ -62,7 +62,7 @@ class Waiting(Device):
             yield from self.medium.receive_all()
             self.medium.wait_for_next_round()
 `);
-    await student.press("#go");
+    await student.press("#main");
     assert.match(await student.text("#verdict"), /forever|deadlock/i);
   });
 
