@@ -6,6 +6,7 @@ import sys
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from emulators.base.blame import OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT
 from emulators.base.errors import format_grouped_failures
 from emulators.base.outcomes import format_not_implemented
 from emulators.commands.run_result import RunResult
@@ -87,9 +88,11 @@ def _print_failures_without_code(result: RunResult) -> None:
             chain_of_failure = [f"  {line}".rstrip() for line in why.text()]
     # Below its headline, the report of a failure quotes the program.
     headlines = [result.run.name_devices_in(line) for line in _headlines(result.failures)]
-    hints = dict.fromkeys(f"  try: {failure.hint}" for failure in result.failures if failure.hint)
-    lines = [*headlines[:1], *chain_of_failure, *headlines[1:], *hints, *result.how_to_repeat()]
-    for line in lines:
+    lines = [*headlines[:1], *chain_of_failure, *headlines[1:]]
+    # Hints about the program may quote its expressions, so only those about the framework remain.
+    hints = {failure.hint for failure in result.failures}
+    lines += [f"  try: {hint}" for hint in (OLD_RELEASE_BUG_HINT, REPORT_BUG_HINT) if hint in hints]
+    for line in [*lines, *result.how_to_repeat()]:
         print(line, file=sys.stderr, flush=True)
 
 

@@ -42,3 +42,9 @@ def test_the_facts_are_printed_and_the_code_only_on_request(typed, source, lines
     assert fact in printed
     assert code not in printed
     assert code in typed(source, "code", *lines)
+
+
+def test_a_hint_does_not_quote_the_hidden_code(typed):
+    source = FAILS.replace("30 // (6 - offer.price)", "self._best.get(offer.price).count")
+    assert "_best.get(" in typed(source, "code").partition("try:")[2]
+    assert "_best.get(" not in typed(source)
