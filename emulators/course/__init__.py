@@ -5,9 +5,9 @@ The lectures themselves are in a course's `lectures` folder (docs/how-to/courses
 
 - Loading a declaration: `importing`, `settings`, `declaration_check` and `course_errors`.
 - Interpreting it: `property_registry`, `roles`, `workloads`, `layout` and `laws`.
-- Comparing a student's file with its template: `provided_templates`, `earlier_templates`,
-  `template_detection`, `provided_code`, `harness`, `unfinished`, `unchanged_classes` and
-  `unchanged_code`.
+- Comparing a student's file with its template: `provided_templates`, `released_templates`,
+  `earlier_templates`, `template_detection`, `provided_code`, `harness`, `unfinished`,
+  `unchanged_classes` and `unchanged_code`.
 - Handing out files: `manifest`, `manual`, `editor_settings` and the package `update`.
 - Tracking the files that a result depends on: `used_files`.
 """

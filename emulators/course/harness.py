@@ -20,6 +20,8 @@ from emulators.inspection.file_parts import Binding, FileParts, names_read
 from emulators.inspection.source import parse_source, read_source
 from emulators.inspection.syntax_trees import find_nodes
 
+_IMPORTS = (ast.Import, ast.ImportFrom)
+
 
 def changed_harness_parts(lecture: int, file: Path, template: str = "") -> list[str]:
     """Return the parts of the harness that a file has changed. Raises SyntaxError and OSError.
@@ -152,7 +154,11 @@ class _Restorer:
 
         A part is a top-level name such as `Client`, or a member such as `Client.run`.
         """
-        originals = self._template.definitions(part)
+        # An import is narrowed to the part, or it would also undo the student's other definitions.
+        originals = [
+            _single_import(part, statement) if isinstance(statement, _IMPORTS) else statement
+            for statement in self._template.definitions(part)
+        ]
         owner, _, member = part.partition(".")
         if member and owner in self.file.classes_extending_template:
             originals = []  # Without its own version, the class inherits the template's.
@@ -171,7 +177,7 @@ class _Restorer:
         """Add the imports that the template's harness needs and the student's file lacks."""
         for name in sorted(self._provided.harness - self.file.bindings.keys()):
             for statement in self._template.definitions(name):
-                if isinstance(statement, (ast.Import, ast.ImportFrom)):
+                if isinstance(statement, _IMPORTS):
                     self._insert_before_use(name, [_single_import(name, statement)])
 
     def _undo(self, binding: Binding, originals: list[ast.stmt]) -> None:

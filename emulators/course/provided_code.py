@@ -1,22 +1,22 @@
 """The code that a template provides, and the changes that a student has made to it.
 
 Files are compared part by part, without running them. A part is a top-level name such as `Client`,
-or a member such as `Client.run`. It is unchanged if the current template or that of an earlier
-release has it in the same form.
+or a member such as `Client.run`. It is unchanged if any edition of the template has it in the same
+form, because an update may have merged two editions.
 """
 
 from __future__ import annotations
 
 import ast
-import json
 from collections.abc import Collection, Iterable
 from contextlib import suppress
 from functools import cached_property, lru_cache
 from importlib import import_module
+from itertools import chain
 from pathlib import Path
 
 from emulators.course.catalog import Course, current_course
-from emulators.course.provided_templates import provided_template_path
+from emulators.course.provided_templates import provided_template_path, template_editions
 from emulators.course.unfinished import is_left_to_student
 from emulators.Device import Device, WorkerDevice
 from emulators.inspection.class_source import FunctionNode, methods_of
@@ -26,24 +26,18 @@ from emulators.inspection.source import read_source
 from emulators.inspection.syntax_trees import find_nodes
 from emulators.System import System
 
-EARLIER_PARTS_FILE = "earlier_parts.json"
-"""The file beside a declaration that has the fingerprints of each part in the released templates.
-tests/contract/make_earlier_parts.py writes it.
-"""
-ABSENT_FINGERPRINT = "-"
-"""Among the fingerprints of a part: some release did not have that part."""
 _DISPLAY_METHODS = frozenset({"print_result", "appearance", "__str__", "__repr__"})
 _PLAIN_DECORATORS = frozenset({"property", "staticmethod", "classmethod"})
 _FRAMEWORK_BASES = {"Device": Device, "WorkerDevice": WorkerDevice, "System": System}
 
 
 class ProvidedCode:
-    """The template of a lecture, with what the declaration says about changing it."""
+    """An edition of a lecture's template, with what the declaration says about changing it."""
 
     def __init__(self, course: Course, lecture: int, template: Path) -> None:
         self._path = template
         self._declaration = course[lecture]
-        self._released_fingerprints = _earlier_parts(course.declaration_path(lecture))
+        self._editions = template_editions(course, lecture)
         self.template_name = template.stem
         self.template = self.parse_parts(read_source(template))
 
@@ -62,7 +56,7 @@ class ProvidedCode:
         edited = [
             part
             for part in file.bindings
-            if self.student_bindings(part, file) and self._affects_provided_code(part, file)
+            if self._affects_provided_code(part, file) and self.student_bindings(part, file)
         ]
         deleted = [part for part in self.template.bindings if self._is_deleted(part, file)]
         editable = self._declaration.editable
@@ -74,16 +68,24 @@ class ProvidedCode:
 
     def student_bindings(self, part: str, file: FileParts) -> list[Binding]:
         """Return the student's own statements that define a part: those that no template has."""
-        known = {binding.fingerprint for binding in self.template.bindings.get(part, ())}
-        known.update(self._released_fingerprints.get(part, ()))
         # Calls to the student's own helpers that only print do not count as changes. A name that
         # the template uses is not such a helper.
         printers = file.print_only_functions - self._names_in_template
         return [
             binding
             for binding in file.bindings.get(part, ())
-            if binding.fingerprint_without(printers) not in known
+            if not self._is_provided_form(part, binding.fingerprint_without(printers))
         ]
+
+    def _is_provided_form(self, part: str, fingerprint: str) -> bool:
+        """Return whether some edition of the template has a part with this fingerprint."""
+        # The other editions are parsed only if this one does not match.
+        editions = chain([self.template], map(self.parse_parts, self._editions))
+        return any(
+            binding.fingerprint == fingerprint
+            for edition in editions
+            for binding in edition.bindings.get(part, ())
+        )
 
     @cached_property
     def _names_in_template(self) -> set[str]:
@@ -108,11 +110,18 @@ class ProvidedCode:
         member = _member(part)
         harness = self._declaration.harness
         bases = [base for base in file.bases(_owner(part)) if base in harness]
-        if not any(f"{base}.{member}" in self.template.bindings for base in bases):
+        if not any(member in self._members_of_harness(base) for base in bases):
             return False
         if part in self.template.bindings:  # The template has this override itself.
             return False
         return not any(_calls_base(node, member) for node in file.definitions(part))
+
+    def _members_of_harness(self, name: str) -> list[str]:
+        """Return the members of a class that the template defines, or imports as its own."""
+        if name in self.template.classes:
+            return [_member(part) for part in self.template.members(name)]
+        definitions = classes_in_lineage(self._path, name)
+        return _members_of(definitions[0]) if definitions else []
 
     def _is_deleted(self, part: str, file: FileParts) -> bool:
         """Return whether a file has deleted a part of the template that it should still have."""
@@ -120,9 +129,6 @@ class ProvidedCode:
             return False
         if not self.template.definitions(part) or self._is_import(part):
             return False  # The template only patches or imports it.
-        released_fingerprints = self._released_fingerprints.get(part, [ABSENT_FINGERPRINT])
-        if self._released_fingerprints and ABSENT_FINGERPRINT in released_fingerprints:
-            return False  # The file may be based on a release that did not have the part.
         owner = _owner(part)
         is_class_member = part != owner
         if is_class_member:
@@ -255,14 +261,6 @@ def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
         return ProvidedCode(current_course(), lecture, template)
     except (OSError, SyntaxError):
         return None
-
-
-def _earlier_parts(folder: Path | None) -> dict[str, list[str]]:
-    """Read the fingerprints that each part had in released templates from a lecture's folder."""
-    if folder is None or not (folder / EARLIER_PARTS_FILE).is_file():
-        return {}
-    table = json.loads((folder / EARLIER_PARTS_FILE).read_bytes())
-    return {part: fingerprints.split() for part, fingerprints in table.items()}
 
 
 @lru_cache(maxsize=64)

@@ -1,4 +1,4 @@
-"""Recovers a template as it was provided, even if a student has edited the template's own file."""
+"""Recovers a template as a student got it: unedited, and in the edition of that time."""
 
 from __future__ import annotations
 
@@ -10,15 +10,70 @@ from pathlib import Path
 
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import LECTURES_FOLDER
-from emulators.course.catalog import current_course
+from emulators.course.catalog import Course, current_course
 from emulators.course.manifest import MANIFEST_NAME, Manifest, decode_manifest, normalize_text
+from emulators.course.released_templates import closest_edition, released_editions
 
 TEMPLATE_MANIFEST = f"{LECTURES_FOLDER}/given_templates.json"
 """Stores the templates in a checkout of the project, which lacks the manifest of a handout."""
 
 
 def provided_template_text(name: str, file: Path | str, homes: Sequence[str]) -> bytes | None:
-    """Return the unedited text of the template `name`, or None if it cannot be recovered.
+    """Return the edition of the template `name` on which a student's `file` is based.
+
+    `homes` are the course's root folders. The result is None if the template cannot be recovered.
+    """
+    current = _current_text(name, file, homes)
+    return None if current is None else _edition_of(name, file, current, homes)
+
+
+def provided_template_path(lecture: int, file: Path) -> Path:
+    """Return the path of the edition of a lecture's template on which `file` is based.
+
+    That is a temporary copy if the edition is an earlier one, or if `file` has overwritten it.
+    """
+    course = current_course()
+    template = course.template_path(lecture)
+    homes = course.roots_of(lecture)
+    with suppress(OSError):
+        on_disk = template.read_bytes()
+        if template.samefile(file):
+            text = provided_template_text(template.name, file, homes)
+        else:
+            text = _edition_of(template.name, file, on_disk, homes)
+        if text is not None and normalize_text(text) != normalize_text(on_disk):
+            return _write_temporary_copy(template.name, text)
+    return template
+
+
+def template_editions(course: Course, lecture: int) -> tuple[bytes, ...]:
+    """Return all texts that a lecture's template has had, newest first. Raises OSError."""
+    template = course.template_path(lecture)
+    homes = course.roots_of(lecture)
+    current = _current_text(template.name, template, homes) or template.read_bytes()
+    return (current, *released_editions(template.name, homes))
+
+
+def template_edition_paths(course: Course, lecture: int) -> list[Path]:
+    """Return the path of a lecture's template, and of temporary copies of its released editions."""
+    template = course.template_path(lecture)
+    released = released_editions(template.name, course.roots_of(lecture))
+    return [template, *(_write_temporary_copy(template.name, text) for text in released)]
+
+
+def _edition_of(name: str, file: Path | str, current: bytes, homes: Sequence[str]) -> bytes:
+    """Return the `current` text of a template, unless `file` is closer to a released one."""
+    released = released_editions(name, homes)
+    if not released:
+        return current
+    try:
+        return closest_edition(name, Path(file).read_bytes(), current, released)
+    except (OSError, ValueError):
+        return current
+
+
+def _current_text(name: str, file: Path | str, homes: Sequence[str]) -> bytes | None:
+    """Return the unedited text of today's template `name`, or None if it cannot be recovered.
 
     The text comes from a manifest or a template file in the course's root folders, `homes`. The
     student's `file` is never used, even if it is in the template's place.
@@ -36,18 +91,6 @@ def provided_template_text(name: str, file: Path | str, homes: Sequence[str]) ->
             if not template.samefile(file):
                 return template.read_bytes()
     return None
-
-
-def provided_template_path(lecture: int, file: Path) -> Path:
-    """Return the path of a lecture's template, or of a clean copy if `file` has overwritten it."""
-    course = current_course()
-    template = course.template_path(lecture)
-    with suppress(OSError):
-        if template.samefile(file):
-            text = provided_template_text(template.name, file, course.roots_of(lecture))
-            if text is not None and normalize_text(text) != normalize_text(file.read_bytes()):
-                return _write_temporary_copy(template.name, text)
-    return template
 
 
 def _text_from_manifest(manifest_path: Path, name: str) -> bytes | None:

@@ -20,7 +20,7 @@ from pathlib import Path
 
 from emulators.course.catalog import current_course
 from emulators.course.earlier_templates import CURRENT_TEMPLATE, ORIGINAL
-from emulators.course.provided_templates import provided_template_path
+from emulators.course.provided_templates import provided_template_path, template_editions
 from emulators.inspection.fingerprints import is_noop_or_print
 from emulators.inspection.source import cached_syntax_tree
 
@@ -71,9 +71,9 @@ def count_added_statements(lecture: int, tree: ast.Module) -> int:
     The shape of a statement is the list of its syntax node types, without any names. Statements
     that do nothing or only print are not counted.
     """
-    current = _traits_of_source(current_course().template_path(lecture).read_bytes())
+    editions = [_traits_of_source(text) for text in template_editions(current_course(), lecture)]
     provided: set[str] = set()
-    for template in (current, *_original_editions(lecture)):
+    for template in (*editions, *_original_editions(lecture)):
         provided.update(*template.values())
 
     shapes = set()

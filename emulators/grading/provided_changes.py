@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Sequence
 from emulators.course.catalog import Course, current_course
 from emulators.course.earlier_templates import ORIGINAL, earlier_templates
 from emulators.course.provided_code import ProvidedCode, load_provided_code
+from emulators.course.provided_templates import template_edition_paths
 from emulators.course.template_detection import classes_with_removed_code
 from emulators.grading.outcome import NotPassed
 from emulators.grading.submission import Submission
@@ -39,11 +40,14 @@ def with_misfits(note: str, verdicts: Iterable[Verdict]) -> str:
 
 
 def edits_of_solution(course: Course, lecture: int) -> list[str]:
-    """Return the provided parts that the reference solution changes, if the course has one."""
+    """Return the parts of any edition of the template that the reference solution changes."""
     try:
         solution = read_source(course.solution_path(lecture))
-        provided = ProvidedCode(course, lecture, course.template_path(lecture))
-        return provided.changed_parts(provided.parse_parts(solution))
+        edits = []
+        for template in template_edition_paths(course, lecture):
+            provided = ProvidedCode(course, lecture, template)
+            edits += provided.changed_parts(provided.parse_parts(solution))
+        return list(dict.fromkeys(edits))
     except (OSError, SyntaxError):
         return []
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import io
 import json
 import lzma
+import posixpath
 import shutil
 import subprocess
 import tarfile
@@ -24,7 +25,6 @@ PYODIDE = "pyodide@314.0.8"
 MSGSPEC = ("msgspec==0.23.0", "pyemscripten_2026_0_wasm32", "3.14")
 """… and the one package that the framework needs there, made for that Python."""
 _MODULES = ("pyodide", "pyodide.asm")
-_NOT_IN_A_BROWSER = (PAGE, "lectures/released/")
 _RARELY_NEEDED = (
     *(f"{name}/" for name in ("_pyrepl", "idlelib", "sqlite3", "wsgiref", "xmlrpc")),
     *(f"encodings/{name}" for name in ("cp1", "cp7", "cp8", "cp9", "iso", "koi8", "mac_")),
@@ -71,7 +71,8 @@ def _is_needed(name: str) -> bool:
     """Return whether a run in the browser can need a file of a handout."""
     is_to_read = name.startswith("docs/") and name.endswith((".md", ".png", ".svg"))
     is_to_watch = name.endswith(("watch.toml", "watch.json"))
-    return not is_to_read and not is_to_watch and not name.startswith(_NOT_IN_A_BROWSER)
+    is_to_update = posixpath.dirname(name) == "lectures/released"
+    return not (is_to_read or is_to_watch or is_to_update or name.startswith(PAGE))
 
 
 def _fetch_python(folder: Path) -> Path:

@@ -22,7 +22,7 @@ from emulators.bootstrap.file_locations import (
 )
 from emulators.course import manual
 from emulators.course.catalog import BUILTIN_COURSE, Course, current_course
-from emulators.course.provided_code import EARLIER_PARTS_FILE
+from emulators.course.released_templates import editions_file_name
 from emulators.course.template_detection import TRAITS_FILE
 from emulators.course.update.student_folder import release_manifests
 from emulators.export.captioned_run import captioned_run
@@ -167,7 +167,7 @@ class _Selection:
             commands = self.course[number].commands.values()
             modules = [command.home.partition(":")[0].replace(".", "/") for command in commands]
             files = [path / "__init__.py", path / "site.toml", *path.glob("networks/*.toml")]
-            files += [path / "original.py", path / TRAITS_FILE, path / EARLIER_PARTS_FILE]
+            files += [path / "original.py", path / TRAITS_FILE]
             files += [path / f"{name}{end}" for name in modules for end in (".py", "/__init__.py")]
         for file in (*files, *(self.course.captioned_run_paths(number) or ())):
             if file.name == "__init__.py" or not self._is_secret(file):
@@ -199,12 +199,21 @@ class _Selection:
         is_cut = _is_suite(name) and not self.with_hidden
         content = without_hidden_cases(file) if is_cut else file.read_bytes()
         self.contents[name], self.sources[name] = content, file
+        if name.startswith("exercises/"):
+            self._add_released_editions(name.removeprefix("exercises/"))
         if name.endswith(".py"):
             for imported in imports_of(name, content, file, self.homes):
                 self._add_imported(imported, name)
         elif name.endswith(".md"):
             self._add_pictures(name, file)
             self._add_forwarding_pages(name)
+
+    def _add_released_editions(self, template: str) -> None:
+        """Add the earlier texts of a template, with which work that began on them is compared."""
+        name = editions_file_name(template)
+        file = self._find(name)
+        if os.path.isfile(file):
+            self._add(name, file)
 
     def _add_imported(self, imported: ImportedFile, importer: str) -> None:
         if imported.is_parent_package and _declared_by(imported.name) is not None:

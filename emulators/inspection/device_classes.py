@@ -32,6 +32,9 @@ _BASES_BY_FRAMEWORK_MODULE = {
 }
 """The base classes of devices that each module of the framework offers."""
 _LECTURES_PREFIX = "lectures."
+PER_RUN_MARKER = "__per_run__"
+"""The global by which a lecture's module declares itself a part of the program that imports it."""
+_PER_RUN_LINE = re.compile(rb"^%b *= *True\b" % PER_RUN_MARKER.encode(), re.MULTILINE)
 _IMPORT_LINE = re.compile(rb"(from|import)\b")
 _OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
 _MIN_FACTORY_PARAMETERS = 4
@@ -42,8 +45,8 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
     """Return the names of the device classes that an exercise file defines or imports.
 
     These are the classes whose ``__new__`` makes devices, and all that extend these or Device.
-    They are in the order of the file, with the imported ones last.
-    Classes imported from a lecture's folder are only there to be extended, and are left out.
+    Those from a lecture's per-run module come first, then the file's own, then those from other
+    files. Any other class from a lecture's folder is only there to be extended, and is left out.
     `importers` are the absolute paths of the files whose imports have led here, to break cycles.
     Raises SyntaxError and OSError.
     """
@@ -67,7 +70,20 @@ def find_algorithms(path: Path | str, importers: tuple[str, ...] = ()) -> list[s
 
     # A dotted name, such as `helpers.Node`, belongs to an imported module and not to this file.
     excluded = {*defined, *_DEVICE_BASES, _SYSTEM}
-    return defined + [name for name in imported if name not in excluded and "." not in name]
+    provided = _per_run_devices(lecture_imports, importers)
+    first = [name for name in provided if name not in excluded]
+    last = [name for name in imported if name not in excluded and "." not in name]
+    return list(dict.fromkeys(first + defined + last))
+
+
+def _per_run_devices(imports: list[ast.stmt], importers: tuple[str, ...]) -> Iterator[str]:
+    """Yield the device classes that are imported from per-run modules, in those modules' order."""
+    for node in imports:
+        if isinstance(node, ast.ImportFrom) and any(per_run_files(node.module or "")):
+            local_names = {alias.name: alias.asname or alias.name for alias in node.names}
+            for device in _devices_in_module(node.module or "", importers):
+                if device in local_names or "*" in local_names:
+                    yield local_names.get(device, device)
 
 
 def _analyze_file(path: Path | str) -> tuple[symtable.SymbolTable, ast.Module]:
@@ -216,6 +232,13 @@ def _candidate_lecture_files(module: str) -> Iterator[str]:
     for root in course_roots():
         path = os.path.join(root, *module.split(".")) + ".py"
         if os.path.isfile(path):
+            yield path
+
+
+def per_run_files(module: str) -> Iterator[str]:
+    """Yield the files that a module name may refer to, if they are per-run modules of a lecture."""
+    for path in _candidate_lecture_files(module):
+        if _PER_RUN_LINE.search(read_source(path)):
             yield path
 
 

@@ -4,7 +4,7 @@ Grading uses them to recognize code that it knows, such as an unchanged part of 
 fingerprint flattens a syntax tree into tokens and hashes those. From the strictest to the loosest,
 they are `exact_fingerprint`, `loose_fingerprint` and `structural_fingerprint`.
 
-Fingerprints are stored, for example in a lecture's ``earlier_parts.json``. Any change to the tokens
+Fingerprints are stored, for example in a lecture's ``original.py``. Any change to the tokens
 makes the stored ones useless.
 """
 

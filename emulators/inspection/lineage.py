@@ -1,7 +1,7 @@
 """Finds the lineage of a class in an exercise file: its name, and those of all its ancestors.
 
 No file is executed. Instead, a name is traced back through the class definitions, assignments and
-imports that bind it, also into other exercise files.
+imports that bind it, also into other exercise files and a lecture's per-run modules.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from contextlib import suppress
 from functools import lru_cache
 from typing import TYPE_CHECKING
 
-from emulators.inspection.device_classes import candidate_files_of_module
+from emulators.inspection.device_classes import candidate_files_of_module, per_run_files
 from emulators.inspection.source import cached_syntax_tree, read_source
 
 if TYPE_CHECKING:
@@ -120,7 +120,7 @@ class _LineageSearch:
         else:
             return []
 
-        for path in candidate_files_of_module(module, file):
+        for path in (*candidate_files_of_module(module, file), *per_run_files(module)):
             if os.path.abspath(path) != os.path.abspath(file):
                 return self.lineage_of(path, class_name)
 

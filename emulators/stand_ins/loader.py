@@ -7,8 +7,8 @@ therefore has a `Loader`, which is a small private import system:
 - It executes each file with its own dictionary of built-ins, whose ``__import__`` is the loader's.
   Every import statement in the file then comes back here, and no other code is affected.
 - It answers an import with a stand-in (``time``), with a standard module that it executes afresh
-  (``queue``), or with another file of the student, which it loads in the same way. All other
-  imports, such as those of the framework and the lectures, are left to Python.
+  (``queue``), or with another file of the student, which it loads in the same way. A lecture's
+  module can ask for that too (`per_run_modules`). All other imports are left to Python.
 - Its modules are in ``sys.modules`` only temporarily: while they are executed, and within
   `Loader.in_sys_modules`. So several runs can exist side by side.
 
@@ -46,7 +46,7 @@ from emulators.stand_ins import (
 from emulators.stand_ins.built_ins import BuiltIns
 from emulators.stand_ins.default_encoding import default_to_utf8
 from emulators.stand_ins.generated_code_cache import caching_generated_code
-from emulators.stand_ins.provided_programs import install_stand_ins
+from emulators.stand_ins.per_run_modules import lecture_module_for_run
 from emulators.stand_ins.shadowed_modules import merge_with_library
 
 PROJECT_ROOT = Path(file_locations.PROJECT_DIR).resolve()
@@ -152,6 +152,8 @@ class Loader:
         """For each student's file that is named like a stand-in, the module that combines both."""
         self._library_names: dict[str, str] = {}
         """The names of the modules of the standard library that were executed, by their files."""
+        self._lecture_files: set[str] = set()
+        """The files of the lectures' modules that were executed."""
 
     def load(self, name: str, tree: ast.Module | None = None) -> ModuleType:
         """Execute the file ``name.py``, or a `tree` in its place, and return the new module.
@@ -207,6 +209,12 @@ class Loader:
             _unregister_module(module)
         return module
 
+    def _load_afresh(self, shared: ModuleType) -> ModuleType:
+        """Return this run's copy of a lecture's module that Python has imported."""
+        file = str(shared.__file__)
+        self._lecture_files.add(file)
+        return self._load(Path(file), shared.__name__)
+
     # -- imports of exercise files
 
     def _import(
@@ -228,10 +236,10 @@ class Loader:
         module = self._find_module(name, importer)
         if module is None:
             module = builtins.__import__(name, globals, locals, fromlist, 0)
-            if "." in name and not imported_names:  # `import os.path` binds `os`
-                module = self._find_overlay(name.partition(".")[0]) or module
             if name.startswith(_LECTURES_PREFIX):
-                _install_stand_ins_in_lecture(name, imported_names)
+                module = lecture_module_for_run(name, imported_names, self._load_afresh)
+            elif "." in name and not imported_names:  # `import os.path` binds `os`
+                module = self._find_overlay(name.partition(".")[0]) or module
         elif imported_names:
             for child in _possible_submodules(module, imported_names):
                 self._import_submodule(module, name, child, importer)
@@ -271,6 +279,9 @@ class Loader:
         """Replacement for ``importlib.import_module``."""
         name = resolve_name(name, package)
         importer = sys._getframe(1).f_globals.get("__file__", "")
+        if name.startswith(_LECTURES_PREFIX):
+            # With a list of names, an import returns the module itself and not its package.
+            return self._import(name, fromlist=["__name__"])
         return self._find_module(name, importer) or importlib.import_module(name)
 
     def _exercises_package(self) -> ModuleType:
@@ -386,10 +397,11 @@ class Loader:
     def _candidate_stems(self, name: str, importer: str) -> list[str]:
         """Return the paths, without a suffix, at which an import looks for the student's files.
 
-        The framework and the lectures are never the student's, even if they lie in the same folder.
+        The framework and the lectures are never the student's, even if they lie in the same folder,
+        and they never import the student's files.
         """
         is_provided = f"{name}.".startswith((f"{_FRAMEWORK_PACKAGE}.", _LECTURES_PREFIX))
-        if is_provided or is_library_file(importer):
+        if is_provided or is_library_file(importer) or importer in self._lecture_files:
             return []
         relative_name = name.removeprefix(f"{_EXERCISES_PACKAGE}.")
         other_folders: Sequence[Path | str] = ()
@@ -441,13 +453,6 @@ class Loader:
         if name.partition(".")[0] in sys.stdlib_module_names:
             name = f"{_EXERCISES_PACKAGE}.{name}"
         return self._load(path, name, is_package=path.name == "__init__.py")
-
-
-def _install_stand_ins_in_lecture(name: str, imported_names: Sequence[str]) -> None:
-    """Install the stand-ins in a lecture's module, and in the submodules imported from it."""
-    install_stand_ins(sys.modules.get(name))
-    for child in imported_names:
-        install_stand_ins(sys.modules.get(f"{name}.{child}"))
 
 
 def _possible_submodules(module: ModuleType, imported_names: Sequence[str]) -> Sequence[str]:

@@ -1,8 +1,8 @@
 """Installs the stand-ins in provided programs: the files of a lecture that an exercise imports.
 
-Their code runs in devices, so it needs the stand-ins for ``random``, ``time`` and the like. It
-cannot be executed afresh for each run, because the lecture's properties use the same classes. So it
-gets the stand-ins permanently; outside a run they do what the real modules do.
+Their code runs in devices, so it needs the stand-ins for ``random``, ``time`` and the like. Unless
+a file is among the `per_run_modules`, all runs share it with the lecture's properties. So it gets
+the stand-ins permanently; outside a run they do what the real modules do.
 """
 
 from __future__ import annotations

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from typing import Generic, NamedTuple, TypeVar
 
 from emulators.course.catalog import current_course
+from emulators.course.provided_templates import template_editions
 from emulators.course.template_detection import count_added_statements
 from emulators.inspection.fingerprints import is_noop_or_print
 from emulators.inspection.source import decode_source_leniently, parse_source
@@ -39,8 +40,8 @@ class EqualFiles(Generic[Author]):
     def __init__(self, lecture: int) -> None:
         self.not_compared = 0
         self._lecture = lecture
-        template = _parsed(current_course().template_path(lecture).read_bytes())
-        self._given = {piece.form for piece in _pieces(template)}
+        editions = [_parsed(text) for text in template_editions(current_course(), lecture)]
+        self._given = {piece.form for edition in editions for piece in _pieces(edition)}
         self._authors: defaultdict[str, list[tuple[Author, str]]] = defaultdict(list)
 
     def add(self, author: Author, program: bytes, team: str = "") -> None:

@@ -9,10 +9,11 @@ from contextlib import suppress
 from functools import lru_cache
 from types import ModuleType
 
+from emulators.base.source_locations import is_framework_file
 from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_text
 from emulators.inspection.attributes import mangle_private_name
-from emulators.inspection.source import syntax_tree_or_empty
+from emulators.inspection.source import read_source, syntax_tree_or_empty
 from emulators.inspection.syntax_trees import find_nodes
 from emulators.runs.shared_memory.variables import AttributeVariable, ProgramVariable
 
@@ -113,8 +114,11 @@ class TemplateVariables:
 def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
     """Return the variables of the templates that a file may be based on.
 
-    These are the template with the same file name, and the template of the lecture.
+    These are the template with the same file name, and the template of the lecture. A lecture's
+    module is provided code as it stands.
     """
+    if is_framework_file(file):
+        return [_parse_template(read_source(file))]
     course = current_course()
     templates = {os.path.basename(file)}
     if lecture in course:

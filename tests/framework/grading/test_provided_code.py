@@ -1,14 +1,12 @@
 """Changes to provided code are noted, and a declared harness cannot be edited to demand less."""
 
 import ast
-import json
 
 import pytest
 
 from emulators.checklists.checklist import Checklist
 from emulators.course.catalog import BUILTIN_COURSE, using_course
 from emulators.course.harness import changed_harness_parts, tree_with_provided_harness
-from emulators.course.provided_code import EARLIER_PARTS_FILE
 from emulators.grading import Submission, case
 from emulators.grading.grader import Judging, Report, judged
 from emulators.grading.outcome import Outcome
@@ -17,7 +15,7 @@ from emulators.grading.reports import html_page
 from emulators.grading.reports.text_and_json import as_json
 from emulators.grading.suites import cases_of, suite
 from emulators.inspection.file_parts import split_into_parts
-from tests.contract.make_earlier_parts import fingerprints
+from tests.contract.make_released_templates import write_editions
 from tests.framework.command_line import command
 
 TEMPLATE = '''
@@ -211,8 +209,7 @@ def test_a_patch_of_the_imported_template_is_named(hand_in):
 def test_code_from_an_earlier_release_is_not_noted(hand_in, tmp_path):
     earlier = edited("random.choice([0])", "0").replace("ask(", "request(")
     submission = hand_in(earlier)
-    table = fingerprints([split_into_parts(earlier.encode(), "exercise42")])
-    (tmp_path / "lectures" / "lecture42" / EARLIER_PARTS_FILE).write_text(json.dumps(table))
+    write_editions(tmp_path, "exercise42.py", {"1": earlier.encode()})
     assert changes(submission) == ""
 
 

@@ -49,17 +49,6 @@ def test_a_mutant_fails_however_it_is_spelled(mutant, tmp_path):
     assert passed == [], told(passed)
 
 
-@each_lecture
-def test_the_template_or_its_given_code_marks_what_the_grader_reads(lecture):
-    template = BUILTIN_COURSE.template_path(lecture).read_text("utf-8")
-    given = re.findall(r"^from (lectures\S+) import", template, re.MULTILINE)
-    files = (ROOT / f"{name.replace('.', '/')}.py" for name in given)
-    lines = "\n".join([template, *(file.read_text("utf-8") for file in files)]).splitlines()
-    marked = " ".join(line for line in lines if "grader reads" in line)
-    reads = BUILTIN_COURSE[lecture].reads
-    assert [name for name in reads if not re.search(rf"\b_?{name}\b", marked)] == []
-
-
 def test_no_suite_or_property_looks_at_source_text():
     files = [*(ROOT / "lectures").rglob("*.py"), *(ROOT / "tests" / "lectures").glob("*.py")]
     looking = re.compile(

@@ -51,8 +51,7 @@ def with_field(lecture, name, value):
 def with_attributes(lecture, value):
     """Return a solution that works with other names, and has a value in those that are read."""
     text = pasted(BUILTIN_COURSE[lecture].file)
-    names = {*re.findall(r"self\.(\w+)\b.*= .*the grader reads", text)}
-    names |= {name for name in re.findall(r"self\.(\w+) *[:=]", text) if is_read(name, lecture)}
+    names = {name for name in re.findall(r"self\.(\w+) *[:=]", text) if is_read(name, lecture)}
     tree = ast.parse(text)
     for node in ast.walk(tree):
         if isinstance(node, ast.Attribute) and node.attr in names:

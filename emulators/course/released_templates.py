@@ -1,0 +1,83 @@
+"""The templates of earlier releases, on which students' files may still be based.
+
+A file is always compared with the edition of the template that its author started from. Otherwise
+all code that has since been rewritten or moved would count as the student's own.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import lru_cache
+from pathlib import Path
+
+from emulators.base.usage_error import UsageError
+from emulators.bootstrap.course_folders import LECTURES_FOLDER
+from emulators.course.manifest import decode_manifest
+
+RELEASED_TEMPLATES_FOLDER = f"{LECTURES_FOLDER}/released/templates"
+"""Has a manifest for each exercise file, whose entries sort from the oldest edition to the newest.
+tests/contract/make_released_templates.py writes them.
+"""
+
+
+def editions_file_name(name: str) -> str:
+    """Return where a course keeps the released editions of an exercise file, such as `demo.py`."""
+    return f"{RELEASED_TEMPLATES_FOLDER}/{name.removesuffix('.py')}.json"
+
+
+def released_editions(name: str, roots: Sequence[str]) -> tuple[bytes, ...]:
+    """Return the released texts of an exercise file, newest first.
+
+    They come from the first of a course's root folders that has any.
+    """
+    for root in roots:
+        try:
+            return decode_editions(Path(root, editions_file_name(name)).read_bytes())
+        except (OSError, ValueError):
+            continue
+    return ()
+
+
+@lru_cache(maxsize=8)
+def decode_editions(content: bytes) -> tuple[bytes, ...]:
+    """Return the texts in a file of editions, newest first. A damaged file has none."""
+    try:
+        entries = decode_manifest(content, RELEASED_TEMPLATES_FOLDER, remedy="").files
+    except UsageError:
+        return ()
+    texts = (entries[release].text for release in sorted(entries, reverse=True))
+    return tuple(text for text in texts if text is not None)
+
+
+@lru_cache(maxsize=32)  # Every test case and every run asks again.
+def closest_edition(name: str, source: bytes, current: bytes, released: tuple[bytes, ...]) -> bytes:
+    """Return the text of the template `name` on which a student's `source` is based.
+
+    That is the `current` text, unless the source has more lines of one of the `released` texts. A
+    file that imports its template is always based on the current one, because that is what it gets.
+    """
+    own_lines = _distinct_lines(source)
+
+    def count_shared_lines(edition: bytes) -> int:
+        return len(own_lines & _distinct_lines(edition))
+
+    # In a tie the first one wins, so an edition that only adds lines loses to the shorter one.
+    closest = max([current, *sorted(released, key=len)], key=count_shared_lines)
+    if closest != current and _imports_template(source, name):
+        return current
+    return closest
+
+
+def _distinct_lines(text: bytes) -> set[bytes]:
+    """Return the lines of a text without their spaces, which editors and formatters change."""
+    return {b"".join(line.split()) for line in text.splitlines()}
+
+
+def _imports_template(source: bytes, name: str) -> bool:
+    # Imported here, because most files are based on the current template and need no parsing.
+    from emulators.inspection.file_parts import split_into_parts
+
+    try:
+        return split_into_parts(source, name.removesuffix(".py")).imports_template
+    except (SyntaxError, ValueError, RecursionError):
+        return False

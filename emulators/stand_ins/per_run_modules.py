@@ -1,0 +1,54 @@
+"""Lets a module of a lecture be executed afresh for each run, as part of the student's program.
+
+A module asks for this with ``__per_run__ = True``. It then behaves as if its code stood in the
+exercise file: ``--set`` reaches its constants, its class variables start anew in every run, and
+its device classes can be run by name. In return, each run has classes of its own, so properties and
+suites must recognize them by name, and not with `isinstance`.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Sequence
+from types import ModuleType
+
+from emulators.inspection.device_classes import PER_RUN_MARKER
+from emulators.stand_ins import overlay_module
+from emulators.stand_ins.provided_programs import install_stand_ins
+
+
+def lecture_module_for_run(
+    name: str, imported_names: Sequence[str], load_afresh: Callable[[ModuleType], ModuleType]
+) -> ModuleType:
+    """Return what a program gets for an import from a lecture, which Python has just carried out.
+
+    `name` is the module in the import statement, and `imported_names` are those after
+    ``from name import``. `load_afresh` returns the current run's copy of a module.
+    """
+
+    def for_run(shared: ModuleType) -> ModuleType:
+        if vars(shared).get(PER_RUN_MARKER):
+            return load_afresh(shared)
+        install_stand_ins(shared)
+        return shared
+
+    module = for_run(sys.modules[name])
+    for child in imported_names:  # `from package import module`
+        submodule = sys.modules.get(f"{name}.{child}")
+        # A package may have given the name of a submodule to something else.
+        if submodule is not None and isinstance(getattr(module, child, None), ModuleType):
+            module = _with_submodule(module, child, for_run(submodule))
+    if imported_names:
+        return module
+
+    while "." in name:  # `import a.b.c` binds `a`, through which the program reaches `c`
+        name, _, child = name.rpartition(".")
+        module = _with_submodule(sys.modules[name], child, module)
+    return module
+
+
+def _with_submodule(package: ModuleType, name: str, submodule: ModuleType) -> ModuleType:
+    """Return a package in which `name` is `submodule`, without changing the shared package."""
+    if getattr(package, name, None) is submodule:
+        return package
+    return overlay_module(package, {name: submodule})
