@@ -182,8 +182,13 @@ def _with_addresses(cls: Any, fields: dict[str, bool], has_post_init: bool) -> C
             if args and "_source" not in stored:  # as in `Ping(0, destination=1)`
                 stored["_source"] = args[0]
                 args = args[1:]
-        elif takes_addresses and len(args) >= 2 and len(args) + len(kwargs) >= 2 + min_arguments:
-            # There are enough arguments for the fields even without the first two.
+        elif (
+            takes_addresses
+            and len(args) >= 2
+            and (len(args) + len(kwargs) >= 2 + min_arguments or len(args) > len(fields))
+        ):
+            # There are enough arguments for the fields even without the first two, or too many
+            # with them. In the second case, the error then names the field that is missing.
             stored["_source"] = args[0]
             stored["_destination"] = args[1]
             args = args[2:]

@@ -2,6 +2,7 @@
 
 import ast
 import inspect
+from dataclasses import is_dataclass
 from enum import Enum
 from pathlib import Path
 from types import FunctionType, ModuleType
@@ -14,6 +15,7 @@ import pytest
 from emulators.AsyncEmulator import AsyncEmulator
 from emulators.course.catalog import BUILTIN_COURSE
 from emulators.Device import Device
+from emulators.MessageStub import MessageStub, complete_message_classes
 from emulators.stand_ins.loader import Loader
 
 TABLE = msgspec.toml.decode(Path(__file__).with_name("signatures.toml").read_bytes())
@@ -57,6 +59,11 @@ def parameters(signature: str) -> list[inspect.Parameter]:
 
 def own_parameters(cls: type, name: str) -> list[inspect.Parameter]:
     """The parameters of a method as a caller sees them, without ``self``."""
+    if name == "__init__" and is_dataclass(cls) and issubclass(cls, MessageStub):
+        # The framework wraps the generated constructor, so that it takes the addresses first.
+        complete_message_classes()
+        _, *fields = inspect.signature(cls.__init__.generated).parameters.values()
+        return [*parameters("(sender, destination)"), *fields]
     found = list(inspect.signature(getattr(cls, name)).parameters.values())
     is_bound = name != "__new__" and not isinstance(inspect.getattr_static(cls, name), FunctionType)
     return found if is_bound else found[1:]

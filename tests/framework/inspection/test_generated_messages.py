@@ -168,3 +168,10 @@ def test_a_field_of_any_name_can_be_passed_by_keyword(tmp_path, head, field):
     module = loaded(tmp_path, exercise1=source_with(decorated(head, f"{field}: str")))
     for _ in range(2):  # the first message of a class is built by a different `__new__`
         assert str(module.Note(0, 1, **{field: "x"})) == f"Note 0 -> 1: {field}='x'"
+
+
+@pytest.mark.parametrize("head", ["@dataclass", "@attrs.define"])
+def test_a_forgotten_field_is_named_in_the_error(tmp_path, head):
+    module = loaded(tmp_path, exercise1=source_with(decorated(head, "secrets: set")))
+    with pytest.raises(TypeError, match="missing 1 required positional argument: 'secrets'"):
+        module.Note(0, 1)
