@@ -87,11 +87,13 @@ def _parse_role_tables(source: bytes) -> Mapping[str, ast.expr]:
     return tables
 
 
-def reevaluate_roles(modules: Iterable[ModuleType]) -> None:
-    """Recompute the `roles` of each `System` in the modules, after their constants have changed.
+def reevaluate_roles(modules: Iterable[ModuleType], keep_modified: bool = False) -> None:
+    """Recompute the `roles` of each `System` in the modules from the current values of names.
 
     A table such as ``roles = {Server: SERVERS}`` was evaluated when its class was defined, so it
-    still has the old values. Its expression is taken from the source and evaluated again.
+    misses a changed constant or a later definition of `Server`. Its expression is taken from the
+    source and evaluated again. With `keep_modified`, a table that the program has replaced or
+    edited since then is left as it is.
     """
     for module in modules:
         for name, value in vars(module).items():
@@ -99,6 +101,8 @@ def reevaluate_roles(modules: Iterable[ModuleType]) -> None:
                 continue
             is_imported = value.__module__ != module.__name__
             if is_imported or not module.__file__:
+                continue
+            if keep_modified and value.roles != value._declared_roles:
                 continue
             table = role_tables(module.__file__).get(name)
             if table is not None:
