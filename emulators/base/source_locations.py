@@ -2,15 +2,18 @@
 
 A call stack mixes code of the framework, of libraries and of the program. The functions
 `is_*_file` tell them apart by path. Within the program, *provided* code is what is unchanged from
-the exercise's template. The functions `location_of_*` prefer a line that the student has written.
+the exercise's template, or is in one of the lecture's per-run modules. The functions
+`location_of_*` prefer a line that the student has written.
 """
 
 from __future__ import annotations
 
 import linecache
 import os
+import re
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from functools import lru_cache
 from itertools import islice
 from types import CodeType, FrameType
 
@@ -30,6 +33,7 @@ _DEVICE_RUNNER_PREFIXES = (
 _STDLIB_PREFIX = os.path.dirname(os.path.abspath(linecache.__file__)) + os.sep
 """The folder of the standard library. In a browser, it is an archive."""
 _SITE_FOLDER_NAMES = ("site-packages", "dist-packages")
+_PER_RUN_LINE = re.compile(rb"^__per_run__ *(:[^=\n]*)?= *True\b", re.MULTILINE)
 
 ProvidedCodeTest = Callable[[CodeType], bool]
 """A function that returns whether some code is unchanged from the exercise's template."""
@@ -71,10 +75,34 @@ def display_path(file: str) -> str:
 # -- who owns a file
 
 
+def is_per_run_file(file: str) -> bool:
+    """Return whether a file is a lecture's module with the line ``__per_run__ = True``.
+
+    Such a module is part of the program that imports it (see `stand_ins.per_run_modules`). So it
+    counts neither as the framework's nor, in an installed package, as a library's.
+    """
+    path = os.path.abspath(file)
+    return path.startswith(declaration_folders()) and _has_per_run_line(path)
+
+
+@lru_cache(maxsize=1024)
+def _has_per_run_line(path: str) -> bool:
+    if not path.endswith(".py"):
+        return False
+    try:
+        with open(path, "rb") as source:
+            return _PER_RUN_LINE.search(source.read()) is not None
+    except OSError:
+        return False
+
+
 @cached_while_files_unchanged
 def is_framework_file(file: str) -> bool:
     """Return whether a source file belongs to this framework, or to a lecture's declaration."""
-    return os.path.abspath(file).startswith((_FRAMEWORK_PREFIX, *declaration_folders()))
+    path = os.path.abspath(file)
+    if path.startswith(declaration_folders()):
+        return not _has_per_run_line(path)
+    return path.startswith(_FRAMEWORK_PREFIX)
 
 
 def is_engine_file(file: str) -> bool:
@@ -94,7 +122,7 @@ def is_library_file(file: str) -> bool:
     """Return whether a source file belongs to Python or to an installed package."""
     if file.startswith(("<", _STDLIB_PREFIX)):  # "<" as in "<frozen os>" or "<string>"
         return True
-    return any(folder in file for folder in _SITE_FOLDER_NAMES)
+    return any(folder in file for folder in _SITE_FOLDER_NAMES) and not is_per_run_file(file)
 
 
 def is_program_file(file: str) -> bool:

@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Any
 
 from emulators.base.errors import describe
-from emulators.base.source_locations import is_framework_file, is_library_file
+from emulators.base.source_locations import is_framework_file, is_library_file, is_per_run_file
 from emulators.base.usage_error import UsageError, warn
 from emulators.bootstrap.file_locations import SCRIPT_BY_TEMP_FILE
 from emulators.course.catalog import current_course
@@ -48,7 +48,8 @@ class GivenClasses:
         self.copied: list[type] = []
         self.is_confined = False
         own = None if classes[0].__module__ == caller else own_file(classes)
-        if own and self.lecture is not None and is_framework_file(str(own)):  # given code
+        is_provided = own is not None and (is_framework_file(str(own)) or is_per_run_file(str(own)))
+        if is_provided and self.lecture is not None:
             course = current_course()
             self.file = course.exercise_file(course[self.lecture], course.exercises_folder)
             return

@@ -20,7 +20,9 @@ from emulators.course.provided_templates import provided_template_path, template
 from emulators.course.unfinished import is_left_to_student
 from emulators.Device import Device, WorkerDevice
 from emulators.inspection.class_source import FunctionNode, methods_of
+from emulators.inspection.device_classes import per_run_files
 from emulators.inspection.file_parts import Binding, FileParts, names_read, split_into_parts
+from emulators.inspection.imported_files import imported_lecture_modules
 from emulators.inspection.lineage import classes_in_lineage, lineage_names
 from emulators.inspection.source import read_source
 from emulators.inspection.syntax_trees import find_nodes
@@ -97,13 +99,20 @@ class ProvidedCode:
     def _affects_provided_code(self, part: str, file: FileParts) -> bool:
         """Return whether a part replaces something provided, rather than being a new helper."""
         owner = _owner(part)
-        if part in self.template.bindings or self._overrides_harness(part, file):
+        if part in self.template.bindings or self._replaces_harness(part, file):
             return True
         if owner not in self.template.classes:
             return owner in self.template.bindings  # a patch of something imported
         # A new method matters if a decorator registers it, or if it overrides an inherited name.
         is_registered = any(map(_is_registered, file.definitions(part)))
         return is_registered or _member(part) in self._attributes(owner)
+
+    def _replaces_harness(self, part: str, file: FileParts) -> bool:
+        """Return whether a part replaces some of the harness that is defined somewhere else."""
+        is_patched = any(binding.is_patch for binding in file.bindings.get(part, ()))
+        if is_patched and _is_listed(part, self._harness_in_modules):
+            return True
+        return self._overrides_harness(part, file)
 
     def _overrides_harness(self, part: str, file: FileParts) -> bool:
         """Return whether a subclass replaces a member of the harness without calling it."""
@@ -117,7 +126,7 @@ class ProvidedCode:
         return not any(_calls_base(node, member) for node in file.definitions(part))
 
     def _members_of_harness(self, name: str) -> list[str]:
-        """Return the members of a class that the template defines, or imports as its own."""
+        """Return the members of a class of the template, or of one of its per-run modules."""
         if name in self.template.classes:
             return [_member(part) for part in self.template.members(name)]
         definitions = classes_in_lineage(self._path, name)
@@ -141,14 +150,29 @@ class ProvidedCode:
 
     def is_harness(self, part: str, file: FileParts) -> bool:
         """Return whether a part of a file is in the lecture's harness, or overrides it."""
-        return _is_listed(part, self.harness) or self._overrides_harness(part, file)
+        return _is_listed(part, self.harness) or self._replaces_harness(part, file)
 
     @cached_property
     def harness(self) -> set[str]:
         """The declared harness, with the constants, functions and imports that it uses."""
         declared = self._declaration.harness
         parts = [part for part in self.template.bindings if _is_listed(part, declared)]
-        return {*declared, *self._dependencies(parts)}
+        return {*declared, *_dependencies(self.template, parts)}
+
+    @cached_property
+    def _harness_in_modules(self) -> set[str]:
+        """The names in the template's per-run modules that belong to the harness, or that it uses.
+
+        A student can change these only with a patch, such as ``given.ENTRIES = 0``.
+        """
+        names: set[str] = set()
+        for module in _per_run_modules_of(read_source(self._path)):
+            wanted = self.harness | names  # The harness may continue from module to module.
+            classes = wanted & module.classes.keys()
+            wanted.update(base for name in classes for base in module.bases(name))
+            parts = [part for part in module.bindings if _is_listed(part, wanted)]
+            names.update(parts, _dependencies(module, parts))
+        return {name for name in names if not _is_listed(name, self._declaration.editable)}
 
     def forbidden_changes(
         self, file: FileParts, graded: Collection[str], solution_edits: Collection[str]
@@ -168,12 +192,12 @@ class ProvidedCode:
             if "." not in name and self._has_no_task(name, graded)
         }
         finished_parts = [part for part in self.template.bindings if _owner(part) in finished]
-        protected = finished | self._dependencies(finished_parts) | self.harness
+        protected = finished | _dependencies(self.template, finished_parts) | self.harness
 
         forbidden = []
         for part in changes:
             is_in_declared_harness = _is_listed(part, self._declaration.harness)
-            changes_harness = is_in_declared_harness or self._overrides_harness(part, file)
+            changes_harness = is_in_declared_harness or self._replaces_harness(part, file)
             is_needless = part not in solution_edits and _is_listed(part, protected)
             if changes_harness or is_needless:
                 forbidden.append(part)
@@ -188,7 +212,7 @@ class ProvidedCode:
             return False
         definition = self.template.classes.get(name)
         if definition is None:
-            functions = self._functions_named(name)
+            functions = _functions_named(self.template, name)
             return bool(functions) and not any(map(is_left_to_student, functions))
         methods = [
             method for method in methods_of(definition) if method.name not in _DISPLAY_METHODS
@@ -202,25 +226,6 @@ class ProvidedCode:
         # each device: a `System` does so in its table of roles, and other classes in `__new__`.
         assigns_roles = "System" in ancestors or f"{name}.__new__" in self.template.bindings
         return assigns_roles or name not in graded
-
-    def _dependencies(self, parts: Iterable[str]) -> set[str]:
-        """Return the constants, functions and imports that some parts use, directly or not."""
-        used: set[str] = set()
-        pending = [part for part in parts if _member(part) not in _DISPLAY_METHODS]
-        while pending:
-            names = _names_read_by(self.template, pending) & self.template.bindings.keys()
-            pending = [name for name in names - used if self._is_dependency(name)]
-            used.update(pending)
-        return used
-
-    def _is_dependency(self, name: str) -> bool:
-        """Return whether a top-level name is neither a class nor a function left to students."""
-        if name in self.template.classes:
-            return False
-        return not any(map(is_left_to_student, self._functions_named(name)))
-
-    def _functions_named(self, name: str) -> list[FunctionNode]:
-        return [node for node in self.template.definitions(name) if isinstance(node, FunctionNode)]
 
     def _is_import(self, part: str) -> bool:
         return any(binding.is_import for binding in self.template.bindings[part])
@@ -261,6 +266,39 @@ def load_provided_code(lecture: int, file: Path) -> ProvidedCode | None:
         return ProvidedCode(current_course(), lecture, template)
     except (OSError, SyntaxError):
         return None
+
+
+def _per_run_modules_of(template: bytes) -> list[FileParts]:
+    """Return the per-run modules that a template imports, followed by those that they import."""
+    sources = [template]
+    for source in sources:  # The list grows as the loop finds more.
+        for name in imported_lecture_modules(source):
+            file = next(per_run_files(name), None)
+            if file is not None and read_source(file) not in sources:
+                sources.append(read_source(file))
+    return [split_into_parts(source, template_name="") for source in sources[1:]]
+
+
+def _dependencies(file: FileParts, parts: Iterable[str]) -> set[str]:
+    """Return the constants, functions and imports that some parts use, directly or not."""
+    used: set[str] = set()
+    pending = [part for part in parts if _member(part) not in _DISPLAY_METHODS]
+    while pending:
+        names = _names_read_by(file, pending) & file.bindings.keys()
+        pending = [name for name in names - used if _is_dependency(file, name)]
+        used.update(pending)
+    return used
+
+
+def _is_dependency(file: FileParts, name: str) -> bool:
+    """Return whether a top-level name is neither a class nor a function left to students."""
+    if name in file.classes:
+        return False
+    return not any(map(is_left_to_student, _functions_named(file, name)))
+
+
+def _functions_named(file: FileParts, name: str) -> list[FunctionNode]:
+    return [node for node in file.definitions(name) if isinstance(node, FunctionNode)]
 
 
 @lru_cache(maxsize=64)

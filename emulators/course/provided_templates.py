@@ -11,7 +11,13 @@ from pathlib import Path
 from emulators.base.usage_error import UsageError
 from emulators.bootstrap.course_folders import LECTURES_FOLDER
 from emulators.course.catalog import Course, current_course
-from emulators.course.manifest import MANIFEST_NAME, Manifest, decode_manifest, normalize_text
+from emulators.course.manifest import (
+    MANIFEST_NAME,
+    Manifest,
+    content_digest,
+    decode_manifest,
+    normalize_text,
+)
 from emulators.course.released_templates import closest_edition, released_editions
 
 TEMPLATE_MANIFEST = f"{LECTURES_FOLDER}/given_templates.json"
@@ -111,11 +117,20 @@ def _decode_cached(content: bytes) -> Manifest:
 
 @cache
 def _write_temporary_copy(name: str, text: bytes) -> Path:
-    """Write a template into a temporary folder that is removed when this process exits."""
+    """Write the text of a template to a temporary file that has its `name`."""
+    from emulators.base.files import write_atomically
+
+    copy = _folder_for_copies() / content_digest(text) / name
+    copy.parent.mkdir(exist_ok=True)
+    write_atomically(copy, text)  # Forked workers share the folder, and may be reading the file.
+    return copy
+
+
+@cache
+def _folder_for_copies() -> Path:
+    """Return a temporary folder that is removed when this process exits."""
     from emulators.base.files import temporary_folder
 
     cleanup = ExitStack()
     atexit.register(cleanup.close)
-    copy = cleanup.enter_context(temporary_folder("template-")) / name
-    copy.write_bytes(text)
-    return copy
+    return cleanup.enter_context(temporary_folder("template-"))

@@ -53,16 +53,19 @@ def decode_editions(content: bytes) -> tuple[bytes, ...]:
 def closest_edition(name: str, source: bytes, current: bytes, released: tuple[bytes, ...]) -> bytes:
     """Return the text of the template `name` on which a student's `source` is based.
 
-    That is the `current` text, unless the source has more lines of one of the `released` texts. A
-    file that imports its template is always based on the current one, because that is what it gets.
+    That is the `current` text, unless the source is closer to one of the `released` texts. A file
+    that imports its template is always based on the current one, because that is what it gets.
     """
     own_lines = _distinct_lines(source)
+    current_lines = _distinct_lines(current)
 
-    def count_shared_lines(edition: bytes) -> int:
-        return len(own_lines & _distinct_lines(edition))
+    def closeness(edition: bytes) -> tuple[int, bool]:
+        lines = _distinct_lines(edition)
+        # If the current text only adds lines to an edition, a file without them is the older one.
+        return len(own_lines & lines), lines < current_lines
 
-    # In a tie the first one wins, so an edition that only adds lines loses to the shorter one.
-    closest = max([current, *sorted(released, key=len)], key=count_shared_lines)
+    # In a tie the first one wins: the current text, or else the shortest.
+    closest = max([current, *sorted(released, key=len)], key=closeness)
     if closest != current and _imports_template(source, name):
         return current
     return closest

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import ast
 import os
+import sys
 from collections import deque
 from functools import lru_cache
 from types import CodeType
 
+from emulators.base.source_locations import is_per_run_file
 from emulators.course.catalog import current_course
 from emulators.inspection.fingerprints import exact_fingerprint
 from emulators.inspection.source import current_source_text, syntax_tree_or_empty
@@ -26,10 +28,10 @@ class UnchangedCode:
         """Return whether code belongs to a function that is unchanged from the template.
 
         Comments, docstrings and type hints are ignored. If the template is unknown, no code counts
-        as provided.
+        as provided. All code of a lecture's per-run module is provided.
         """
         if code.co_name == "<module>":
-            return False
+            return is_per_run_file(code.co_filename)
         return self.is_provided_line(code.co_filename, code.co_firstlineno)
 
     def is_provided_line(self, file: str, line: int) -> bool:
@@ -40,6 +42,8 @@ class UnchangedCode:
 
     def _find_unchanged_lines(self, file: str) -> list[range]:
         """Return the line ranges of a file's functions that a template has in the same form."""
+        if is_per_run_file(file):
+            return [range(sys.maxsize)]  # all of them
         provided = self._template_fingerprints(file)
         if not provided:
             return []

@@ -12,6 +12,7 @@ from typing import Any
 from msgspec import structs
 
 from emulators.base.outcomes import BAD, GOOD, VIOLATED
+from emulators.base.source_locations import is_per_run_file
 from emulators.course.declaration import NO_LECTURE, Picture
 from emulators.events.model import Observer, RawEvent
 from emulators.export.event_table import event_table
@@ -101,11 +102,17 @@ class RunRecorder(Observer, ProgramRewriter):
         self._frozen_texts = FrozenTexts()
 
     def show_only(self, *paths: Path) -> None:
-        """Leave out the code and the local variables of all but some files or folders."""
+        """Leave out the code and the local variables of all but some files or folders.
+
+        A lecture's per-run modules are shown too, since every student has them.
+        """
         shown = {path.resolve() for path in paths}
-        self._narrator.looks.is_shown = cache(
-            lambda file: Path(file).resolve() in shown or Path(file).parent.resolve() in shown
-        )
+
+        def is_shown(file: str) -> bool:
+            is_listed = Path(file).resolve() in shown or Path(file).parent.resolve() in shown
+            return is_listed or is_per_run_file(file)
+
+        self._narrator.looks.is_shown = cache(is_shown)
 
     def quote_no_conditions(self) -> None:
         """Give only the reasons for which the lecture has words."""

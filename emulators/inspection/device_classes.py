@@ -16,6 +16,7 @@ from functools import lru_cache
 from io import BytesIO
 from typing import TYPE_CHECKING
 
+from emulators.base.source_locations import is_per_run_file
 from emulators.bootstrap.course_folders import course_roots
 from emulators.inspection.source import parse_expression, parse_source, read_source, symbol_table_of
 
@@ -32,9 +33,6 @@ _BASES_BY_FRAMEWORK_MODULE = {
 }
 """The base classes of devices that each module of the framework offers."""
 _LECTURES_PREFIX = "lectures."
-PER_RUN_MARKER = "__per_run__"
-"""The global by which a lecture's module declares itself a part of the program that imports it."""
-_PER_RUN_LINE = re.compile(rb"^%b *= *True\b" % PER_RUN_MARKER.encode(), re.MULTILINE)
 _IMPORT_LINE = re.compile(rb"(from|import)\b")
 _OPENS_BODY = re.compile(rb":[ \t]*(#.*)?$")
 _MIN_FACTORY_PARAMETERS = 4
@@ -237,9 +235,7 @@ def _candidate_lecture_files(module: str) -> Iterator[str]:
 
 def per_run_files(module: str) -> Iterator[str]:
     """Yield the files that a module name may refer to, if they are per-run modules of a lecture."""
-    for path in _candidate_lecture_files(module):
-        if _PER_RUN_LINE.search(read_source(path)):
-            yield path
+    yield from filter(is_per_run_file, _candidate_lecture_files(module))
 
 
 def _is_device(base: ast.expr, devices: set[str]) -> bool:

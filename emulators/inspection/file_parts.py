@@ -21,8 +21,8 @@ from emulators.inspection.source import cached_syntax_tree
 _LIBRARIES = frozenset({"emulators", "lectures", *sys.stdlib_module_names})
 _BLOCKS = (ast.If, ast.Try, ast.ExceptHandler, ast.With, ast.For, ast.While)
 _MAIN_GUARD = "__name__ == '__main__'"
-_WHOLE_TEMPLATE = ""
-"""What an alias stands for if it names the template's module, and not something in it."""
+_WHOLE_MODULE = ""
+"""What an alias stands for if it names a module, and not something in it."""
 
 
 class Binding(NamedTuple):
@@ -60,7 +60,9 @@ class FileParts:
         self.imports_template = False
         self._template_name = template_name
         self._template_aliases: dict[str, str] = {}
-        """Maps names imported from the template to their names there, or to `_WHOLE_TEMPLATE`."""
+        """Maps names imported from the template to their names there, or to `_WHOLE_MODULE`."""
+        self._lecture_aliases: dict[str, str] = {}
+        """The same for names that are imported from the modules of lectures."""
         self.bindings: dict[str, list[Binding]] = {}
         for statement in _executed_statements(tree.body):
             self._add_top_level(statement)
@@ -129,9 +131,13 @@ class FileParts:
                 self._template_aliases[name] = alias.name
             elif alias.name.rpartition(".")[2] == self._template_name:  # `import template`
                 self.imports_template = True
-                self._template_aliases[name] = _WHOLE_TEMPLATE
+                self._template_aliases[name] = _WHOLE_MODULE
             else:
                 self._bind(name.partition(".")[0], Binding(statement))
+                if (module or alias.name).partition(".")[0] == "lectures":
+                    # In `from package import name`, only the case tells a module from a class.
+                    is_module = not module or alias.name.islower()
+                    self._lecture_aliases[name] = _WHOLE_MODULE if is_module else alias.name
 
     def _add_class(self, definition: ast.ClassDef) -> None:
         """Record a class and its members."""
@@ -167,6 +173,8 @@ class FileParts:
                     continue
                 part = self._resolve(target)
                 if not self._only_copies(statement, part):
+                    # `given.Client.run` is the part that the template knows as `Client.run`.
+                    part = _without_alias(part, self._lecture_aliases) or part
                     self._bind(part, Binding(statement, is_patch=True))
 
     def _only_copies(self, statement: ast.stmt, part: str) -> bool:
@@ -188,11 +196,15 @@ class FileParts:
         """
         while isinstance(expression, ast.Subscript):
             expression = expression.value
-        path = ast.unparse(expression)
-        for alias, original in self._template_aliases.items():
-            if path == alias or path.startswith(f"{alias}."):
-                return (original + path.removeprefix(alias)).lstrip(".")
-        return path
+        return _without_alias(ast.unparse(expression), self._template_aliases)
+
+
+def _without_alias(path: str, aliases: dict[str, str]) -> str:
+    """Replace the alias with which a dotted name begins, if any, by the name that it stands for."""
+    for alias, original in aliases.items():
+        if path == alias or path.startswith(f"{alias}."):
+            return (original + path.removeprefix(alias)).lstrip(".")
+    return path
 
 
 @lru_cache(maxsize=16)

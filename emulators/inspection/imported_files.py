@@ -162,3 +162,19 @@ def _locate_module(module: _ModulePath, course_roots: Sequence[Path]) -> tuple[s
             if os.path.isfile(f"{root}/{handout_path}"):
                 return handout_path, root / handout_path
     return None
+
+
+def imported_lecture_modules(source: bytes) -> list[str]:
+    """Return the modules of lectures that a source may import. Raises SyntaxError.
+
+    For ``from a import b``, these are both a and a.b, even if b is not a module.
+    """
+    if b"lectures." not in source:
+        return []
+    names: list[str] = []
+    for node in import_statements(source):
+        if isinstance(node, ast.Import):
+            names += [alias.name for alias in node.names]
+        else:
+            names += [str(node.module), *(f"{node.module}.{alias.name}" for alias in node.names)]
+    return [name for name in names if name.startswith("lectures.")]

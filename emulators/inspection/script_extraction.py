@@ -19,7 +19,7 @@ from traceback import walk_stack
 from types import FunctionType
 from typing import Any, NamedTuple
 
-from emulators.base.source_locations import is_framework_file, is_library_file
+from emulators.base.source_locations import is_framework_file, is_library_file, is_per_run_file
 from emulators.bootstrap.file_locations import IMPORT_PATHS_GLOBAL
 from emulators.inspection.referenced_classes import IPYTHON_HISTORY, closure_variables
 from emulators.inspection.source import current_source_text, symbol_table_of, syntax_tree_or_empty
@@ -329,7 +329,7 @@ def _import_folders(modules: Iterable[str | None]) -> list[str]:
         if not name:
             continue
         file = getattr(sys.modules.get(name), "__file__", None)
-        if not file or is_library_file(file) or is_framework_file(file):
+        if not file or is_library_file(file) or is_framework_file(file) or is_per_run_file(file):
             continue
         depth = name.count(".")  # how many package folders lie above the file
         if file.endswith("__init__.py"):

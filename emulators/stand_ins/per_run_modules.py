@@ -2,8 +2,9 @@
 
 A module asks for this with ``__per_run__ = True``. It then behaves as if its code stood in the
 exercise file: ``--set`` reaches its constants, its class variables start anew in every run, and
-its device classes can be run by name. In return, each run has classes of its own, so properties and
-suites must recognize them by name, and not with `isinstance`.
+its device classes can be run by name. Reports and the window treat it like the unchanged code of a
+template. In return, each run has classes of its own, so properties and suites must recognize them
+by name, and not with `isinstance`.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ import sys
 from collections.abc import Callable, Sequence
 from types import ModuleType
 
-from emulators.inspection.device_classes import PER_RUN_MARKER
+from emulators.base.source_locations import is_per_run_file
 from emulators.stand_ins import overlay_module
 from emulators.stand_ins.provided_programs import install_stand_ins
 
@@ -27,7 +28,7 @@ def lecture_module_for_run(
     """
 
     def for_run(shared: ModuleType) -> ModuleType:
-        if vars(shared).get(PER_RUN_MARKER):
+        if is_per_run_file(vars(shared).get("__file__") or ""):
             return load_afresh(shared)
         install_stand_ins(shared)
         return shared

@@ -9,7 +9,6 @@ happens then can change the grade.
 
 from __future__ import annotations
 
-import ast
 import contextlib
 import gc
 import io
@@ -46,7 +45,7 @@ from emulators.grading.reports.text_and_json import as_case
 from emulators.grading.submission import Submission
 from emulators.grading.suites import Case, suite
 from emulators.grading.verdict import Verdict
-from emulators.inspection.imported_files import import_statements
+from emulators.inspection.imported_files import imported_lecture_modules
 from emulators.MessageStub import complete_message_classes
 from emulators.simulation import watchdog
 from emulators.stand_ins.provided_programs import install_stand_ins
@@ -214,15 +213,10 @@ def _load_all() -> None:
 
 def _given_modules(template: Path) -> list[str]:
     """Return the modules of lectures that a template imports, which its first run would change."""
-    names: list[str] = []
-    with contextlib.suppress(OSError, SyntaxError, ValueError):  # said if a case needs it
-        source = template.read_bytes()
-        for node in import_statements(source) if b"lectures." in source else ():
-            if isinstance(node, ast.Import):
-                names += (alias.name for alias in node.names)
-            else:
-                names += [str(node.module), *(f"{node.module}.{part.name}" for part in node.names)]
-    return [name for name in names if name.startswith("lectures.")]
+    try:
+        return imported_lecture_modules(template.read_bytes())
+    except (OSError, SyntaxError, ValueError):  # This is reported if a case needs the template.
+        return []
 
 
 def _modules_of(course: Course, lecture: Lecture) -> list[str]:

@@ -9,7 +9,7 @@ from contextlib import suppress
 from functools import lru_cache
 from types import ModuleType
 
-from emulators.base.source_locations import is_framework_file
+from emulators.base.source_locations import is_per_run_file
 from emulators.course.catalog import current_course
 from emulators.course.provided_templates import provided_template_text
 from emulators.inspection.attributes import mangle_private_name
@@ -114,10 +114,10 @@ class TemplateVariables:
 def template_variables(lecture: int, file: str) -> list[TemplateVariables]:
     """Return the variables of the templates that a file may be based on.
 
-    These are the template with the same file name, and the template of the lecture. A lecture's
-    module is provided code as it stands.
+    These are the template with the same file name, and the template of the lecture. A per-run
+    module of a lecture is its own template, because students do not edit it.
     """
-    if is_framework_file(file):
+    if is_per_run_file(file):
         return [_parse_template(read_source(file))]
     course = current_course()
     templates = {os.path.basename(file)}

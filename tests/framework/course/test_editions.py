@@ -30,6 +30,12 @@ def test_indentation_and_line_endings_do_not_matter():
     assert closest(OLD.replace(b"    ", b"\t").replace(b"\n", b"\r\n")) == OLD
 
 
+def test_a_file_without_the_lines_that_were_only_added_is_based_on_the_earlier_edition():
+    extended = OLD + b"def helper(): ...\n"
+    assert closest_edition("exercise42.py", OLD + b"x = 1\n", extended, (OLD,)) == OLD
+    assert closest_edition("exercise42.py", extended + b"x = 1\n", extended, (OLD,)) == extended
+
+
 def test_a_file_that_resembles_no_edition_is_based_on_the_current_one():
     assert closest(b"x = 1\n") == NEW
 

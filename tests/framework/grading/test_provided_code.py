@@ -348,3 +348,48 @@ def test_the_harness_of_each_lecture_is_restored(lecture, tmp_path):
     given = split_into_parts(template.read_bytes(), template.stem)
     for name in BUILTIN_COURSE[lecture].harness:
         assert restored.bindings[name][-1].fingerprint == given.bindings[name][-1].fingerprint
+
+
+# -- a harness in a per-run module
+
+MODULE = "lectures.lecture42.given"
+CLIENT_CODE = TEMPLATE[TEMPLATE.index("def operations") : TEMPLATE.index(STORE)]
+CONSTANT = 'OPERATIONS = (("write", 7), ("read", None))\n'
+GIVEN = TEMPLATE[: TEMPLATE.index("class Server")] + CLIENT_CODE + "__per_run__ = True"
+PATCHES = {
+    f"import {MODULE} as g\n{ONLY_READ}g.Client.run = run": "Client.run",
+    f"import {MODULE} as g\ng.OPERATIONS = g.OPERATIONS[1:]": "OPERATIONS",
+    f"import {MODULE}\n{MODULE}.operations = lambda: [('read', None)]": "operations",
+    "from lectures.lecture42 import given\nOPERATIONS = [('read', None)]\n"
+    "given.OPERATIONS = OPERATIONS": "OPERATIONS",
+    f"from {MODULE} import Client as Asker\n{ONLY_READ}Asker.run = run": "Client.run",
+}
+
+
+def with_harness_in_module(text):
+    text = edited(CLIENT_CODE, "", text)
+    return edited(CONSTANT, f"from {MODULE} import Client\n", text)
+
+
+@pytest.fixture
+def hand_in_with_module(hand_in, tmp_path):
+    (tmp_path / "lectures/lecture42/given.py").write_text(GIVEN)
+    (tmp_path / "exercises/exercise42.py").write_text(with_harness_in_module(TEMPLATE))
+
+    def submit(text, addition):
+        solution = with_harness_in_module(RIGHT)
+        return hand_in(with_harness_in_module(text) + addition, HARNESS, solution)
+
+    return submit
+
+
+@pytest.mark.parametrize("patch", PATCHES, ids=PATCHES.values())
+def test_a_patch_through_the_provided_module_is_named_and_hides_no_bug(hand_in_with_module, patch):
+    verdict, note = graded(hand_in_with_module(FORGETFUL, patch))
+    assert note == f"Provided code was changed: {PATCHES[patch]}"
+    assert verdict.happened.startswith("it passes only because provided code was changed (")
+
+
+def test_a_name_that_the_provided_module_also_has_is_no_change(hand_in_with_module):
+    verdict, note = graded(hand_in_with_module(RIGHT, "def operations(): return 0"))
+    assert (verdict.points, note) == (1, "")

@@ -1,10 +1,18 @@
 """A lecture's module with `__per_run__` behaves as if its code stood in the exercise file."""
 
+import importlib
+import sys
+
 import pytest
 
+from emulators.base.source_locations import is_program_file
 from emulators.course.catalog import using_course
+from emulators.explanation.queries import explain
 from emulators.inspection.device_classes import find_algorithms
 from emulators.inspection.lineage import lineage_names
+from emulators.properties.property import Violation
+from emulators.properties.subjects import value
+from emulators.runs.config import RunConfig
 from tests.running import run
 
 GIVEN = """
@@ -20,6 +28,13 @@ class Greeter(Device):
     def run(self):
         Greeter.count += 1
         print(GREETING, Greeter.count, random.random())
+
+    def half(self, number):
+        return number / 2
+
+class Listener(Device):
+    def run(self):
+        self.medium.wait_for_message()
 """
 IMPORTS = {
     "from lectures.lecture42_hall.given import Greeter": "Greeter",
@@ -33,14 +48,18 @@ IMPORTS = {
 
 @pytest.fixture
 def template(tmp_path):
-    """The exercise file of a course whose lecture 42 has such a module."""
+    """The exercise file of a course whose lecture 42 has such a module.
+
+    The course is where an installed package would have it, which makes no library of the module.
+    """
+    tmp_path /= "site-packages"
     lecture = tmp_path / "lectures" / "lecture42_hall"
     lecture.mkdir(parents=True)
     (lecture / "__init__.py").write_text(
         "from emulators.course import *\nLECTURE = Lecture('Hall')"
     )
     (lecture / "given.py").write_text(GIVEN)
-    file = tmp_path / "exercises" / "exercise42.py"
+    file = tmp_path.parent / "exercises" / "exercise42.py"
     file.parent.mkdir()
     file.write_text("from lectures.lecture42_hall.given import Greeter\nclass Mine(Greeter): ...")
     with using_course(tmp_path):
@@ -75,3 +94,38 @@ def test_its_device_classes_are_listed_before_those_of_the_file(template):
 
 def test_the_lineage_of_a_class_passes_through_it(template):
     assert lineage_names(template, "Mine") == ["Mine", "Greeter", "Device"]
+
+
+def write_device(template, statement):
+    imports = "from lectures.lecture42_hall.given import Greeter, Listener"
+    template.write_text(f"{imports}\nclass Mine(Greeter):\n    def run(self):\n        {statement}")
+
+
+def test_an_error_inside_it_is_reported_at_the_students_call(template):
+    write_device(template, "self.half(None)")
+    failure = run(42, "Mine", exercises=template.parent).failures[0]
+    assert (failure.place.source, failure.ours) == ("self.half(None)", False)
+    assert failure.details[0].startswith("in given code, at ")
+    assert "return number / 2" in failure.details[1]
+
+
+def test_a_deadlock_of_its_own_algorithm_names_its_line(template):
+    write_device(template, "pass")
+    [failure] = run(42, "Listener", "async", exercises=template.parent).failures
+    assert "given.py, line " in failure.text
+
+
+def test_why_follows_a_value_through_it_and_shows_only_the_students_lines(template):
+    write_device(template, "number = 8\n        self.result = self.half(number)")
+    violation = Violation("odd", "The result is odd.", "it is even", about=(value(0, "result"),))
+    why = explain(RunConfig(42, "Mine", "sync", 2, 1, template.parent), violation)
+    assert [line.code.strip() for line in why.lines] == [
+        "number = 8",
+        "self.result = self.half(number)",
+    ]
+
+
+def test_its_code_is_shown_like_that_of_the_exercise_file(template):
+    given = importlib.import_module("lectures.lecture42_hall.given")
+    assert is_program_file(given.__file__)
+    assert not is_program_file(sys.modules["lectures.lecture42_hall"].__file__)
