@@ -82,17 +82,22 @@ def _files(number: int, title: str) -> dict[str, tuple[str, str]]:
     def filled(name: str, **values: str) -> str:
         return Template((EXAMPLE / f"{name}.in").read_text("utf-8")).substitute(common, **values)
 
-    def exercise(kind: str, imports: str) -> str:
+    def exercise(kind: str, purpose: str, options: str, imports: str = "") -> str:
         escaped = title.replace("\\", "\\\\").replace('"""', r"\"\"\"")
         run = filled(f"run_of_{kind}.py")
-        return filled("exercise.py", title=escaped, imports=imports, run=run)
+        return filled(
+            "exercise.py", title=escaped, purpose=purpose, options=options, imports=imports, run=run
+        )
 
-    template = exercise("template", ", todo")
+    task = "Write `Largest.run` (tasks 1 and 2). Search for TODO."
+    template = exercise("template", task, imports=", todo", options=" --type async")
+    secret = "This is the reference solution, which students do not get."
+    solution = exercise("solution", secret, options=" --exercises tests/solutions")
     return {
         f"exercises/exercise{number}.py": ("the template that students complete", template),
         f"docs/lectures/{number:02}.md": ("the text", filled("text.md", title=title)),
         f"lectures/lecture{number}.py": ("what it promises", filled("declaration.py")),
-        f"tests/solutions/exercise{number}.py": ("the solution", exercise("solution", "")),
+        f"tests/solutions/exercise{number}.py": ("the solution", solution),
         f"tests/lectures/test_lecture{number}.py": ("the suite", filled("suite.py")),
         _SHARED: ("lets pytest grade", filled("conftest.py")),
     }

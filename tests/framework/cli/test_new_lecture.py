@@ -17,6 +17,16 @@ def test_its_solution_gets_all_points(tmp_path):
     assert "3 of 3 points" in done.out
 
 
+def test_its_template_follows_the_conventions_of_ours(tmp_path):
+    command(*new(tmp_path))
+    template = (tmp_path / "exercises" / "exercise42.py").read_text("utf-8")
+    solution = (tmp_path / "tests" / "solutions" / "exercise42.py").read_text("utf-8")
+    assert template.count("grader") == template.count("\n# Keep these names") == 1
+    assert "docs/lectures/42.md" in template
+    assert "todo" not in solution.lower()
+    assert max(map(len, (template + solution).splitlines())) <= 100
+
+
 @pytest.mark.parametrize("title", ['Say """no""" to C:\\new', "Ærø: $5 <b>", 'The "end"'])
 def test_a_title_stays_as_it_was_typed(title, tmp_path):
     command(*new(tmp_path, title=title))
