@@ -35,10 +35,10 @@ function showFailure(step: Step): void {
 }
 
 /** Keep the latest key moment in sight, except beside a failure. At its own step it is the headline, which the strip does not repeat. */
-export function showKeyMoment({ key_moment: moment, number, is_focused }: Step): void {
+export function showKeyMoment({ key_moment: moment, number, failure }: Step): void {
   const strip = find("#key-moment");
   let text = "";
-  if (moment && !is_focused) text = moment.step === number ? "This is a key moment." : `Step ${moment.step}: ${textOf(moment.sentence)}`;
+  if (moment && failure?.step !== number) text = moment.step === number ? "This is a key moment." : `Step ${moment.step}: ${textOf(moment.sentence)}`;
   if (strip.textContent !== text) strip.textContent = text; // else a screen reader would repeat it at every step
 }
 

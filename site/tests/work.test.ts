@@ -10,7 +10,7 @@ import { deflateRawSync } from "node:zlib";
 import type { Browser, BrowserContext, Frame, Page } from "playwright-core";
 import { isNamedAfter, read } from "../src/work/files.js";
 import { linkTo, programIn } from "../src/work/link.js";
-import { merged } from "../src/work/merge.js";
+import { isRewritten, merged } from "../src/work/merge.js";
 import { Program, storedProgram, type Incident } from "../src/work/program.js";
 import { prefixOf, Store } from "../src/work/storage.js";
 import { Versions } from "../src/work/versions.js";
@@ -171,6 +171,10 @@ describe("a newer template", () => {
     assert.deepEqual([program.text, program.hasOffer, tab(memory).hasOffer], [NEWER.replace("todo()", "mine()"), false, false]);
     program.edit(OWN);
     assert.ok(program.hasOffer);
+  });
+
+  test("counts as rewritten if many of its lines are gone, but not if some are corrected or many are added", () => {
+    assert.deepEqual([isRewritten(TEMPLATE + long("old"), NEWER), isRewritten(TEMPLATE, NEWER), isRewritten(TEMPLATE, NEWER + long("new"))], [true, false, false]);
   });
 
   test("leaves the student's lines where both have changed them", () => {
@@ -358,6 +362,20 @@ describe("the page", () => {
     await press(page, "Merge with my changes");
     await page.waitForSelector("[data-subject=template]", { state: "detached" });
     assert.ok((await page.evaluate(() => Object.values(localStorage).join())).includes(`"text":${JSON.stringify(`# mine\n${source}`)}`));
+  });
+
+  test("a rewritten template is not merged, and the program stays whole", async (running) => {
+    const earlier = inProject(`exercises/${FILE}`) + long("old");
+    const memory = new Memory();
+    tab(memory, earlier).edit(`# mine\n${earlier}`);
+    const { page } = await visit(running, newCourse("a"));
+    await page.evaluate((values) => values.forEach(([key, value]) => localStorage.setItem(key, value)), [...memory.values]);
+    await page.reload();
+    await press(page, "See what changed");
+    assert.doesNotMatch((await page.textContent(".work-dialog .work-buttons"))!, /Merge/);
+    await page.click(".work-dialog .main");
+    await page.waitForSelector("[data-subject=template]", { state: "detached" });
+    assert.ok((await page.evaluate(() => Object.values(localStorage).join())).includes(`"text":${JSON.stringify(`# mine\n${earlier}`)}`));
   });
 
   test("a full storage is said to be, and leaving the page asks", async (running) => {

@@ -2,7 +2,7 @@
 
 import { make } from "../elements.js";
 import { differences, listing } from "./differences.js";
-import { merged, type Merged } from "./merge.js";
+import { isRewritten, merged, type Merged } from "./merge.js";
 import { buttons, type Choices } from "./notices.js";
 import type { Program } from "./program.js";
 import type { Version } from "./versions.js";
@@ -59,6 +59,7 @@ export const atLines = (lines: number[]): string => `${lines.length === 1 ? "lin
 
 export function showTemplate(program: Program, answers: Answers): void {
   const { origin, source, text } = program;
+  if (origin !== null && isRewritten(origin, source)) return showRewrittenTemplate(program, answers);
   const result = origin === null ? null : merged(text, origin, source);
   const clashes = result?.clashes.length ?? 0;
   const legend = result ? "The template has changed since you started: lines marked + are new, and lines marked − were removed."
@@ -68,6 +69,13 @@ export function showTemplate(program: Program, answers: Answers): void {
   showDialog(`A newer template for ${program.file}`,
     [make("p", {}, legend), differences(origin ?? text, source), make("p", {}, `${outlook}Your current program is kept under Earlier versions.`)],
     { ...(result && { [clashes ? "Merge the rest" : "Merge with my changes"]: () => answers.merge(result) }), "Start over from it": answers.restart, "Keep mine": answers.decline });
+}
+
+function showRewrittenTemplate({ file, source }: Program, answers: Answers): void {
+  const advice = "The template has been rewritten, so it cannot be merged with your changes. You can keep working on your program as it is.";
+  showDialog(`A newer template for ${file}`,
+    [make("p", {}, advice), listing("The newer template", source), make("p", {}, "If you start over, your current program is kept under Earlier versions.")],
+    { "Keep mine": answers.decline, "Start over from it": answers.restart });
 }
 
 /** Show a text, selected, where the browser lets the page neither copy nor download it. */
